@@ -9,9 +9,11 @@ import {
   publisherMachine,
   reportsMachine,
   supervisorMachine,
+  treeMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './change-actor.ts';
 import { dialerActor } from './dialer-actor.ts';
+import { withDirectSteps } from './direct-steps/index.ts';
 import { listenerActor } from './listener-actor.ts';
 import { actorWithParts, actWithParts, answerWithParts } from './node-parts.ts';
 import { recordOperationActor, runOperationActor, stopLeftoversActor } from './operation-actor.ts';
@@ -29,51 +31,58 @@ import { verifyCandidate } from './verify-candidate.ts';
 import { wireActor } from './wire-actor.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindParts`. */
-export const providedSupervisor = provideSupervisor();
+export const providedSupervisor = withDirectSteps(provideSupervisor());
 
 function provideSupervisor() {
   const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorWithParts(dialerActor) } });
+  const dialLoop = dialMachine.provide({ actors: { dialAttempt } });
+  const peer = peerMachine.provide({ actors: { wire: actorWithParts(wireActor) } });
+  const applier = applierMachine.provide({
+    actions: {
+      verifyCandidate: answerWithParts(verifyCandidate),
+      storePayload: answerWithParts(storePayload),
+    },
+    actors: {
+      keepAside: actorWithParts(keepAsideActor),
+      readParked: actorWithParts(readParkedActor),
+    },
+  });
+  const reports = reportsMachine.provide({
+    actions: {
+      verifyReports: answerWithParts(verifyReports),
+      makeReport: answerWithParts(makeReport),
+      sendReports: actWithParts(sendReports),
+      saveReports: actWithParts(saveReports),
+    },
+  });
+  const publisher = publisherMachine.provide({ actions: { publishChange: answerWithParts(publishChange) } });
+  const paramActuator = actuatorMachine.provide({
+    actors: {
+      registry: actorWithParts(registryActor),
+      app: appMachine.provide({
+        actors: {
+          stopLeftovers: actorWithParts(stopLeftoversActor),
+          changeApp: actorWithParts(changeAppActor),
+          runOperation: actorWithParts(runOperationActor),
+          recordOperation: actorWithParts(recordOperationActor),
+          removeApp: actorWithParts(removeAppActor),
+        },
+      }),
+    },
+  });
   return supervisorMachine.provide({
     actors: {
       endpoint: actorWithParts(listenerActor),
       bookkeeper: actorWithParts(bookkeeperActor),
       departGrove: actorWithParts(departGroveActor),
       dialAttempt,
-      dialLoop: dialMachine.provide({ actors: { dialAttempt } }),
-      peer: peerMachine.provide({ actors: { wire: actorWithParts(wireActor) } }),
-      applier: applierMachine.provide({
-        actions: {
-          verifyCandidate: answerWithParts(verifyCandidate),
-          storePayload: answerWithParts(storePayload),
-        },
-        actors: {
-          keepAside: actorWithParts(keepAsideActor),
-          readParked: actorWithParts(readParkedActor),
-        },
-      }),
-      reports: reportsMachine.provide({
-        actions: {
-          verifyReports: answerWithParts(verifyReports),
-          makeReport: answerWithParts(makeReport),
-          sendReports: actWithParts(sendReports),
-          saveReports: actWithParts(saveReports),
-        },
-      }),
-      publisher: publisherMachine.provide({ actions: { publishChange: answerWithParts(publishChange) } }),
-      paramActuator: actuatorMachine.provide({
-        actors: {
-          registry: actorWithParts(registryActor),
-          app: appMachine.provide({
-            actors: {
-              stopLeftovers: actorWithParts(stopLeftoversActor),
-              changeApp: actorWithParts(changeAppActor),
-              runOperation: actorWithParts(runOperationActor),
-              recordOperation: actorWithParts(recordOperationActor),
-              removeApp: actorWithParts(removeAppActor),
-            },
-          }),
-        },
-      }),
+      dialLoop: withDirectSteps(dialLoop),
+      peer: withDirectSteps(peer),
+      applier: withDirectSteps(applier),
+      tree: withDirectSteps(treeMachine),
+      reports: withDirectSteps(reports),
+      publisher: withDirectSteps(publisher),
+      paramActuator: withDirectSteps(paramActuator),
     },
   });
 }

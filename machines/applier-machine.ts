@@ -161,8 +161,10 @@ export const applierMachine = setup({
     answerIgnored: enqueueActions(({ context, enqueue }) => {
       for (const event of answers(context, { kind: 'ignored' })) enqueue.sendTo(parentOf, event);
     }),
-    handOn: sendTo(actorOfNode(treeName), ({ context }) => verifiedOf(context)),
-    storeNext: sendTo(({ self }) => self, { type: 'store.due' }),
+    handOn: enqueueActions(({ context, enqueue }) =>
+      enqueue.sendTo(actorOfNode(treeName), verifiedOf(context)),
+    ),
+    storeNext: enqueueActions(({ self, enqueue }) => enqueue.sendTo(self, { type: 'store.due' })),
     takeStored: assign(({ context, event }) =>
       event.type === 'payload.stored' ? afterStored(context, event) : {},
     ),

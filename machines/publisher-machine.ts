@@ -155,9 +155,9 @@ export const publisherMachine = setup({
         ? { current: event.standing.version, members: event.standing.members }
         : {},
     ),
-    reportPublished: sendTo(parentOf, ({ context, event }): PublisherToSupervisor => {
+    reportPublished: enqueueActions(({ context, event, enqueue }) => {
       if (event.type !== 'publish.stored') throw new Error('reportPublished answers publish.stored');
-      return publishedOf(requestOf(context), event);
+      enqueue.sendTo(parentOf, publishedOf(requestOf(context), event));
     }),
     // g[impl leader.refusal]
     reportRefused: sendTo(parentOf, ({ context, event }): PublisherToSupervisor => {
