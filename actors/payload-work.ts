@@ -16,8 +16,16 @@ import {
   parseMessage,
   patchedVersion,
   payloadLimits,
+  reportSignedBytes,
 } from '../src/protocol/index.ts';
-import type { GroveMessage, Json, PatchMessage, Payload, VersionMessage } from '../src/protocol/types.ts';
+import type {
+  GroveMessage,
+  Json,
+  PatchMessage,
+  Payload,
+  Report,
+  VersionMessage,
+} from '../src/protocol/types.ts';
 
 export interface PayloadWork {
   /** What payloads and lines may hold. */
@@ -34,6 +42,7 @@ export interface PayloadWork {
   encodePatch(base: PatchBase, next: Uint8Array, signature: string): Uint8Array;
   /** The message that a patch stands for; null when it does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
+  reportSignedBytes(report: Report): Uint8Array;
 }
 
 /** A payload that is at hand. */
@@ -52,6 +61,7 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
     digestPayload,
     encodeVersionLine,
     diffPayloads,
+    reportSignedBytes,
     encodePatch: (base, next, signature) =>
       encodePatchLine(base.hash, diffCanonical(base.canonical, next), signature),
     applyPatch: (patch, base) => patchedVersion(patch, base, limits),

@@ -6,7 +6,6 @@ import {
   type RelayEvent,
   type RelayOutput,
   type RelayState,
-  reportSignedBytes,
   signReport,
   spkiOfKey,
 } from '../src/protocol/index.ts';
@@ -20,7 +19,7 @@ type Made = Extract<RelayEvent, { type: 'report.made' }>;
 
 // g[impl report.verified]
 /** Reports of members that are newer than what is known of them, and genuine. */
-export function verifyReports({ ports, counters }: GroveParts) {
+export function verifyReports({ ports, work, counters }: GroveParts) {
   const { signer, clock } = ports;
   const authors = new Map<string, string>();
 
@@ -50,7 +49,7 @@ export function verifyReports({ ports, counters }: GroveParts) {
         // A delayed old report names no newer version, and the author's own link never brings it after the newest report.
         const hasLostCount = isOlder && (report.seq > newest.seq || fingerprint === peer);
         if (isOlder && !hasLostCount) continue;
-        if (!signer.verify(report.signature, reportSignedBytes(report), report.key)) {
+        if (!signer.verify(report.signature, work.reportSignedBytes(report), report.key)) {
           counters.forgedReports += 1;
           continue;
         }
@@ -65,10 +64,16 @@ export function verifyReports({ ports, counters }: GroveParts) {
     const { rank, batch, confirms, asks } = message;
     return {
       type: 'reports.verified',
-      ...{ linkId, rank, leaderCount, reports, repeated, recounting: [...recounting], now: clock.now() },
-      ...(batch === undefined ? {} : { batch }),
-      ...(confirms === undefined ? {} : { confirms }),
-      ...(asks === undefined ? {} : { asks }),
+      linkId,
+      rank,
+      leaderCount,
+      reports,
+      repeated,
+      recounting: [...recounting],
+      now: clock.now(),
+      batch,
+      confirms,
+      asks,
     };
   };
 }
@@ -87,7 +92,8 @@ export function makeReport({ ports }: GroveParts) {
     );
     if (standing === null) return { type: 'report.made', report: null, now };
     const problems = [...(isDegraded ? ['store-degraded'] : []), ...said.problems];
-    const facts: ReportFacts = { ...standing.version, lost, apps: said.apps, problems };
+    const { seq, hash } = standing.version;
+    const facts: ReportFacts = { seq, hash, lost, apps: said.apps, problems };
     if (!isForced && last !== undefined && isSaid(last, facts))
       return { type: 'report.made', report: null, now };
     // After a clock was set back or a backup restored, the count still exceeds that of earlier reports.

@@ -122,7 +122,8 @@ export function wireActor(parts: GroveParts) {
 /** Some programs send a payload without the leader's key. When the leader itself does, the link has proved that key. */
 function withLeaderKey(event: VersionEvent, { fingerprint, publicKey }: Link): VersionEvent {
   if (event.leader_key !== undefined || publicKey === undefined) return event;
-  return event.payload.leader_fp === fingerprint ? { ...event, leader_key: publicKey } : event;
+  const { type, payload, signature } = event;
+  return payload.leader_fp === fingerprint ? { type, payload, signature, leader_key: publicKey } : event;
 }
 
 /** The peer is gone: the network lost it, or it stops. */

@@ -30,9 +30,16 @@ export function holdingOf(own: {
   const { standing } = own;
   if (standing !== null) {
     const { leaderFingerprint, leaderKey, groveId, version, signature } = standing;
-    const held = { leaderFingerprint, leaderKey, groveId, version, signature };
     const { founder, recoveryKey } = standing.succession ?? { founder: leaderFingerprint, recoveryKey: null };
-    return { fingerprint: own.ownFingerprint, ...held, pins: { founder, recoveryKey } };
+    return {
+      fingerprint: own.ownFingerprint,
+      leaderFingerprint,
+      leaderKey,
+      groveId,
+      version,
+      signature,
+      pins: { founder, recoveryKey },
+    };
   }
   const { leaderFingerprint, leaderKey, groveId, recoveryKey = null } = own.pin ?? nothingPinned;
   return {

@@ -24,6 +24,7 @@ import {
   planTold,
   printable,
   proveAddress,
+  recordWith,
   restDelay,
   roundDelay,
   roundsBetweenTellings,
@@ -129,7 +130,7 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   if (!isOther(context, fingerprint)) return nothing;
   const row = context.book[fingerprint] ?? emptyRow;
   const addresses = proveAddress(row.addresses, event.address);
-  const linked = { ...context.linked, [fingerprint]: (context.linked[fingerprint] ?? 0) + 1 };
+  const linked = recordWith(context.linked, [[fingerprint, (context.linked[fingerprint] ?? 0) + 1]]);
   // g[impl dial.crossing]
   const phase = row.phase === 'dialling' ? 'dialling' : 'idle';
   const unsteady = row.unsteady + 1;
@@ -189,27 +190,32 @@ export function hintsHeard(context: DialContext, event: HintsHeard): DialStep {
   const { fingerprint: own, members, ownAddresses, listensOnLoopback } = context;
   const addressesLeft = hintsPerSenderMax - looked;
   const circumstances = {
-    ...{ own, from, members, ownAddresses, listensOnLoopback },
-    ...{ book: context.book, addressesLeft },
+    own,
+    from,
+    members,
+    ownAddresses,
+    listensOnLoopback,
+    book: context.book,
+    addressesLeft,
   };
   const judged = judgeHints(event.entries, circumstances);
-  const learnt: Record<string, BookRow> = {};
+  const learnt = new Map<string, BookRow>();
   const effects: DialEffect[] = [];
   for (const { fingerprint, addresses } of judged.accepted) {
     const row = context.book[fingerprint] ?? emptyRow;
     const known = addHints(row.addresses, { addresses, from, isThePeer: from === fingerprint });
     if (known === row.addresses) continue;
     const rests = row.phase === 'resting';
-    learnt[fingerprint] = { ...row, addresses: known, phase: rests ? 'idle' : row.phase };
+    learnt.set(fingerprint, { ...row, addresses: known, phase: rests ? 'idle' : row.phase });
     if (rests) effects.push({ do: 'stop-waiting', fingerprint });
   }
-  const changed = Object.keys(learnt);
-  const hintsLooked = { ...context.hintsLooked, [from]: looked + judged.looked };
+  const changed = [...learnt.keys()];
+  const hintsLooked = recordWith(context.hintsLooked, [[from, looked + judged.looked]]);
   if (changed.length === 0) return { changes: { hintsLooked }, effects: [] };
   // Most hints come to nodes that miss nobody.
   if (missesLinks(context)) effects.push({ do: 'want', fingerprints: changed });
-  const book = { ...context.book, ...learnt };
-  const news = learnt[from] === undefined ? nothing : tellLater(context, newsOf(from));
+  const book = recordWith(context.book, learnt);
+  const news = learnt.has(from) ? tellLater(context, newsOf(from)) : nothing;
   return join({ changes: { book, hintsLooked }, effects }, remember(context, changed), news);
 }
 
@@ -337,7 +343,7 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
     fingerprint,
     { ...(context.book[fingerprint] ?? emptyRow), phase: 'dialling', trading },
   ]);
-  const book = dialled.length === 0 ? context.book : { ...context.book, ...Object.fromEntries(dialled) };
+  const book = dialled.length === 0 ? context.book : recordWith(context.book, dialled);
   const { random, more, unverifiedLeft } = plan;
   return {
     changes: { book, random, more, unverifiedLeft },

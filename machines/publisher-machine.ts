@@ -231,8 +231,16 @@ export function publishedOf(
   { requestId, actor }: Pick<PublishRequest, 'requestId' | 'actor'>,
   { standing, patch, membersAdded, membersRemoved, paramsChanged }: PublishStored,
 ): PayloadPublished {
-  const differences = { membersAdded, membersRemoved, paramsChanged };
-  return { type: 'payload.published', requestId, actor, standing, patch, ...differences };
+  return {
+    type: 'payload.published',
+    requestId,
+    actor,
+    standing,
+    patch,
+    membersAdded,
+    membersRemoved,
+    paramsChanged,
+  };
 }
 
 export function requestIn({ requestId, change, expectSeq, force, actor }: Publish): PublishRequest {

@@ -10,7 +10,7 @@
 import { type Claim, helloFrom } from './hello-from.ts';
 import { announcersMax, refusedPayloadsMax } from './limits.ts';
 import { isLater } from './payload-order.ts';
-import type { HelloMessage, PushMode, Version } from './types.ts';
+import type { HelloMessage, PushMode, Version, Writable } from './types.ts';
 
 /** The newest payload that was verified here, stored or not. */
 export interface Offer {
@@ -248,11 +248,11 @@ export function sameVersion(left: Version | null, right: Version | null): boolea
 
 /** One event on its way through the rules: replaces what changes of the state and collects the outputs. */
 class Turn {
-  readonly state: { -readonly [Field in keyof TreeState]: TreeState[Field] };
+  readonly state: Writable<TreeState>;
   readonly outputs: TreeOutput[] = [];
 
   constructor(state: TreeState) {
-    this.state = { ...state };
+    this.state = copyOfState(state);
   }
 
   take(event: TreeEvent): void {
@@ -369,7 +369,7 @@ class Turn {
     if (link.theyWant !== before.theyWant) this.#disturb();
     if (before.readsPatches && !link.readsPatches) {
       // It could not apply the patch it was sent.
-      this.#setLink({ ...link, sent: null });
+      this.#edit(link).sent = null;
       if (isLater(this.state.newest.version, link.theirs)) this.#send(linkId);
     } else if (this.#asksAgain(link, hello)) {
       // Its hello may have crossed the payload. The hello that answers this announcement has not.
@@ -396,17 +396,16 @@ class Turn {
     const claimed = this.#claimOf(hello);
     // A wish for payloads that claims nothing new asks for what was announced, or the peer lost the link that brought it.
     const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
-    return this.#setLink({
-      ...link,
-      boot: hello.nonce,
-      // A hello claims stored payloads only. The peer may already have sent a newer payload before storing it.
-      theirs: isLater(link.theirs, claimed) ? link.theirs : claimed,
-      claimedSeq: claimed.seq,
-      theyWant: hello.push ?? 'version',
-      grafted: hello.push === 'version' && (link.grafted || isGraft),
-      lacksPush: hello.push === undefined,
-      readsPatches: hello.patches === true,
-    });
+    const noted = this.#edit(link);
+    noted.boot = hello.nonce;
+    // A hello claims stored payloads only. The peer may already have sent a newer payload before storing it.
+    if (!isLater(link.theirs, claimed)) noted.theirs = claimed;
+    noted.claimedSeq = claimed.seq;
+    noted.theyWant = hello.push ?? 'version';
+    noted.grafted = hello.push === 'version' && (link.grafted || isGraft);
+    noted.lacksPush = hello.push === undefined;
+    noted.readsPatches = hello.patches === true;
+    return noted;
   }
 
   // g[impl gossip.duplicate-links]
@@ -605,7 +604,7 @@ class Turn {
   #askForWhole(linkId: string): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
-    this.#setLink({ ...link, needsWhole: true, weWant: 'version' });
+    this.#update(linkId, { needsWhole: true, weWant: 'version' });
     this.#sayHello(linkId);
     this.#update(linkId, { needsWhole: false });
   }
@@ -753,7 +752,9 @@ class Turn {
     const link = this.#link(linkId);
     if (link === undefined) return;
     const hello = helloFrom(this.state, link.weWant, !link.needsWhole);
-    this.#update(linkId, { told: this.state.claim?.version ?? nothingHeld, wishUnsaid: false });
+    const said = this.#edit(link);
+    said.told = this.state.claim?.version ?? nothingHeld;
+    said.wishUnsaid = false;
     this.outputs.push({ do: 'say-hello', linkId, hello });
   }
 
@@ -761,7 +762,7 @@ class Turn {
     const link = this.#link(linkId);
     if (link === undefined) return;
     const base = this.#patchFor(link)?.base ?? null;
-    this.#update(linkId, { sent: version });
+    this.#edit(link).sent = version;
     this.outputs.push({ do: 'send-payload', linkId, version, base });
   }
 
@@ -819,22 +820,23 @@ class Turn {
   /** What a peer holds never becomes less while the link lasts. */
   #noteHeld(linkId: string, version: Version): void {
     const link = this.#link(linkId);
-    if (link !== undefined && !isLater(link.theirs, version)) this.#setLink({ ...link, theirs: version });
+    if (link !== undefined && !isLater(link.theirs, version)) this.#edit(link).theirs = version;
   }
 
   #update(linkId: string, changes: Partial<TreeLink>): void {
     const link = this.#link(linkId);
-    if (link !== undefined) this.#setLink({ ...link, ...changes });
+    if (link !== undefined) Object.assign(this.#edit(link), changes);
   }
 
   #link(linkId: string): TreeLink | undefined {
     return linkOf(this.state, linkId);
   }
 
-  #setLink(link: TreeLink): TreeLink {
-    const links = this.state.links.map((known) => (known.linkId === link.linkId ? link : known));
-    this.#change({ links });
-    return link;
+  /** Replaces the link by a copy, which the caller changes. */
+  #edit(link: TreeLink): Writable<TreeLink> {
+    const copy = copyOfLink(link);
+    this.state.links = this.state.links.map((known) => (known === link ? copy : known));
+    return copy;
   }
 
   #change(changes: Partial<TreeState>): void {
@@ -887,4 +889,45 @@ function longestUntold(links: readonly TreeLink[], max: number): readonly TreeLi
 
 function newerOf(newest: Version | null, { version }: Announcer): Version {
   return newest !== null && !isLater(version, newest) ? newest : version;
+}
+
+/** Names every field, because V8 copies an object with `...` many times slower once that object is itself such a copy. */
+function copyOfState(state: TreeState): Writable<TreeState> {
+  return {
+    fingerprint: state.fingerprint,
+    boot: state.boot,
+    announceFirstBytes: state.announceFirstBytes,
+    claim: state.claim,
+    newest: state.newest,
+    links: state.links,
+    source: state.source,
+    search: state.search,
+    refused: state.refused,
+    quietRounds: state.quietRounds,
+    announcing: state.announcing,
+    isCalm: state.isCalm,
+    isRested: state.isRested,
+    storedSinceRound: state.storedSinceRound,
+  };
+}
+
+function copyOfLink(link: TreeLink): Writable<TreeLink> {
+  return {
+    linkId: link.linkId,
+    fingerprint: link.fingerprint,
+    boot: link.boot,
+    theirs: link.theirs,
+    claimedSeq: link.claimedSeq,
+    theyWant: link.theyWant,
+    weWant: link.weWant,
+    wishUnsaid: link.wishUnsaid,
+    beganLazy: link.beganLazy,
+    grafted: link.grafted,
+    lacksPush: link.lacksPush,
+    readsPatches: link.readsPatches,
+    needsWhole: link.needsWhole,
+    sent: link.sent,
+    told: link.told,
+    retiring: link.retiring,
+  };
 }

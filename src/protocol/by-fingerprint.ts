@@ -3,7 +3,10 @@
  * that a grove of thousands costs hardly more than a small one.
  */
 
-type Part<Value> = { readonly [fingerprint: string]: Value };
+import { hexByteAt } from './hex.ts';
+
+/** A map, because V8 makes a hidden class for every set of keys that an object has. */
+type Part<Value> = ReadonlyMap<string, Value>;
 
 /** Entries in a part, on average, before there are more parts. */
 const partEntriesMax = 16;
@@ -19,22 +22,22 @@ export class ByFingerprint<Value> {
   }
 
   static of<Value>(entries: Iterable<readonly [string, Value]>): ByFingerprint<Value> {
-    return new ByFingerprint<Value>([{}], 0).with(entries);
+    return new ByFingerprint<Value>([new Map()], 0).with(entries);
   }
 
   get(fingerprint: string): Value | undefined {
-    return this.parts[partOf(fingerprint, this.parts.length)]?.[fingerprint];
+    return this.parts[partOf(fingerprint, this.parts.length)]?.get(fingerprint);
   }
 
   with(entries: Iterable<readonly [string, Value]>): ByFingerprint<Value> {
     const parts = [...this.parts];
-    const copied = new Map<number, { [fingerprint: string]: Value }>();
+    const copied = new Map<number, Map<string, Value>>();
     let { size } = this;
     for (const [fingerprint, value] of entries) {
       const index = partOf(fingerprint, parts.length);
-      const part = copied.get(index) ?? { ...parts[index] };
-      if (part[fingerprint] === undefined) size += 1;
-      part[fingerprint] = value;
+      const part = copied.get(index) ?? new Map(parts[index]);
+      if (!part.has(fingerprint)) size += 1;
+      part.set(fingerprint, value);
       copied.set(index, part);
       parts[index] = part;
     }
@@ -46,8 +49,18 @@ export class ByFingerprint<Value> {
     return kept.length === this.size ? this : ByFingerprint.of(kept);
   }
 
+  /** The entries that an earlier copy lacks or has with another value. Shared parts are not read. */
+  changedSince(earlier: ByFingerprint<Value>): readonly [string, Value][] {
+    const changed: [string, Value][] = [];
+    for (const [index, part] of this.parts.entries()) {
+      if (part === earlier.parts[index]) continue;
+      for (const entry of part) if (entry[1] !== earlier.get(entry[0])) changed.push(entry);
+    }
+    return changed;
+  }
+
   *[Symbol.iterator](): IterableIterator<[string, Value]> {
-    for (const part of this.parts) yield* Object.entries(part);
+    for (const part of this.parts) yield* part;
   }
 
   /** A plain record, for the inspector and for bug reports. */
@@ -57,7 +70,7 @@ export class ByFingerprint<Value> {
 }
 
 function partOf(fingerprint: string, parts: number): number {
-  return Number.parseInt(fingerprint.slice(0, 2), 16) & (parts - 1);
+  return hexByteAt(fingerprint, 0) & (parts - 1);
 }
 
 function partsFor(size: number): number {
@@ -67,12 +80,20 @@ function partsFor(size: number): number {
 }
 
 function spread<Value>(parts: readonly Part<Value>[], count: number): readonly Part<Value>[] {
-  const next = Array.from({ length: count }, (): { [fingerprint: string]: Value } => ({}));
+  const next = Array.from({ length: count }, () => new Map<string, Value>());
   for (const part of parts) {
-    for (const [fingerprint, value] of Object.entries(part)) {
-      const into = next[partOf(fingerprint, count)];
-      if (into !== undefined) into[fingerprint] = value;
-    }
+    for (const [fingerprint, value] of part) next[partOf(fingerprint, count)]?.set(fingerprint, value);
   }
   return next;
+}
+
+/** A copy of a plain record with changed entries. Without a prototype V8 keeps it as a hash table and makes no hidden class. */
+export function recordWith<Value>(
+  record: Readonly<Record<string, Value>>,
+  entries: Iterable<readonly [string, Value]>,
+): Readonly<Record<string, Value>> {
+  const copy: Record<string, Value> = Object.create(null);
+  for (const fingerprint of Object.keys(record)) copy[fingerprint] = record[fingerprint] as Value;
+  for (const [fingerprint, value] of entries) copy[fingerprint] = value;
+  return copy;
 }

@@ -1,11 +1,11 @@
 /** Canonical JSON (RFC 8785): equal values have the same text, whatever the order of their fields. */
 import canonicalize from 'canonicalize';
 import { assert } from './assert.ts';
+import { utf8Bytes } from './bytes.ts';
 import type { Json } from './types.ts';
 
 // The package is CommonJS and exports the function itself; its types describe an ES module.
 const serialise = canonicalize as unknown as (value: Json) => string | undefined;
-const encoder = new TextEncoder();
 
 // g[impl payload.canonical]
 /** The canonical text of a value that came from the strict reader, or was made from checked parts. */
@@ -21,14 +21,10 @@ const sources = new WeakMap<object, Uint8Array>();
 /** The same as UTF-8. */
 export function canonicalBytes(value: Json): Uint8Array {
   const source = typeof value === 'object' && value !== null ? sources.get(value) : undefined;
-  return source ?? encoder.encode(canonicalText(value));
+  return source ?? utf8Bytes(canonicalText(value));
 }
 
 /** Spares making the canonical form of what was read from it. */
 export function rememberCanonical(value: object, bytes: Uint8Array): void {
   sources.set(value, bytes);
-}
-
-export function utf8Length(text: string): number {
-  return encoder.encode(text).length;
 }

@@ -3,7 +3,8 @@
  * used, with messages for operators.
  */
 import { assert } from './assert.ts';
-import { canonicalBytes, rememberCanonical, utf8Length } from './canonical.ts';
+import { utf8Length } from './bytes.ts';
+import { canonicalBytes, rememberCanonical } from './canonical.ts';
 import { withNewcomers } from './draft-enrolment.ts';
 import { draftSecret, draftSecrets, type NextReaders, type SecretSealer } from './draft-secrets.ts';
 import {

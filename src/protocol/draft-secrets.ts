@@ -3,7 +3,7 @@
  * when a member leaves, so that a removed member cannot read what is set later.
  */
 import { assert } from './assert.ts';
-import { utf8Length } from './canonical.ts';
+import { utf8Length } from './bytes.ts';
 import { pureSealing } from './hpke.ts';
 import { paramValueBytesMax } from './limits.ts';
 import { isName, nameRule } from './names.ts';

@@ -1,7 +1,7 @@
 /** Builds the `hello` message of a node from its stored payload and its wishes for the link. */
 import { protocolVersion } from './judge-hello.ts';
 import { nilUuid } from './names.ts';
-import type { HelloMessage, PushMode, Role, Version } from './types.ts';
+import type { HelloMessage, PushMode, Role, Version, Writable } from './types.ts';
 
 /** What a hello claims: the payload that this node has stored. */
 export interface Claim {
@@ -21,7 +21,7 @@ export function helloFrom(
   patches: boolean,
 ): HelloMessage {
   const { claim } = self;
-  return {
+  const hello: Writable<HelloMessage> = {
     type: 'hello',
     grove_id: claim?.groveId ?? nilUuid,
     our_seq: claim?.version.seq ?? 0,
@@ -31,8 +31,9 @@ export function helloFrom(
     protocol_version: protocolVersion,
     nonce: self.boot,
     push,
-    ...(claim?.version.line === undefined ? {} : { line: claim.version.line }),
-    ...(patches && claim?.leaderKey != null ? { patches } : {}),
     reports: true,
   };
+  if (claim?.version.line !== undefined) hello.line = claim.version.line;
+  if (patches && claim?.leaderKey != null) hello.patches = true;
+  return hello;
 }

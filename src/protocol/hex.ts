@@ -25,7 +25,17 @@ export function decodeHex(text: string): Uint8Array {
   assert(text.length % 2 === 0 && lowercaseHex.test(text), 'decodeHex needs checked hex digits');
   const bytes = new Uint8Array(text.length / 2);
   for (let index = 0; index < bytes.length; index += 1) {
-    bytes[index] = Number.parseInt(text.slice(index * 2, index * 2 + 2), 16);
+    bytes[index] = hexByteAt(text, index);
   }
   return bytes;
+}
+
+/** The byte at this index of text that `isHex` accepted. */
+export function hexByteAt(text: string, index: number): number {
+  return digitValue(text.charCodeAt(index * 2)) * 16 + digitValue(text.charCodeAt(index * 2 + 1));
+}
+
+/** `0` is 0x30 and `a` is 0x61. */
+function digitValue(code: number): number {
+  return code < 0x61 ? code - 0x30 : code - 0x57;
 }

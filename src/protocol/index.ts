@@ -9,6 +9,7 @@ export * from './assert.ts';
 export * from './base64url.ts';
 export * from './broadcast-tree.ts';
 export * from './by-fingerprint.ts';
+export * from './bytes.ts';
 export * from './canonical.ts';
 export * from './close-codes.ts';
 export * from './definition-change.ts';

@@ -8,6 +8,7 @@ import { isHex } from './hex.ts';
 import { fingerprintOfKey, publicKeyRefusal } from './keys.ts';
 import type { PayloadLimits } from './limits.ts';
 import { futureToleranceMs, seqJumpMax, strictWindowMs } from './limits.ts';
+import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
 import { isLater, isSameLine } from './payload-order.ts';
 import { readSuccession, type TermsPins, versionOf } from './terms.ts';
@@ -197,7 +198,7 @@ export function judgeVerified(
   if (!validity.ok) return refuse(abortReasonOf(validity.reason), describePayloadRefusal(validity.reason));
   const payload = validity.value;
   const { seq } = payload;
-  const revokesUs = !payload.members.some(({ fp }) => fp === holding.fingerprint);
+  const revokesUs = !isListed(memberFingerprints(payload), holding.fingerprint);
   const judged = { version: versionOf(payload, seq, candidate.hash), payload, revokesUs };
   if (holding.version.seq > 0) {
     if (isLater(holding.version, judged.version)) return { kind: 'stale', seq };

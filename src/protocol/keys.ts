@@ -15,8 +15,8 @@ const spkiPrefix = decodeHex('302a300506032b6570032100');
 const spkiBytes = 44;
 
 /** 2^255 - 19, the field's prime, and the order of the base point: little-endian, as keys and signatures write numbers. */
-const fieldPrime = decodeHex('edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f');
-const groupOrder = decodeHex('edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010');
+const fieldPrime = 'edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f';
+const groupOrder = 'edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010';
 
 /**
  * The points whose order divides eight, with either sign of x: under such a key anybody can sign anything.
@@ -40,7 +40,7 @@ const smallOrderPoints: ReadonlySet<string> = new Set([
 export function publicKeyRefusal(publicKey: string): KeyRefusal | null {
   if (!isHex(publicKey, 32)) return 'malformed';
   if (smallOrderPoints.has(publicKey)) return 'small_order';
-  return pointIsCanonical(decodeHex(publicKey)) ? null : 'non_canonical';
+  return pointIsCanonical(publicKey) ? null : 'non_canonical';
 }
 
 /**
@@ -50,7 +50,7 @@ export function publicKeyRefusal(publicKey: string): KeyRefusal | null {
 export function signatureRefusal(signature: string): SignatureRefusal | null {
   if (!isHex(signature, 64)) return 'malformed';
   if (smallOrderPoints.has(signature.slice(0, 64))) return 'small_order';
-  return isBelow(decodeHex(signature.slice(64)), groupOrder) ? null : 'unreduced';
+  return isBelow(signature.slice(64), groupOrder) ? null : 'unreduced';
 }
 
 /** The 44 bytes of SubjectPublicKeyInfo DER of a raw key (64 hex digits). */
@@ -83,16 +83,17 @@ export function shortFingerprint(fingerprint: string): string {
 }
 
 /** The encoding's y, without the sign bit of x, must be below the field's prime. */
-function pointIsCanonical(encoded: Uint8Array): boolean {
-  const y = Uint8Array.from(encoded);
-  y[31] = (y[31] ?? 0) & 0x7f;
-  return isBelow(y, fieldPrime);
+function pointIsCanonical(encoded: string): boolean {
+  const hasHighestTop = encoded.endsWith('7f') || encoded.endsWith('ff');
+  return !hasHighestTop || isBelow(`${encoded.slice(0, -2)}7f`, fieldPrime);
 }
 
-/** Compares two little-endian numbers of 32 bytes. */
-function isBelow(left: Uint8Array, right: Uint8Array): boolean {
-  for (let index = 31; index >= 0; index -= 1) {
-    const difference = (left[index] ?? 0) - (right[index] ?? 0);
+/** Compares two little-endian numbers of 32 bytes in lowercase hex, whose digits sort as their values do. */
+function isBelow(left: string, right: string): boolean {
+  for (let index = 62; index >= 0; index -= 2) {
+    const difference =
+      left.charCodeAt(index) - right.charCodeAt(index) ||
+      left.charCodeAt(index + 1) - right.charCodeAt(index + 1);
     if (difference !== 0) return difference < 0;
   }
   return false;

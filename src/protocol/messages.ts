@@ -4,6 +4,7 @@
  */
 import { parseAbortReason } from './abort-reasons.ts';
 import { assert } from './assert.ts';
+import { joinBytes, utf8Bytes } from './bytes.ts';
 import { canonicalBytes, rememberCanonical } from './canonical.ts';
 import { isHex } from './hex.ts';
 import {
@@ -28,7 +29,7 @@ import { parseLine } from './payload-order.ts';
 import { applySplices, patchedPayload, readSplices } from './payload-patch.ts';
 import { printable } from './printable.ts';
 import { readCanonicalObject } from './read-canonical.ts';
-import { readReport } from './report.ts';
+import { readReport, reportText } from './report.ts';
 import { type JsonRefusalCode, parseStrictJsonWithNonce } from './strict-json.ts';
 import { parseTimestamp } from './timestamp.ts';
 import type {
@@ -39,12 +40,12 @@ import type {
   PatchMessage,
   PeerEntry,
   PeersMessage,
-  PushMode,
   Report,
   ReportsMessage,
   Splice,
   Verdict,
   VersionMessage,
+  Writable,
 } from './types.ts';
 
 /** A message of a type nobody told us about: counted and otherwise ignored. Its name is printable. */
@@ -64,7 +65,8 @@ export type MessageVerdict = Verdict<GroveMessage | PatchMessage | UnknownMessag
 type JsonObject = { readonly [key: string]: Json };
 type Read<Message> = Verdict<Message, MalformedLine>;
 
-const encoder = new TextEncoder();
+/** The optional fields of a `reports` message. */
+const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
 
 // g[impl read.line-limits]
 /** How many bytes a line of this type may have, without its newline. */
@@ -106,7 +108,7 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
   }
 }
 
-const versionHead = encoder.encode('{"type":"version","payload":');
+const versionHead = new TextEncoder().encode('{"type":"version","payload":');
 const signatureTail = ',"signature":"';
 const keyTail = '","leader_key":"';
 const versionTailBytes = signatureTail.length + 128 + keyTail.length + 64 + '"}'.length;
@@ -143,7 +145,7 @@ export function patchedVersion(
 
 /** One line without its newline, fields in the documented order. */
 export function encodeMessage(message: GroveMessage): Uint8Array {
-  const line = message.type === 'version' ? encodeVersion(message) : encoder.encode(textOf(message));
+  const line = message.type === 'version' ? encodeVersion(message) : utf8Bytes(textOf(message));
   assert(
     line.length <= lineBytesMaxOf(message.type),
     `a ${message.type} line of ${line.length} bytes is too long`,
@@ -161,14 +163,8 @@ export function versionLineBytes(canonical: Uint8Array, hasKey: boolean): number
 export function encodeVersionLine(canonical: Uint8Array, signature: string, leaderKey?: string): Uint8Array {
   assert(isHex(signature, 64), 'a signature is 128 hex digits');
   assert(leaderKey === undefined || isHex(leaderKey, 32), 'a leader key is 64 hex digits');
-  const head = encoder.encode('{"type":"version","payload":');
   const key = leaderKey === undefined ? '' : `,"leader_key":"${leaderKey}"`;
-  const tail = encoder.encode(`,"signature":"${signature}"${key}}`);
-  const line = new Uint8Array(head.length + canonical.length + tail.length);
-  line.set(head);
-  line.set(canonical, head.length);
-  line.set(tail, head.length + canonical.length);
-  return line;
+  return joinBytes([versionHead, canonical, utf8Bytes(`,"signature":"${signature}"${key}}`)]);
 }
 
 // g[impl message.patch]
@@ -176,7 +172,7 @@ export function encodeVersionLine(canonical: Uint8Array, signature: string, lead
 export function encodePatchLine(base: string, splices: readonly Splice[], signature: string): Uint8Array {
   assert(isHex(base, 32), 'a payload hash is 64 hex digits');
   assert(isHex(signature, 64), 'a signature is 128 hex digits');
-  return encoder.encode(JSON.stringify({ type: 'version', base, patch: splices, signature }));
+  return utf8Bytes(JSON.stringify({ type: 'version', base, patch: splices, signature }));
 }
 
 // g[impl message.version]
@@ -199,8 +195,10 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
     }
     case 'reports': {
       assert(message.entries.length <= reportsEntriesMax, 'too many reports');
-      const { type, rank, entries, batch, confirms, asks } = message;
-      return JSON.stringify({ type, rank, entries, batch, confirms, asks });
+      let text = `{"type":"reports","rank":${message.rank},"entries":[${message.entries.map(reportText).join()}]`;
+      for (const name of reportsNumbers)
+        if (message[name] !== undefined) text += `,"${name}":${message[name]}`;
+      return `${text}}`;
     }
     case 'abort':
       return JSON.stringify({ type: 'abort', reason: message.reason });
@@ -254,20 +252,23 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
   const { line } = value;
   if (line !== undefined && (typeof line !== 'string' || parseLine(line) === null))
     return badField('hello', 'line');
-  const ids = { grove_id, our_seq, our_payload_hash, our_fingerprint };
-  const wishes = {
-    ...pushOf(push),
-    ...(value.patches === true ? { patches: true } : {}),
-    ...(line === undefined ? {} : { line }),
-    ...(value.reports === true ? { reports: true } : {}),
+  const hello: Writable<HelloMessage> = {
+    type: 'hello',
+    grove_id,
+    our_seq,
+    our_payload_hash,
+    our_fingerprint,
+    our_role,
+    protocol_version,
+    nonce,
   };
-  return { ok: true, value: { type: 'hello', ...ids, our_role, protocol_version, nonce, ...wishes } };
-}
-
-// g[impl message.push]
-/** An unknown push mode counts as none, and the peer is sent whole payloads. */
-function pushOf(push: string | undefined): { push?: PushMode } {
-  return push === 'version' || push === 'hello' ? { push } : {};
+  // g[impl message.push]
+  // An unknown push mode counts as none, and the peer is sent whole payloads.
+  if (push === 'version' || push === 'hello') hello.push = push;
+  if (value.patches === true) hello.patches = true;
+  if (line !== undefined) hello.line = line;
+  if (value.reports === true) hello.reports = true;
+  return { ok: true, value: hello };
 }
 
 function readVersion(value: JsonObject): Read<VersionMessage | PatchMessage> {
@@ -324,7 +325,8 @@ function isNamedAddress(value: Json): boolean {
 }
 
 // g[impl message.reports]
-function readReports({ rank, entries, ...numbers }: JsonObject): Read<ReportsMessage> {
+function readReports(value: JsonObject): Read<ReportsMessage> {
+  const { rank, entries } = value;
   if (typeof rank !== 'number' || rank < 0 || rank > reportRankMax) return badField('reports', 'rank');
   if (!Array.isArray(entries) || entries.length > reportsEntriesMax) return badField('reports', 'entries');
   const read: Report[] = [];
@@ -333,14 +335,14 @@ function readReports({ rank, entries, ...numbers }: JsonObject): Read<ReportsMes
     if (report === null) return badField('reports', 'entries');
     read.push(report);
   }
-  const counts: { batch?: number; confirms?: number; asks?: number } = {};
-  for (const name of ['batch', 'confirms', 'asks'] as const) {
-    const count = numbers[name];
+  const message: Writable<ReportsMessage> = { type: 'reports', rank, entries: read };
+  for (const name of reportsNumbers) {
+    const count = value[name];
     if (count === undefined) continue;
     if (typeof count !== 'number' || count < 0) return badField('reports', name);
-    counts[name] = count;
+    message[name] = count;
   }
-  return { ok: true, value: { type: 'reports', rank, entries: read, ...counts } };
+  return { ok: true, value: message };
 }
 
 function readAbort(value: JsonObject): Read<AbortMessage> {

@@ -1,5 +1,5 @@
 /** Checks whether a value fits the kind of a param. */
-import { utf8Length } from './canonical.ts';
+import { utf8Length } from './bytes.ts';
 import { paramValueBytesMax } from './limits.ts';
 import { isWellFormed } from './names.ts';
 import type { ParamKind } from './types.ts';

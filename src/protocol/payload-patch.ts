@@ -2,14 +2,14 @@
  * Encodes a payload as a patch of the previous one. A change of one param then fits one datagram, whatever the
  * number of members. Offsets count bytes of the canonical form.
  */
-import { canonicalText, utf8Length } from './canonical.ts';
+import { allocateBytes, joinBytes, utf8Bytes, utf8Length } from './bytes.ts';
+import { canonicalText } from './canonical.ts';
 import { type PayloadLimits, payloadLimits, payloadSplicesMax } from './limits.ts';
 import { isObject } from './payload.ts';
 import { readCanonicalObject } from './read-canonical.ts';
 import { parseStrictJson } from './strict-json.ts';
 import type { Json, Splice } from './types.ts';
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 const quote = 0x22;
@@ -46,19 +46,12 @@ export function applySplices(
   let kept = 0;
   for (const [at, removed, text] of splices) {
     if (at < kept || at + removed > base.length) return null;
-    pieces.push(base.subarray(kept, at), encoder.encode(text));
+    pieces.push(base.subarray(kept, at), utf8Bytes(text));
     kept = at + removed;
   }
   pieces.push(base.subarray(kept));
   const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  if (length > payloadBytesMax) return null;
-  const patched = new Uint8Array(length);
-  let filled = 0;
-  for (const piece of pieces) {
-    patched.set(piece, filled);
-    filled += piece.length;
-  }
-  return patched;
+  return length > payloadBytesMax ? null : joinBytes(pieces);
 }
 
 type JsonObject = { readonly [key: string]: Json };
@@ -116,7 +109,7 @@ function readWhole(canonical: Uint8Array, limits: PayloadLimits): JsonObject | n
 
 /** Name and value of one field, read as an object of its own. */
 function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, Json] | null {
-  const object = new Uint8Array(text.length + 2);
+  const object = allocateBytes(text.length + 2);
   object[0] = openBrace;
   object.set(text, 1);
   object[text.length + 1] = closeBrace;

@@ -4,7 +4,8 @@
  */
 
 import { assert } from './assert.ts';
-import { canonicalBytes, utf8Length } from './canonical.ts';
+import { utf8Length } from './bytes.ts';
+import { canonicalBytes } from './canonical.ts';
 import { fingerprintOfKey } from './keys.ts';
 import {
   integerMax,

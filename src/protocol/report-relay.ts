@@ -3,13 +3,14 @@
  * it took: its rank. Reports of members go the other way, each node handing them to a neighbour of lower rank, so that
  * they never travel in a circle. One function from state and event to state and outputs, without clock, randomness or IO.
  */
-import { ByFingerprint } from './by-fingerprint.ts';
-import { utf8Length } from './canonical.ts';
+import { ByFingerprint, recordWith } from './by-fingerprint.ts';
+import { utf8Length } from './bytes.ts';
 import { leaderLinksMin } from './dialling/dial-limits.ts';
 import { reportLostMax, reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from './limits.ts';
 import { isListed } from './member-list.ts';
 import { travelMsMax } from './member-standing.ts';
-import type { LostMember, Report, ReportsMessage, Version } from './types.ts';
+import { reportText } from './report.ts';
+import type { LostMember, Report, ReportsMessage, Version, Writable } from './types.ts';
 
 /** The newest report of a member. */
 export interface KnownReport {
@@ -129,9 +130,9 @@ export type RelayEvent =
       readonly repeated: readonly string[];
       readonly recounting?: readonly string[];
       readonly now: number;
-      readonly batch?: number;
-      readonly confirms?: number;
-      readonly asks?: number;
+      readonly batch?: number | undefined;
+      readonly confirms?: number | undefined;
+      readonly asks?: number | undefined;
     }
   /** Our own; null: there is nothing new to say. */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
@@ -216,11 +217,11 @@ export function handleInRelay(
 
 /** One event on its way through the rules: replaces what changes of the state and collects the outputs. */
 class Turn {
-  readonly state: { -readonly [Field in keyof RelayState]: RelayState[Field] };
+  readonly state: Writable<RelayState>;
   readonly outputs: RelayOutput[] = [];
 
   constructor(state: RelayState) {
-    this.state = { ...state };
+    this.state = copyOfState(state);
   }
 
   take(event: RelayEvent): void {
@@ -374,8 +375,15 @@ class Turn {
 
   #greet({ linkId, fingerprint, readsReports }: Extract<RelayEvent, { type: 'link.greeted' }>): void {
     const link: RelayLink = {
-      ...{ linkId, fingerprint, readsReports, leaderCount: 0, rank: 0, seq: 0 },
-      ...{ batches: 0, unconfirmed: null, isSilent: false },
+      linkId,
+      fingerprint,
+      readsReports,
+      leaderCount: 0,
+      rank: 0,
+      seq: 0,
+      batches: 0,
+      unconfirmed: null,
+      isSilent: false,
     };
     this.state.links = [...this.state.links, link];
     if (this.state.lost.some(({ fp }) => fp === fingerprint)) {
@@ -388,7 +396,7 @@ class Turn {
 
   #noteClaim({ linkId, seq }: Extract<RelayEvent, { type: 'link.claimed' }>): void {
     if (!this.state.links.some((link) => link.linkId === linkId && link.seq < seq)) return;
-    this.state.links = this.state.links.map((link) => (link.linkId === linkId ? { ...link, seq } : link));
+    this.#change(linkId, { seq });
   }
 
   // g[impl report.lost-links]
@@ -595,7 +603,7 @@ class Turn {
 
   #change(linkId: string, changes: Partial<RelayLink>): void {
     this.state.links = this.state.links.map((link) =>
-      link.linkId === linkId ? { ...link, ...changes } : link,
+      link.linkId === linkId ? Object.assign(copyOfLink(link), changes) : link,
     );
   }
 
@@ -635,7 +643,8 @@ class Turn {
       const authors = outbox.slice(taken, taken + reportsEntriesMax);
       const entries = fillLine(authors.map((author) => known.get(author)?.report));
       taken += entries.length;
-      const counts = Object.fromEntries(
+      const counts = recordWith(
+        {},
         entries.map(({ count }, index): [string, number] => [authors[index] ?? '', count]),
       );
       const batch = batches + handed.length + 1;
@@ -678,6 +687,7 @@ class Turn {
    * the reports on to this very node.
    */
   #takeBack(authors: readonly string[]): void {
+    if (authors.length === 0) return;
     const back = new Set(authors);
     const isBack = (author: string) => back.has(author);
     if (this.state.handed.some(({ counts }) => Object.keys(counts).some(isBack))) this.#forgetHanded(isBack);
@@ -686,7 +696,7 @@ class Turn {
   #forgetHanded(isGone: (author: string, count: number) => boolean): void {
     this.state.handed = this.state.handed.map((batch) => {
       const counts = Object.entries(batch.counts).filter(([author, count]) => !isGone(author, count));
-      return { ...batch, counts: Object.fromEntries(counts) };
+      return { ...batch, counts: recordWith({}, counts) };
     });
   }
 
@@ -796,9 +806,8 @@ function isNearer(
 }
 
 function saysTheSame(one: Report, other: Report): boolean {
-  const gist = ({ seq, apps, problems }: Report) =>
-    JSON.stringify([seq, apps.failing, apps.waiting, problems]);
-  return gist(one) === gist(other);
+  const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
+  return one.seq === other.seq && hasSameApps && one.problems.join() === other.problems.join();
 }
 
 function withMore(some: readonly string[], more: readonly string[]): readonly string[] {
@@ -813,9 +822,48 @@ function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
   let bytes = envelopeBytes;
   for (const report of reports) {
     if (report === undefined) continue;
-    bytes += utf8Length(JSON.stringify(report)) + 1;
+    bytes += utf8Length(reportText(report)) + 1;
     if (bytes > shortLineBytesMax) break;
     entries.push(report);
   }
   return entries;
+}
+
+/** Names every field, because V8 copies an object with `...` many times slower once that object is itself such a copy. */
+function copyOfState(state: RelayState): Writable<RelayState> {
+  return {
+    fingerprint: state.fingerprint,
+    standing: state.standing,
+    links: state.links,
+    known: state.known,
+    rank: state.rank,
+    lost: state.lost,
+    isDegraded: state.isDegraded,
+    outbox: state.outbox,
+    isSending: state.isSending,
+    handed: state.handed,
+    ways: state.ways,
+    isWatching: state.isWatching,
+    askedCount: state.askedCount,
+    unsaved: state.unsaved,
+    owes: state.owes,
+    isPaced: state.isPaced,
+    restMs: state.restMs,
+    telling: state.telling,
+    told: state.told,
+  };
+}
+
+function copyOfLink(link: RelayLink): Writable<RelayLink> {
+  return {
+    linkId: link.linkId,
+    fingerprint: link.fingerprint,
+    readsReports: link.readsReports,
+    leaderCount: link.leaderCount,
+    rank: link.rank,
+    seq: link.seq,
+    batches: link.batches,
+    unconfirmed: link.unconfirmed,
+    isSilent: link.isSilent,
+  };
 }

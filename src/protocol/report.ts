@@ -3,7 +3,8 @@
  * lost. The author signs the report, so any member may forward it. Every member can read it, so it holds codes and
  * numbers but no names, values or addresses.
  */
-import { canonicalBytes, utf8Length } from './canonical.ts';
+import { utf8Length } from './bytes.ts';
+import { canonicalBytes } from './canonical.ts';
 import { isHex } from './hex.ts';
 import { publicKeyRefusal } from './keys.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from './limits.ts';
@@ -25,7 +26,7 @@ export function signReport(
   const { groveId: grove_id, at, count } = about;
   const said = { grove_id, key: signer.publicKey, seq, hash, at, count, lost, apps, problems };
   const signature = signBytes(signatureDomains.report, canonicalBytes(said as unknown as Json), signer);
-  return { ...said, signature };
+  return Object.assign(said, { signature });
 }
 
 /** The signed bytes: the canonical form of all parsed fields except the signature. */
@@ -48,7 +49,19 @@ export function readReport(value: Json): Report | null {
     return null;
   if (!isObject(apps) || ![apps.followed, apps.waiting, apps.failing].every(isCount)) return null;
   // The canonical form has the same fields in another order, and so the same length.
-  return utf8Length(JSON.stringify(value)) <= reportBytesMax ? (value as unknown as Report) : null;
+  const report = value as unknown as Report;
+  return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
+}
+
+const texts = new WeakMap<Report, string>();
+
+/** The report as JSON. It is printed once, to be measured, handed on and stored. */
+export function reportText(report: Report): string {
+  const known = texts.get(report);
+  if (known !== undefined) return known;
+  const text = JSON.stringify(report);
+  texts.set(report, text);
+  return text;
 }
 
 function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {

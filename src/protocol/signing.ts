@@ -2,6 +2,7 @@
  * Builds the bytes to hash and sign: a domain, a zero byte, and the canonical bytes. A signature made for one domain
  * is invalid in another.
  */
+import { joinBytes } from './bytes.ts';
 import { canonicalBytes } from './canonical.ts';
 import { sha256Hex } from './hash.ts';
 import type { Json, SignedPayload } from './types.ts';
@@ -38,15 +39,13 @@ export interface PayloadDigest {
   readonly hash: string;
 }
 
-const encoder = new TextEncoder();
+const prefixes = new Map<SignatureDomain, Uint8Array>();
 
 // g[impl payload.signed-bytes]
 export function signedBytes(domain: SignatureDomain, canonical: Uint8Array): Uint8Array {
-  const prefix = encoder.encode(domain);
-  const bytes = new Uint8Array(prefix.length + canonical.length);
-  bytes.set(prefix);
-  bytes.set(canonical, prefix.length);
-  return bytes;
+  const prefix = prefixes.get(domain) ?? new TextEncoder().encode(domain);
+  prefixes.set(domain, prefix);
+  return joinBytes([prefix, canonical]);
 }
 
 // g[impl payload.hash]

@@ -4,18 +4,17 @@
  */
 import { timestampCharactersMax } from './limits.ts';
 
-const pattern = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:\.\d+)?Z$/;
+/** Without the 24th hour, which the platform would take for the next day. */
+const pattern = /^\d{4}-\d{2}-\d{2}T(?:[01]\d|2[0-3]):\d{2}:\d{2}(?:\.\d+)?Z$/;
 
 /** Milliseconds since the Unix epoch, or null when the text is not a real moment in UTC. */
 export function parseTimestamp(text: string): number | null {
-  if (text.length > timestampCharactersMax) return null;
-  const seconds = pattern.exec(text)?.[1];
-  if (seconds === undefined) return null;
+  if (text.length > timestampCharactersMax || !pattern.test(text)) return null;
   const milliseconds = Date.parse(text);
-  // Printing it back catches the 30th of February and the 24th hour, which the platform rolls over.
-  if (Number.isNaN(milliseconds) || new Date(milliseconds).toISOString().slice(0, 19) !== seconds)
-    return null;
-  return milliseconds;
+  if (Number.isNaN(milliseconds)) return null;
+  // The platform rolls the 30th of February over into March.
+  const day = Number(text.slice(8, 10));
+  return day <= 28 || new Date(milliseconds).getUTCDate() === day ? milliseconds : null;
 }
 
 /** Caches the text of the last second, because many timestamps fall into the same one. */

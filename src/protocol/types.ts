@@ -385,3 +385,6 @@ export type HistoryChange =
       readonly old_value: string | null;
       readonly new_value: string | null;
     };
+
+/** An object while it is being built, before others see it. */
+export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] };

@@ -1,5 +1,6 @@
 /** `grove_reports`: the newest report of each member, kept for the next start. */
 import type { GroveStore, ReportRow } from '../ports/store.ts';
+import { reportText } from '../protocol/index.ts';
 import type { Report } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
@@ -48,7 +49,7 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
     keepReports: (rows) => {
       relaxed.write(() => {
         for (const { fingerprint, report, heardAt, since } of rows) {
-          const reportJson = JSON.stringify(report);
+          const reportJson = reportText(report);
           upsert.run({ fingerprint, count: report.count, reportJson, heardAt, since });
         }
       });

@@ -4,6 +4,7 @@
  * then hints (the newest first).
  */
 import { normaliseAddress } from '../address.ts';
+import { recordWith } from '../by-fingerprint.ts';
 import { normalisePeerAddress } from '../named-address.ts';
 import {
   configuredPerPeerMax,
@@ -96,7 +97,7 @@ export function savedRow(fingerprint: string, row: BookRow): SavedRow {
 }
 
 export function changeRow(book: Book, fingerprint: string, changes: Partial<BookRow>): Book {
-  return { ...book, [fingerprint]: { ...(book[fingerprint] ?? emptyRow), ...changes } };
+  return recordWith(book, [[fingerprint, { ...(book[fingerprint] ?? emptyRow), ...changes }]]);
 }
 
 // g[impl hint.proven]

@@ -2,6 +2,7 @@
  * Checks that no node forwards a forged report, and that the leader never replaces a member's report by an older one.
  * Once faults are over, the leader has the newest report of every running member.
  */
+import { reportText } from '../../protocol/index.ts';
 import type { Report } from '../../protocol/types.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -26,7 +27,7 @@ export function reportsAreGenuine(): Check {
     sent: (world, node, message) => {
       if (message.type !== 'reports' || node.lies !== null) return;
       for (const report of message.entries) {
-        const text = JSON.stringify(report);
+        const text = reportText(report);
         if (report.key === node.signer.publicKey) said.add(text);
         else if (!said.has(text) && !isLiar(world, report))
           world.violate(name, node, `passes on a report that ${authorOf(world, report)} never made`);
@@ -39,9 +40,10 @@ export function reportsAreGenuine(): Check {
       const isSame = before !== null && before.leader === node && before.starts === node.starts;
       const earlier = isSame && before !== null ? before.known : null;
       before = { leader: node, starts: node.starts, known };
-      const older = [...known].find(
-        ([author, { report }]) => report.count < (earlier?.get(author)?.report.count ?? 0),
-      );
+      if (earlier === null) return null;
+      const older = known
+        .changedSince(earlier)
+        .find(([author, { report }]) => report.count < (earlier.get(author)?.report.count ?? 0));
       return older === undefined ? null : `took an older report of ${world.byFingerprint(older[0])?.name}`;
     },
     atEnd: (world) => unheard(world).map((detail) => ({ node: world.leader, detail })),

@@ -7,8 +7,6 @@ import { createNodeSigner, createVerifier } from '../../keys/index.ts';
 import type { Signer } from '../../ports/index.ts';
 import { fingerprintOfKey } from '../../protocol/index.ts';
 
-/** Signatures whose verdict is kept. */
-const verdictsMax = 4_096;
 /** DER of a PKCS#8 Ed25519 key, up to the 32 bytes of its seed (RFC 8410). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex');
 
@@ -33,35 +31,20 @@ export function simulatedSigner(name: string, verdicts: SignatureVerdicts): Sign
   };
 }
 
-/**
- * Caches the result of each signature verification by signature, key and the SHA-256 of the signed bytes, which
- * determine the result completely.
- */
+/** Caches the verdict on signed bytes that many nodes share. The signer port promises that such bytes never change. */
 export class SignatureVerdicts {
   /** Signatures that were really verified. */
   verified = 0;
   readonly #verify = createVerifier();
-  readonly #known = new Map<string, boolean>();
-  readonly #digests = new WeakMap<Uint8Array, string>();
+  readonly #known = new WeakMap<Uint8Array, { signature: string; publicKey: string; isValid: boolean }>();
 
   verify(signature: string, message: Uint8Array, publicKey: string): boolean {
-    const asked = `${signature} ${publicKey} ${this.#digestOf(message)}`;
-    const known = this.#known.get(asked);
-    if (known !== undefined) return known;
-    const verdict = this.#verify(signature, message, publicKey);
+    const known = this.#known.get(message);
+    if (known?.signature === signature && known.publicKey === publicKey) return known.isValid;
+    const isValid = this.#verify(signature, message, publicKey);
     this.verified += 1;
-    if (this.#known.size >= verdictsMax) this.#known.delete(this.#known.keys().next().value ?? '');
-    this.#known.set(asked, verdict);
-    return verdict;
-  }
-
-  /** Bytes that many nodes share are hashed once. Nobody changes them: the port's promise. */
-  #digestOf(message: Uint8Array): string {
-    const known = this.#digests.get(message);
-    if (known !== undefined) return known;
-    const digest = createHash('sha256').update(message).digest('hex');
-    this.#digests.set(message, digest);
-    return digest;
+    this.#known.set(message, { signature, publicKey, isValid });
+    return isValid;
   }
 }
 

@@ -18,6 +18,8 @@ import type {
   Json,
   PatchMessage,
   Payload,
+  Report,
+  ReportsMessage,
   Verdict,
   VersionMessage,
 } from '../../protocol/types.ts';
@@ -134,15 +136,47 @@ function isSameHello(one: HelloMessage, other: HelloMessage): boolean {
   );
 }
 
+/** A report is parsed on its first link. The nodes that hand it on unchanged share that result. */
+class ReportLines {
+  readonly #work: PayloadWork;
+  readonly #parsed = new WeakSet<Report>();
+
+  constructor(work: PayloadWork) {
+    this.#work = work;
+  }
+
+  /** What parsing the line gives. The line was encoded from this message. */
+  verdictOn(line: Uint8Array, message: ReportsMessage): MessageVerdict {
+    const fresh = message.entries.filter((report) => !this.#parsed.has(report));
+    const isAllFresh = fresh.length === message.entries.length;
+    const verdict = this.#work.parseMessage(
+      isAllFresh ? line : this.#work.encodeMessage({ ...message, entries: fresh }),
+    );
+    if (!verdict.ok || verdict.value.type !== 'reports') return verdict;
+    const read = verdict.value.entries;
+    for (const report of read) this.#parsed.add(report);
+    if (isAllFresh) return verdict;
+    const entries = message.entries.map((report) => read[fresh.indexOf(report)] ?? report);
+    return { ok: true, value: { ...verdict.value, entries } };
+  }
+}
+
 function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
   const parsed = new WeakMap<Uint8Array, MessageVerdict>();
   const patched = new WeakMap<PatchMessage, VersionMessage | null>();
   const told = new WeakMap<object, Uint8Array>();
+  const signed = new WeakMap<Report, Uint8Array>();
+  const reports = new ReportLines(work);
   const hellos = new HelloLines();
   const lines = new WeakMap<Uint8Array, Map<string, Uint8Array>>();
   const diffs = new WeakMap<Payload, WeakMap<Payload, PayloadDiff>>();
   return {
     limits: work.limits,
+    reportSignedBytes: (report) => {
+      const bytes = signed.get(report) ?? work.reportSignedBytes(report);
+      signed.set(report, bytes);
+      return bytes;
+    },
     parseMessage: (line) => {
       const known = parsed.get(line);
       if (known !== undefined) return known;
@@ -155,6 +189,11 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
       if (message.type === 'peers') {
         const line = told.get(message.entries) ?? plainWork.encodeMessage(message);
         told.set(message.entries, line);
+        return line;
+      }
+      if (message.type === 'reports') {
+        const line = plainWork.encodeMessage(message);
+        parsed.set(line, reports.verdictOn(line, message));
         return line;
       }
       return message.type === 'hello' ? hellos.lineOf(message) : plainWork.encodeMessage(message);

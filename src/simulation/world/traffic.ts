@@ -101,7 +101,7 @@ export class Traffic {
 }
 
 function numbersOf({ batch, confirms, asks }: ReportsMessage): string {
-  return Object.entries({ batch, confirms, asks })
-    .map(([name, number]) => (number === undefined ? '' : ` ${name}=${number}`))
-    .join('');
+  const named = (name: string, number: number | undefined) =>
+    number === undefined ? '' : ` ${name}=${number}`;
+  return named('batch', batch) + named('confirms', confirms) + named('asks', asks);
 }

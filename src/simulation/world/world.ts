@@ -4,7 +4,7 @@
  */
 
 import type { GroveEvent } from '../../../machines/grove-events.ts';
-import { assert } from '../../protocol/index.ts';
+import { assert, ByFingerprint } from '../../protocol/index.ts';
 import type { GroveMessage, Version } from '../../protocol/types.ts';
 import { isNewerByTheRules } from '../checks/order-of-the-rules.ts';
 import { calmConditions, type NetworkConditions } from './conditions.ts';
@@ -311,14 +311,22 @@ export class World implements NodeWorld {
   #lookAtReports(): void {
     const known = knownReports(this.leader);
     if (known === this.#reports) return;
+    const changed = known.changedSince(this.#reports);
+    const added = changed.filter(([fingerprint]) => !this.#reported.has(fingerprint));
+    // Another leader, or one that forgot members, has other reports altogether.
+    const isContinued = this.#reported.size + added.length === known.size;
+    if (!isContinued) this.#reported.clear();
+    for (const [fingerprint, { report }] of isContinued ? changed : known)
+      this.#reported.set(fingerprint, report.seq);
     this.#reports = known;
-    const others = [...known].filter(([fingerprint]) => fingerprint !== this.leader.fingerprint);
-    this.spreads.reported(
-      others.map(([, { report }]) => report.seq),
-      this.time.now,
-    );
+    const numbers = [...this.#reported.values()];
+    const own = this.#reported.get(this.leader.fingerprint);
+    if (own !== undefined) numbers.splice(numbers.indexOf(own), 1);
+    this.spreads.reported(numbers, this.time.now);
   }
-  #reports: ReturnType<typeof knownReports> | null = null;
+  #reports: ReturnType<typeof knownReports> = ByFingerprint.of([]);
+  /** By author, the version in each of `#reports`. */
+  readonly #reported = new Map<string, number>();
 
   #look(number: number): void {
     if (number === this.leader.number) this.#lookAtReports();

@@ -1,0 +1,51 @@
+/**
+ * Short arrays of bytes, cut from shared blocks. An array with memory of its own costs a call of the system's allocator and
+ * work for the garbage collector, which is more than filling it. Never for secrets: `buffer` shows the whole block.
+ */
+
+const blockBytes = 16_384;
+/** Longer arrays get memory of their own. */
+const sharedBytesMax = blockBytes / 4;
+
+const encoder = new TextEncoder();
+let block = new ArrayBuffer(0);
+let used = 0;
+
+/** Zeroed bytes that no other array overlaps. */
+export function allocateBytes(length: number): Uint8Array {
+  if (length > sharedBytesMax) return new Uint8Array(length);
+  if (used + length > block.byteLength) {
+    block = new ArrayBuffer(blockBytes);
+    used = 0;
+  }
+  used += length;
+  return new Uint8Array(block, used - length, length);
+}
+
+/** A copy of the pieces, one after the other. */
+export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
+  let length = 0;
+  for (const piece of pieces) length += piece.length;
+  const joined = allocateBytes(length);
+  let filled = 0;
+  for (const piece of pieces) {
+    joined.set(piece, filled);
+    filled += piece.length;
+  }
+  return joined;
+}
+
+export function utf8Bytes(text: string): Uint8Array {
+  if (text.length > sharedBytesMax || !isAscii(text)) return encoder.encode(text);
+  const bytes = allocateBytes(text.length);
+  encoder.encodeInto(text, bytes);
+  return bytes;
+}
+
+export function utf8Length(text: string): number {
+  return isAscii(text) ? text.length : encoder.encode(text).length;
+}
+
+function isAscii(text: string): boolean {
+  return !/[\u0080-\uffff]/.test(text);
+}
