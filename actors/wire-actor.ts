@@ -53,14 +53,10 @@ export function wireActor(parts: GroveParts) {
     wires.set(link.id, sendOrHold);
     const pass = (event: WireToPeer) => {
       tell(event);
-      if (event.type !== 'hello' && event.type !== 'version') return;
+      if (hasGreeted || event.type !== 'hello') return;
+      hasGreeted = true;
       const { id: linkId, fingerprint } = link;
-      if (event.type === 'hello' && !hasGreeted) {
-        hasGreeted = true;
-        toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
-      }
-      const seq = event.type === 'hello' ? event.our_seq : event.payload.seq;
-      if (hasGreeted && typeof seq === 'number') toReports({ type: 'link.claimed', linkId, seq });
+      toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
     };
 
     link.open({

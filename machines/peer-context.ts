@@ -42,5 +42,5 @@ export interface PeerStep {
 export const nothing: PeerStep = { changes: {}, effects: [] };
 
 export function initialPeerContext(input: PeerInput): PeerContext {
-  return { ...input, hello: null, aborted: null, closing: { code: 0, reason: '' }, end: null };
+  return { hello: null, aborted: null, closing: { code: 0, reason: '' }, end: null, ...input };
 }

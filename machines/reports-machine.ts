@@ -2,7 +2,7 @@
  * The reports of members as an actor: makes this node's own, keeps the newest of each member, and hands them on towards
  * the leader. Its decisions are `src/protocol/report-relay.ts`; here they meet timers, keys, links and the store.
  */
-import { setup } from 'xstate';
+import { type AnyActorRef, setup } from 'xstate';
 import {
   handleInRelay,
   initialRelay,
@@ -10,7 +10,9 @@ import {
   type RelayOutput,
   type RelayStanding,
   type RelayState,
+  type TreeState,
 } from '../src/protocol/index.ts';
+import { treeName } from './actor-of-node.ts';
 import type { ReportsHeard } from './report-events.ts';
 import { unprovidedAction } from './unprovided.ts';
 
@@ -49,12 +51,13 @@ const base = setup({
   },
 });
 
-const handle = base.enqueueActions(({ context, event, enqueue }) => {
+const handle = base.enqueueActions(({ context, event, system, enqueue }) => {
   if (event.type === 'reports.heard') {
     enqueue({ type: 'verifyReports', params: { heard: event, relay: context } });
     return;
   }
-  const { state: relay, outputs } = handleInRelay(context, event);
+  const told = event.type === 'relay.due' ? { type: event.type, holdings: treeOf(system)?.links } : event;
+  const { state: relay, outputs } = handleInRelay(context, told);
   enqueue.assign(relay);
   for (const output of outputs) {
     switch (output.do) {
@@ -75,6 +78,11 @@ const handle = base.enqueueActions(({ context, event, enqueue }) => {
     }
   }
 });
+
+/** The tree alone keeps track of the version that each peer holds. Undefined while it is being replaced. */
+function treeOf(system: AnyActorRef['system']): TreeState | undefined {
+  return system.get(treeName)?.getSnapshot().context;
+}
 
 /** A member sends its first report right after the start. */
 const begin = base.enqueueActions(({ event, enqueue }) => {

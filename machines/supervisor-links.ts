@@ -48,8 +48,17 @@ export function greetPeer(context: SupervisorContext, event: LinkAccepted | Link
   const { ownFingerprint, boot } = context.input;
   const { groveId = null, leaderFingerprint = '' } = context.standing ?? context.join?.pin ?? {};
   const joins = context.standing === null;
-  const link = { linkId, fingerprint, direction, address };
-  const input = { ...link, ownFingerprint, boot, groveId, leaderFingerprint, joins };
+  const input = {
+    linkId,
+    fingerprint,
+    direction,
+    address,
+    ownFingerprint,
+    boot,
+    groveId,
+    leaderFingerprint,
+    joins,
+  };
   return {
     changes: { links: { ...context.links, [linkId]: record }, linksMade: order },
     effects: [

@@ -6,7 +6,7 @@
  * transitions of an inspected system, because inspectors need its microsteps and the senders of events.
  */
 import type { AnyActorScope, AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate';
-import { MachineRoutes } from './routes.ts';
+import { MachineRoutes, type Route } from './routes.ts';
 import { Step } from './step.ts';
 
 type System = AnyActorScope['system'];
@@ -54,17 +54,21 @@ function stepDirectly(
   const candidates = from?.on(event.type) ?? null;
   if (from === null || candidates === null || snapshot.status !== 'active') return null;
   const step = new Step(snapshot, event, scope);
-  const passes = (guard: (step: Step) => boolean) => guard(step);
-  const route = candidates.find(({ guard }) => passes(guard));
+  const route = firstOpen(candidates, step);
   if (route?.actions === null) return null;
   for (const action of route?.actions ?? []) {
     action(step);
     if (step.isGivenUp) return null;
   }
   const to = route === undefined || route.target === from.blank.value ? from : routes.of(route.target);
-  if (to === null || to.eventless.some(passes)) return null;
+  if (to === null || firstOpen(to.eventless, step) !== undefined) return null;
   step.carryOut();
   if (to === from && step.context === snapshot.context) return snapshot;
   const { children, historyValue } = snapshot;
   return { ...to.blank, context: step.context, children, historyValue };
+}
+
+function firstOpen(routes: readonly Route[], step: Step): Route | undefined {
+  for (const route of routes) if (route.guard(step)) return route;
+  return undefined;
 }

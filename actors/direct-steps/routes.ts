@@ -13,7 +13,7 @@ import type {
 } from 'xstate';
 import { type StepAction, stepActionOf } from './step.ts';
 
-export type Guard = (args: { readonly context: MachineContext; readonly event: EventObject }) => boolean;
+type Guard = (args: { readonly context: MachineContext; readonly event: EventObject }) => boolean;
 
 export interface Route {
   readonly guard: Guard;
@@ -49,8 +49,7 @@ export class MachineRoutes {
 class StateRoutes {
   /** A snapshot in this state, without context and children. */
   readonly blank: AnyMachineSnapshot;
-  /** Guards of the eventless transitions. */
-  readonly eventless: readonly Guard[];
+  readonly eventless: readonly Route[];
   readonly #machine: AnyStateMachine;
   readonly #innermost: AnyStateNode;
   /** The state and its ancestors, innermost first. */
@@ -63,9 +62,7 @@ class StateRoutes {
     for (let node: AnyStateNode | undefined = innermost; node !== undefined; node = node.parent)
       this.#nodes.push(node);
     this.blank = machine.resolveState({ value, context: {} });
-    this.eventless = this.#nodes
-      .flatMap((node) => node.always ?? [])
-      .map((way) => this.#guardOf(way) ?? always);
+    this.eventless = this.#nodes.flatMap((node) => node.always ?? []).map((way) => this.#routeOf(way));
   }
 
   /** The routes in the order in which their guards are asked. Null for XState's own events, whose types name actors. */

@@ -49,6 +49,17 @@ export function stepActionOf(machine: AnyStateMachine, written: unknown): StepAc
   return Object.keys(action).length === 0 ? (step) => step.call(action, params) : null;
 }
 
+type Effect =
+  | { readonly do: 'send'; readonly target: AnyActorRef; readonly event: EventObject }
+  | {
+      readonly do: 'schedule';
+      readonly event: EventObject;
+      readonly delayMs: number;
+      readonly id: string | undefined;
+    }
+  | { readonly do: 'cancel'; readonly id: string }
+  | { readonly do: 'emit'; readonly event: EventObject };
+
 export class Step {
   context: MachineContext;
   readonly event: EventObject;
@@ -57,9 +68,9 @@ export class Step {
   readonly #snapshot: AnyMachineSnapshot;
   readonly #scope: AnyActorScope;
   /** Provided actions, which run before the actor takes its next snapshot. */
-  readonly #calls: (() => void)[] = [];
+  #calls: (() => void)[] | null = null;
   /** Events and timers, which follow after the next snapshot. */
-  readonly #effects: (() => void)[] = [];
+  #effects: Effect[] | null = null;
 
   constructor(snapshot: AnyMachineSnapshot, event: EventObject, scope: AnyActorScope) {
     this.context = snapshot.context;
@@ -69,8 +80,8 @@ export class Step {
   }
 
   carryOut(): void {
-    for (const call of this.#calls) call();
-    for (const effect of this.#effects) this.#scope.defer(effect);
+    if (this.#calls !== null) for (const call of this.#calls) call();
+    if (this.#effects !== null) this.#scope.defer(carryOutEffects.bind(null, this.#effects, this.#scope));
   }
 
   collect(collect: NonNullable<Implementation['collect']>, params: unknown): void {
@@ -87,7 +98,8 @@ export class Step {
   call(action: Implementation, params: unknown): void {
     const args = this.#args();
     const value = this.#value(params);
-    this.#calls.push(() => action(args, value));
+    this.#calls ??= [];
+    this.#calls.push(action.bind(null, args, value));
   }
 
   run(written: unknown): void {
@@ -111,31 +123,32 @@ export class Step {
       typeof named === 'string' ? this.#snapshot.children[named] : named;
     const sent = this.#value(event);
     if (target === undefined || options !== undefined) this.giveUp();
-    else this.#effects.push(() => target.send(sent));
+    else this.#add({ do: 'send', target, event: sent });
   }
 
   raise(event: Computed<EventObject>, { id, delay }: { id?: string; delay?: unknown } = {}): void {
-    const { self, system } = this.#scope;
     const { delays } = this.#snapshot.machine.implementations;
     const delayMs: unknown = this.#value(typeof delay === 'string' ? delays[delay] : delay);
     const raised = this.#value(event);
     if (typeof delayMs !== 'number') this.giveUp();
-    else this.#effects.push(() => system.scheduler.schedule(self, self, raised, delayMs, id));
+    else this.#add({ do: 'schedule', event: raised, delayMs, id });
   }
 
   cancel(id: Computed<string>): void {
-    const { self, system } = this.#scope;
-    const timer = this.#value(id);
-    this.#effects.push(() => system.scheduler.cancel(self, timer));
+    this.#add({ do: 'cancel', id: this.#value(id) });
   }
 
   emit(event: Computed<EventObject>): void {
-    const emitted = this.#value(event);
-    this.#effects.push(() => this.#scope.emit(emitted));
+    this.#add({ do: 'emit', event: this.#value(event) });
   }
 
   giveUp(): void {
     this.isGivenUp = true;
+  }
+
+  #add(effect: Effect): void {
+    if (this.#effects === null) this.#effects = [effect];
+    else this.#effects.push(effect);
   }
 
   #value<Value>(computed: Computed<Value>): Value {
@@ -147,6 +160,26 @@ export class Step {
   #args(): ActionArgs {
     const { self, system } = this.#scope;
     return { context: this.context, event: this.event, self, system };
+  }
+}
+
+function carryOutEffects(effects: readonly Effect[], scope: AnyActorScope): void {
+  const { self, system } = scope;
+  for (const effect of effects) {
+    switch (effect.do) {
+      case 'send':
+        effect.target.send(effect.event);
+        break;
+      case 'schedule':
+        system.scheduler.schedule(self, self, effect.event, effect.delayMs, effect.id);
+        break;
+      case 'cancel':
+        system.scheduler.cancel(self, effect.id);
+        break;
+      case 'emit':
+        scope.emit(effect.event);
+        break;
+    }
   }
 }
 

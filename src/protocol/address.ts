@@ -35,7 +35,7 @@ export function parseAddress(text: string, portMin = 1): Address | null {
   if (parts === null) return null;
   const port = Number(parts[3]);
   if (port < portMin || port > 65_535) return null;
-  if (parts[2] !== undefined) return fromIpv4(parseIpv4(parts[2]), port);
+  if (parts[2] !== undefined) return fromIpv4(parseIpv4(parts[2]), port, parts[2]);
   const groups = parseIpv6(parts[1] ?? '');
   return groups === null ? null : fromIpv6(groups, port);
 }
@@ -50,8 +50,8 @@ export function normaliseAddress(text: string): string | null {
   return address === null ? null : formatAddress(address);
 }
 
-function fromIpv4(octets: readonly number[] | null, port: number): Address | null {
-  return octets === null ? null : { family: 4, ip: octets.join('.'), port, kind: ipv4Kind(octets) };
+function fromIpv4(octets: readonly number[] | null, port: number, text?: string): Address | null {
+  return octets === null ? null : { family: 4, ip: text ?? octets.join('.'), port, kind: ipv4Kind(octets) };
 }
 
 function fromIpv6(groups: readonly number[], port: number): Address | null {
@@ -82,8 +82,9 @@ function ipv6Kind(groups: readonly number[]): AddressKind {
 
 /** Four decimal numbers without leading zeros, which some read as octal. */
 function parseIpv4(text: string): number[] | null {
-  if (!/^(?:(?:0|[1-9][0-9]{0,2})\.){3}(?:0|[1-9][0-9]{0,2})$/.test(text)) return null;
-  const octets = text.split('.').map(Number);
+  const parts = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/.exec(text);
+  if (parts === null) return null;
+  const octets = [Number(parts[1]), Number(parts[2]), Number(parts[3]), Number(parts[4])];
   return octets.every((octet) => octet <= 255) ? octets : null;
 }
 

@@ -170,13 +170,14 @@ function successionProblem(
 /** The payload as JSON: its seven fields and those about terms that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
   return {
-    grove_id: payload.grove_id,
-    seq: payload.seq,
+    // The fields stand in canonical order, which is quicker to print.
     created_at: payload.created_at,
+    grove_id: payload.grove_id,
     leader_fp: payload.leader_fp,
     members: payload.members.map(({ fp, label }) => ({ fp, label })),
-    params: payload.params.map(({ name, kind, value }) => ({ name, kind, value })),
+    params: payload.params.map(({ name, kind, value }) => ({ kind, name, value })),
     secrets: payload.secrets as unknown as Json,
+    seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
   };
 }

@@ -25,7 +25,8 @@ export function seedRandom(seed: number | string): RandomState {
 }
 
 /** Uniform over 0 … 2^32-1. */
-export function nextUint32([a, b, c, counter]: RandomState): Drawn<number> {
+export function nextUint32(state: RandomState): Drawn<number> {
+  const { 0: a, 1: b, 2: c, 3: counter } = state;
   const value = (a + b + counter) >>> 0;
   const rotated = ((c << 21) | (c >>> 11)) >>> 0;
   return [value, [(b ^ (b >>> 9)) >>> 0, (c + (c << 3)) >>> 0, (rotated + value) >>> 0, (counter + 1) >>> 0]];

@@ -27,8 +27,6 @@ export interface RelayLink {
   /** The count of the leader's report that the peer had last, and its rank then. */
   readonly leaderCount: number;
   readonly rank: number;
-  /** The newest version that the peer sent or announced. */
-  readonly seq: number;
   /** Number of the last batch that was handed on over this link. */
   readonly batches: number;
   /** The last batch that came over this link, until it is confirmed. */
@@ -90,6 +88,8 @@ export interface RelayState {
   /** The timer of our own report runs: until it is due, or until the next one may come. */
   readonly isPaced: boolean;
   readonly restMs: number;
+  /** `on`: publishes follow each other closely. `holding`: our own report is due, and waits for their end. */
+  readonly burst: 'none' | 'on' | 'holding';
   /** On the leader: its report went out lately, and whether there is a newer one by now. */
   readonly telling: 'idle' | 'resting' | 'owed' | 'asked';
   /** The leader's report that this node sent last. */
@@ -105,8 +105,6 @@ export type RelayEvent =
       readonly fingerprint: string;
       readonly readsReports: boolean;
     }
-  /** The peer sent or announced this version. */
-  | { readonly type: 'link.claimed'; readonly linkId: string; readonly seq: number }
   /** `lostAt`: the link broke, or the peer stops; null when it ended in good order. RFC 3339 UTC. */
   | {
       readonly type: 'link.gone';
@@ -136,9 +134,13 @@ export type RelayEvent =
     }
   /** Our own; null: there is nothing new to say. */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
-  | { readonly type: 'report.due' | 'relay.due' | 'watch.due' | 'pulse.due' | 'save.due' | 'telling.due' };
+  /** `holdings`: the newest version that each peer sent or announced, as the broadcast tree knows it. */
+  | { readonly type: 'relay.due'; readonly holdings?: Holdings | undefined }
+  | { readonly type: `${Exclude<RelayTimer, 'relay'>}.due` };
 
-export type RelayTimer = 'report' | 'relay' | 'watch' | 'pulse' | 'save' | 'telling';
+type Holdings = readonly { readonly linkId: string; readonly theirs: Version }[];
+
+export type RelayTimer = 'report' | 'pause' | 'burst' | 'relay' | 'watch' | 'pulse' | 'save' | 'telling';
 
 export type RelayOutput =
   | { readonly do: 'send'; readonly linkId: string; readonly message: ReportsMessage }
@@ -160,6 +162,10 @@ export const relayTimes = {
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,
+  /** A burst of publishes is over after this time without one; in a large grove after `restPerMember` for each member. */
+  pause: 500,
+  /** A burst holds a report back for this long at most, so that the leader hears of every publish within five seconds. */
+  burstMax: 2_750,
   /** The leader's report goes over every link of the grove, so it comes more seldom. */
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
@@ -201,6 +207,7 @@ export function initialRelay(input: {
     owes: null,
     isPaced: false,
     restMs: relayTimes.rest,
+    burst: 'none',
     telling: 'idle',
     told: null,
   };
@@ -244,9 +251,6 @@ class Turn {
       case 'link.greeted':
         this.#greet(event);
         break;
-      case 'link.claimed':
-        this.#noteClaim(event);
-        break;
       case 'link.gone':
         this.#lose(event.linkId, event.lostAt);
         break;
@@ -267,8 +271,12 @@ class Turn {
       case 'report.due':
         this.#comeToOwn();
         break;
+      case 'pause.due':
+      case 'burst.due':
+        this.#endBurst();
+        break;
       case 'relay.due':
-        this.#handOn();
+        this.#handOn(event.holdings);
         break;
       case 'watch.due':
         this.#watch();
@@ -295,7 +303,27 @@ class Turn {
     if (before?.leaderFingerprint !== standing.leaderFingerprint) this.#turnTo();
     if (before === null) this.#wait('pulse', relayTimes.afterStart);
     if (before === null || before.members !== standing.members) this.#forgetStrangers(standing.members);
+    if (before?.leaderFingerprint === standing.leaderFingerprint) this.#noteBurst(standing);
     this.#owe('publish');
+  }
+
+  // g[impl report.burst]
+  /** A publish soon after a report is likely to be followed by another, which would outdate the next report at once. */
+  #noteBurst({ members }: RelayStanding): void {
+    const { burst, isPaced, owes, restMs } = this.state;
+    if (burst === 'none') {
+      if (!isPaced || owes !== null || restMs > this.#shortRest) return;
+      this.state.burst = 'on';
+      this.#wait('burst', relayTimes.burstMax + this.#turnInWave());
+    }
+    const pauseMs = Math.max(relayTimes.pause, members.length * relayTimes.restPerMember);
+    this.#wait('pause', pauseMs + this.#turnInWave());
+  }
+
+  #endBurst(): void {
+    const { burst } = this.state;
+    this.state.burst = 'none';
+    if (burst === 'holding') this.#comeToOwn();
   }
 
   /** Another leader: ranks were those towards the one before. */
@@ -328,16 +356,19 @@ class Turn {
     if (isPaced && !isLongRest) return;
     this.state.isPaced = true;
     this.state.restMs = this.#shortRest;
-    this.#wait('report', why === 'publish' ? this.#turnAfterPublish() : relayTimes.afterChange);
+    this.#wait(
+      'report',
+      why === 'publish' ? relayTimes.afterPublish + this.#turnInWave() : relayTimes.afterChange,
+    );
   }
 
   // g[impl report.wave]
   /** The farthest members report first, and each nearer one adds its own report to those that it hands on. */
-  #turnAfterPublish(): number {
+  #turnInWave(): number {
     const { standing } = this.state;
     const ranks = ranksOf(standing?.members.length ?? 0);
     const rank = this.#direct === undefined ? (this.state.rank ?? ranks) : 1;
-    return relayTimes.afterPublish + Math.max(0, ranks - rank) * relayTimes.perRank;
+    return Math.max(0, ranks - rank) * relayTimes.perRank;
   }
 
   get #shortRest(): number {
@@ -348,6 +379,10 @@ class Turn {
     const { owes } = this.state;
     if (owes === null || this.state.standing === null) {
       this.state.isPaced = false;
+      return;
+    }
+    if (this.state.burst !== 'none') {
+      this.state.burst = 'holding';
       return;
     }
     this.state.owes = null;
@@ -380,7 +415,6 @@ class Turn {
       readsReports,
       leaderCount: 0,
       rank: 0,
-      seq: 0,
       batches: 0,
       unconfirmed: null,
       isSilent: false,
@@ -392,11 +426,6 @@ class Turn {
     }
     if (readsReports) this.#tellLeaderOver(link);
     if (this.state.outbox.length > 0) this.#handOnSoon();
-  }
-
-  #noteClaim({ linkId, seq }: Extract<RelayEvent, { type: 'link.claimed' }>): void {
-    if (!this.state.links.some((link) => link.linkId === linkId && link.seq < seq)) return;
-    this.#change(linkId, { seq });
   }
 
   // g[impl report.lost-links]
@@ -620,13 +649,13 @@ class Turn {
   }
 
   // g[impl report.relay]
-  #handOn(): void {
+  #handOn(holdings: Holdings | undefined): void {
     this.state.isSending = false;
     const { known } = this.state;
     this.state.outbox = this.state.outbox.filter((author) => known.get(author) !== undefined);
     if (this.state.outbox.length > 0) {
       this.#keepWatch();
-      const up = this.#up() ?? this.#stepBack();
+      const up = this.#up(holdings) ?? this.#stepBack();
       // They wait for a link over which the leader can be reached.
       if (up === undefined) return;
       this.#handTo(up);
@@ -730,10 +759,12 @@ class Turn {
    * The nearest neighbour to the leader that has the newest version. A peer that vanished keeps its link until the idle
    * time-out, but does not announce new versions, so reports go around it.
    */
-  #up(): RelayLink | undefined {
+  #up(holdings: Holdings = []): RelayLink | undefined {
     const nearer = this.#nearer().filter(({ isSilent }) => !isSilent);
     const seq = this.state.standing?.version.seq ?? 0;
-    return nearestOf(nearer.filter((link) => link.seq >= seq)) ?? nearestOf(nearer);
+    const isCurrent = (link: RelayLink) =>
+      holdings.some(({ linkId, theirs }) => linkId === link.linkId && theirs.seq >= seq);
+    return nearestOf(nearer.filter(isCurrent)) ?? nearestOf(nearer);
   }
 
   // g[impl report.rank]
@@ -849,6 +880,7 @@ function copyOfState(state: RelayState): Writable<RelayState> {
     owes: state.owes,
     isPaced: state.isPaced,
     restMs: state.restMs,
+    burst: state.burst,
     telling: state.telling,
     told: state.told,
   };
@@ -861,7 +893,6 @@ function copyOfLink(link: RelayLink): Writable<RelayLink> {
     readsReports: link.readsReports,
     leaderCount: link.leaderCount,
     rank: link.rank,
-    seq: link.seq,
     batches: link.batches,
     unconfirmed: link.unconfirmed,
     isSilent: link.isSilent,

@@ -22,9 +22,12 @@ export function signReport(
   about: { readonly groveId: string; readonly at: string; readonly count: number },
   signer: PayloadSigner,
 ): Report {
-  const { seq, hash, lost, apps, problems } = facts;
+  const { seq, hash, lost, problems } = facts;
+  const { failing, followed, waiting } = facts.apps;
   const { groveId: grove_id, at, count } = about;
-  const said = { grove_id, key: signer.publicKey, seq, hash, at, count, lost, apps, problems };
+  // The fields stand in canonical order, which is quicker to sign and to verify.
+  const apps = { failing, followed, waiting };
+  const said = { apps, at, count, grove_id, hash, key: signer.publicKey, lost, problems, seq };
   const signature = signBytes(signatureDomains.report, canonicalBytes(said as unknown as Json), signer);
   return Object.assign(said, { signature });
 }

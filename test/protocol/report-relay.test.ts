@@ -171,10 +171,12 @@ describe('reports of members', () => {
       greeted('b', other),
       leaderFrom('a', 1),
       leaderFrom('b', 2),
-      { type: 'link.claimed', linkId: 'b', seq: standing.version.seq },
-      { type: 'link.claimed', linkId: 'a', seq: standing.version.seq - 1 },
     );
-    const { outputs } = run({ ...state, rank: 3 }, reportsFrom('b', far), { type: 'relay.due' });
+    const holdings = [
+      { linkId: 'a', theirs: { seq: standing.version.seq - 1, hash: '' } },
+      { linkId: 'b', theirs: standing.version },
+    ];
+    const { outputs } = run({ ...state, rank: 3 }, reportsFrom('b', far), { type: 'relay.due', holdings });
     expect(sent(outputs)).toEqual([['b', ['far']]]);
   });
 

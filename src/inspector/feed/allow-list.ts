@@ -155,12 +155,12 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   reports: {
     ...plain('fingerprint', 'rank', 'isDegraded', 'isSending', 'owes', 'isPaced', 'restMs', 'telling'),
-    ...plain('isWatching', 'askedCount'),
+    ...plain('isWatching', 'askedCount', 'burst'),
     told: reportOfMember,
     standing,
     links: each(
       fields({
-        ...plain('linkId', 'fingerprint', 'readsReports', 'leaderCount', 'rank', 'seq'),
+        ...plain('linkId', 'fingerprint', 'readsReports', 'leaderCount', 'rank'),
         ...plain('batches', 'unconfirmed', 'isSilent'),
       }),
     ),

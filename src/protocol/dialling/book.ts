@@ -163,6 +163,7 @@ export function addConfigured(
 // g[impl dial.bounds] g[impl hint.separate]
 /** Puts addresses in dialling order, each once, every kind within its own bound: none pushes another kind out. */
 function arrange(known: readonly KnownAddress[]): readonly KnownAddress[] {
+  if (known.length <= 1) return known;
   const seen = new Set<string>();
   const result: KnownAddress[] = [];
   const take = (source: AddressSource, max: number) => {

@@ -56,10 +56,11 @@ function entryOf(
   const known = isOurs
     ? own.addresses
     : [...provenAddresses(row), ...(isLinked ? ownWordOf(fingerprint, row) : [])];
+  if (lastSeen === null) return null;
   const addresses = tellable(known, listensOnLoopback);
   // g[impl hint.names]
   const names = isOurs ? own.addresses.filter(isName).slice(0, namesPerPeerMax) : [];
-  if (lastSeen === null || addresses.length + names.length === 0) return null;
+  if (addresses.length + names.length === 0) return null;
   return { fingerprint, addresses, ...(names.length === 0 ? {} : { names }), last_seen: lastSeen };
 }
 

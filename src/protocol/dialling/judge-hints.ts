@@ -48,9 +48,9 @@ export function judgeHints(entries: readonly PeerEntry[], circumstances: HintCir
     }
     // g[impl hint.names]
     const names = entry.fingerprint === circumstances.from ? (entry.names ?? []) : [];
-    const considered = [...names, ...entry.addresses.slice(0, addressesPerPeerMax)].slice(
+    const considered = (names.length === 0 ? entry.addresses : [...names, ...entry.addresses]).slice(
       0,
-      addressesLeft - looked,
+      Math.min(names.length + addressesPerPeerMax, addressesLeft - looked),
     );
     const fresh = considered.filter((text) => !row?.addresses.some(({ address }) => address === text));
     looked += considered.length;

@@ -35,7 +35,7 @@ export function appliedIsVerified(): Check {
 
   return {
     name: 'applied-is-verified',
-    afterStep: (world, node) => {
+    afterChange: (world, node) => {
       const version = node.version;
       if (version === null || node.process === null || looked.get(node.number) === version.hash) return null;
       looked.set(node.number, version.hash);

@@ -12,8 +12,8 @@ export function claimsAreStored(): Check {
     name: 'claims-are-stored',
     sent: (world, node, message) => {
       if (node.lies !== null) return;
-      const isLeader = node.context?.standing?.role === 'leader';
-      const detail = isLeader ? unstored(node, message) : claim(node, message);
+      const isOfLeader = message.type === 'version' && node.context?.standing?.role === 'leader';
+      const detail = isOfLeader ? unstored(node, message) : claim(node, message);
       if (detail !== null) world.violate('claims-are-stored', node, detail);
     },
     atEnd: (world) =>

@@ -6,7 +6,7 @@ export function noActorFails(): Check {
   const known = new Map<number, number>();
   return {
     name: 'no-actor-fails',
-    afterStep: (_world, { number, context }) => {
+    afterChange: (_world, { number, context }) => {
       const failures = (context?.restarts ?? 0) + (context?.linkFailures.length ?? 0);
       const before = known.get(number) ?? 0;
       if (failures === before) return null;

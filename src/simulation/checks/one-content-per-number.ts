@@ -14,6 +14,8 @@ const reportedWithinMs = 10_000;
 export function oneContentPerNumber(): Check {
   const contents = new Map<string, Set<string>>();
   const reported = new Set<number>();
+  /** Honest nodes have stored two payloads with one number. Before that no hello can reveal a fork. */
+  let hasFork = false;
   /** The payload that each node stored last, and how many times its disk had been restored by then. */
   const held = new Map<number, Version & { readonly restores: number }>();
 
@@ -59,6 +61,7 @@ export function oneContentPerNumber(): Check {
       if (isSameDisk && before.seq === seq && before.line === version.line && before.hash !== hash)
         expectSettled(world, node, seq);
       const hashes = note(contents, version);
+      hasFork ||= hashes.size > 1;
       if (hashes.size > 1 && !world.expectsForks)
         world.violate(name, node, `number ${seq} has ${hashes.size} contents`);
     },
@@ -66,7 +69,7 @@ export function oneContentPerNumber(): Check {
       if (event.type === 'grove.fork-detected' && node.lies === null) reported.add(event.seq);
     },
     received: (world, link, message) => {
-      if (isOfFork(world, link, message)) expectReport(world, link, message.our_seq);
+      if (hasFork && isOfFork(world, link, message)) expectReport(world, link, message.our_seq);
     },
   };
 }

@@ -22,7 +22,7 @@ export function seqNeverFalls(): Check {
         if (node.onDisk !== null) stored.set(node.number, { restores: 0, ...node.onDisk });
       }
     },
-    afterStep: (_world, node) => {
+    afterChange: (_world, node) => {
       const { version } = node;
       if (version === null || inForce.get(node.number)?.hash === version.hash) return null;
       const fall = fallFrom(inForce, node, version);

@@ -10,7 +10,7 @@ export function trustIsMembership(): Check {
   >();
   return {
     name: 'trust-is-membership',
-    afterStep: (world, node) => {
+    afterChange: (world, node) => {
       const { process, context } = node;
       if (process === null || context === null) return null;
       const state = lifeOf(node);
@@ -53,14 +53,17 @@ function lifeOf(node: SimulatedNode): string {
   return typeof value === 'string' ? value : (Object.keys(value)[0] ?? '');
 }
 
+/** Most nodes share one list of members. */
+const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
 function compare(world: World, node: SimulatedNode, members: readonly string[]): string | null {
   const { process } = node;
   if (process === null) return null;
-  const listed = new Set(members);
+  const listed = sets.get(members) ?? new Set(members);
+  sets.set(members, listed);
   for (const other of world.nodes) {
     const trusts = process.transport.trusts(other.fingerprint);
-    const isFormer = world.formerMembersMayAsk(node, other);
-    if (trusts && !listed.has(other.fingerprint) && !isFormer)
+    if (trusts && !listed.has(other.fingerprint) && !world.formerMembersMayAsk(node, other))
       return `trusts ${other.name}, which is no member`;
     if (!trusts && listed.has(other.fingerprint)) return `does not trust ${other.name}, which is a member`;
   }

@@ -118,6 +118,10 @@ export class SimulatedNode {
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
   #requests = 0;
+  /** As of the last call of `hasChanged`. */
+  #seenSupervisor: unknown = null;
+  #seenTrustChanges = 0;
+  #hasReported = false;
 
   constructor(
     world: NodeWorld,
@@ -150,6 +154,18 @@ export class SimulatedNode {
     return this.process?.system.standing?.version ?? null;
   }
 
+  /** Whether the supervisor or the trust gate changed, or the node reported an event such as a new payload, since the last call. */
+  hasChanged(): boolean {
+    const supervisor = this.process?.machines.getSnapshot();
+    const trustChanges = this.process?.transport.trustChanges ?? 0;
+    if (!this.#hasReported && supervisor === this.#seenSupervisor && trustChanges === this.#seenTrustChanges)
+      return false;
+    this.#hasReported = false;
+    this.#seenSupervisor = supervisor;
+    this.#seenTrustChanges = trustChanges;
+    return true;
+  }
+
   start(): void {
     if (this.process !== null) return;
     this.starts += 1;
@@ -175,8 +191,9 @@ export class SimulatedNode {
     system.events.subscribe(null, (delivery) => {
       // Events of a dead process are ignored.
       if (delivery.kind !== 'event' || transport.isDead) return true;
+      this.#hasReported = true;
       const { type, data } = delivery.event;
-      if (type.startsWith('grove.')) world.happened(this, { ...data, type } as GroveEvent);
+      if (type.startsWith('grove.')) world.happened(this, { type, ...data } as GroveEvent);
       return true;
     });
     world.noted(this, 'started', `start ${this.starts}`);

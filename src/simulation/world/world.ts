@@ -43,6 +43,8 @@ export interface Check {
   begin?(world: World): void;
   /** Examines the node that just took a step and returns the violation, or null. Called very often. */
   afterStep?(world: World, node: SimulatedNode): string | null;
+  /** The same, only after steps that changed the node's supervisor, its payload in force or its trust gate. */
+  afterChange?(world: World, node: SimulatedNode): string | null;
   /** A line leaves a node. */
   sent?(world: World, node: SimulatedNode, message: GroveMessage): void;
   /** A line reached one end of a link. */
@@ -97,6 +99,7 @@ export class World implements NodeWorld {
   expectsForks = false;
   readonly #checks: readonly Check[];
   readonly #stepChecks: readonly Check[];
+  readonly #changeChecks: readonly Check[];
   readonly #sentChecks: readonly Check[];
   readonly #receivedChecks: readonly Check[];
   readonly #violationsMax: number;
@@ -142,6 +145,7 @@ export class World implements NodeWorld {
     });
     this.#checks = options.checks ?? [];
     this.#stepChecks = this.#checks.filter(({ afterStep }) => afterStep !== undefined);
+    this.#changeChecks = this.#checks.filter(({ afterChange }) => afterChange !== undefined);
     this.#sentChecks = this.#checks.filter(({ sent }) => sent !== undefined);
     this.#receivedChecks = this.#checks.filter(({ received }) => received !== undefined);
     this.#violationsMax = options.violationsMax ?? 20;
@@ -291,7 +295,7 @@ export class World implements NodeWorld {
     }
     this.trace.add({
       at: this.time.now,
-      node: `n${number}`,
+      node: node.name,
       event: 'sent',
       peer: `n${link.peer.node}`,
       detail,
@@ -334,6 +338,12 @@ export class World implements NodeWorld {
     if (node === undefined || node.lies !== null) return;
     // A process that was killed in this step still finishes the step. Its memory is not checked.
     if (node.process === null || node.process.transport.isDead) return;
+    if (node.hasChanged()) {
+      for (const check of this.#changeChecks) {
+        const detail = check.afterChange?.(this, node) ?? null;
+        if (detail !== null) this.violate(check.name, node, detail);
+      }
+    }
     for (const check of this.#stepChecks) {
       const detail = check.afterStep?.(this, node) ?? null;
       if (detail !== null) this.violate(check.name, node, detail);
@@ -347,11 +357,12 @@ export function addressOf(node: number): string {
 
 /** An event's data on one line, with nodes by their names. */
 function detailOf(event: GroveEvent, world: World): string {
-  return Object.entries(event)
-    .flatMap(([field, value]) => {
-      if (field === 'type' || field === 'actor') return [];
-      const text = typeof value === 'string' ? value : JSON.stringify(value);
-      return [`${field}=${world.byFingerprint(text)?.name ?? text}`];
-    })
-    .join(' ');
+  let detail = '';
+  for (const [field, value] of Object.entries(event)) {
+    if (field === 'type' || field === 'actor') continue;
+    const text =
+      typeof value === 'string' ? (world.byFingerprint(value)?.name ?? value) : JSON.stringify(value);
+    detail += `${detail === '' ? '' : ' '}${field}=${text}`;
+  }
+  return detail;
 }
