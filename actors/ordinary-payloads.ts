@@ -5,13 +5,14 @@ import {
   type applierMachine,
   applierName,
   candidateAtOnce,
-  effectsOfPublished,
-  effectsOfStored,
   isAnnouncedFirst,
   judgedOrdinary,
+  newsOfPublished,
+  newsOfStored,
   type PayloadActors,
   type peerMachine,
   peerName,
+  publishedOf,
   type publisherMachine,
   publishesAtOnce,
   storeInput,
@@ -19,11 +20,11 @@ import {
   type treeMachine,
   treeName,
   verifiedOf,
+  verifiedOfPublished,
   verifyInput,
 } from '../machines/index.ts';
 import type { VersionEvent } from '../machines/peer-events.ts';
-import type { SupervisorEffect, SupervisorEmitted } from '../machines/supervisor-context.ts';
-import { handleInTree, nextAnnounceDelay, type TreeEvent } from '../src/protocol/index.ts';
+import { nextAnnounceDelay, pushesOf, type TreeEvent } from '../src/protocol/index.ts';
 import type { GroveParts } from './parts.ts';
 import { publishChange } from './publish-change.ts';
 import { attempt } from './short-way.ts';
@@ -59,7 +60,7 @@ export function receivePayload(parts: GroveParts) {
       shortWay.pass(work, tell);
       return;
     }
-    const news = newsOf(effectsOfStored(running.supervisor, judged, stored.result));
+    const news = newsOfStored(running.supervisor, judged, stored.result);
     const announceMs = nextAnnounceDelay(running.tree.context);
     shortWay.finish(work, { standing: stored.result.standing, news, announceMs }, tell);
   };
@@ -90,16 +91,12 @@ export function takeChange(parts: GroveParts) {
       shortWay.pass({ published, links: [] }, tell);
       return;
     }
-    const effects = effectsOfPublished(supervisor, request, done.result);
-    const links = effects.flatMap((effect) =>
-      effect.do === 'tree' && effect.event.type === 'payload.verified'
-        ? forward(parts, tree, effect.event)
-        : [],
-    );
+    const event = publishedOf(request, done.result);
+    const links = forward(parts, tree, verifiedOfPublished(supervisor.context, event));
     const { standing } = done.result;
     shortWay.finish(
       { published, links },
-      { standing, news: newsOf(effects), announceMs: nextAnnounceDelay(tree.context) },
+      { standing, news: newsOfPublished(supervisor, event), announceMs: nextAnnounceDelay(tree.context) },
       tell,
     );
   };
@@ -119,17 +116,12 @@ function runningActors(system: System, linkId: string): PayloadActors | null {
 function forward(
   { wires }: GroveParts,
   { context }: SnapshotFrom<typeof treeMachine>,
-  verified: TreeEvent,
+  verified: Extract<TreeEvent, { type: 'payload.verified' }>,
 ): readonly string[] {
-  return handleInTree(context, verified).outputs.flatMap((output) => {
-    if (output.do !== 'send-payload') return [];
-    const { linkId, version, base } = output;
+  const sent: string[] = [];
+  for (const { linkId, version, base } of pushesOf(context, verified)) {
     // A link that fails is left to its own actor, which sends the payload again and fails with the error.
-    const sent = attempt(() => wires.get(linkId)?.(version, base));
-    return 'error' in sent ? [] : [linkId];
-  });
-}
-
-function newsOf(effects: readonly SupervisorEffect[]): readonly SupervisorEmitted[] {
-  return effects.flatMap((effect) => (effect.do === 'emit' ? [effect.event] : []));
+    if ('result' in attempt(() => wires.get(linkId)?.(version, base))) sent.push(linkId);
+  }
+  return sent;
 }

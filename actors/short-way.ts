@@ -19,6 +19,9 @@ import type { VersionMessage } from '../src/protocol/types.ts';
  */
 const postponedMs = 10;
 
+/** The wait ends at a multiple of this interval, like that of delayed QUIC acknowledgements, so that both share a wake-up. */
+const gridMs = 10;
+
 /** How many copies of a payload from other links may wait for the machines. */
 const copiesMax = 16;
 
@@ -91,7 +94,8 @@ export class ShortWay {
     const reported = news.map(({ type }) => type);
     const sinceMs = this.#clock.monotonicMs();
     this.#untold = { work, standing, news: reported, sinceMs, tell, copies: [] };
-    const delayMs = Math.min(announceMs, postponedMs + standing.members.length);
+    const dueMs = Math.ceil((sinceMs + postponedMs + standing.members.length) / gridMs) * gridMs;
+    const delayMs = Math.min(announceMs, dueMs - sinceMs);
     this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
     for (const event of news) this.#report(event);
     if (this.isFollowed) this.settle();

@@ -132,17 +132,23 @@ export function verifyInput(context: ApplierContext): VerifyInput {
   };
 }
 
-/** A guard and an action ask for the same judgement one after the other. */
+/** The short way, a guard and an action ask for the same judgement, which holds while the node's standing stays. */
 const judgements = new WeakMap<
   CandidateVerified,
-  { readonly context: ApplierContext; readonly judged: Partial<ApplierContext> }
+  Pick<ApplierContext, 'standing' | 'pin'> & {
+    readonly message: unknown;
+    readonly judged: Partial<ApplierContext>;
+  }
 >();
 
 export function judgement(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
+  const { standing, pin } = context;
+  const { message, acceptedBy } = candidateOf(context);
+  if (acceptedBy !== undefined) return judge(context, verified);
   const known = judgements.get(verified);
-  if (known?.context === context) return known.judged;
+  if (known?.message === message && known.standing === standing && known.pin === pin) return known.judged;
   const judged = judge(context, verified);
-  judgements.set(verified, { context, judged });
+  judgements.set(verified, { standing, pin, message, judged });
   return judged;
 }
 

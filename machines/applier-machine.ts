@@ -47,6 +47,7 @@ import {
   screenedOutcome,
   verdictOutcome,
 } from './applier-judgement.ts';
+import { inTurn } from './changes.ts';
 import { applierDelays } from './delays.ts';
 import type { ApplierToSupervisor, SupervisorToApplier } from './events.ts';
 import { parentOf } from './parent-of.ts';
@@ -174,7 +175,7 @@ export const applierMachine = setup({
     }),
     settleApplied: enqueueActions(({ context, event, enqueue }) => {
       if (event.type !== 'payload.stored') return;
-      enqueue.assign({ ...afterStored(context, event), ...noCandidate });
+      enqueue.assign(inTurn<ApplierContext>(afterStored(context, event), noCandidate));
       enqueue.sendTo(parentOf, appliedOf(context, event));
     }),
     reportFork: enqueueActions(({ context, enqueue }) => {

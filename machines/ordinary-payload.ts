@@ -14,13 +14,13 @@ import {
 } from './applier-context.ts';
 import { screen } from './applier-judgement.ts';
 import type { applierMachine } from './applier-machine.ts';
-import type { Publish } from './events.ts';
+import type { PayloadPublished, Publish } from './events.ts';
 import type { VersionEvent } from './peer-events.ts';
 import type { peerMachine } from './peer-machine.ts';
-import { type PublishStored, publishedOf, type publisherMachine } from './publisher-machine.ts';
-import type { SupervisorEffect } from './supervisor-context.ts';
+import type { publisherMachine } from './publisher-machine.ts';
+import type { SupervisorEffect, SupervisorEmitted } from './supervisor-context.ts';
 import type { supervisorMachine } from './supervisor-machine.ts';
-import { settlePublished, takeApplied, takePublished } from './supervisor-payloads.ts';
+import { reportApplied, reportTaken, settlePublished } from './supervisor-payloads.ts';
 import type { treeMachine } from './tree-machine.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;
@@ -44,7 +44,7 @@ export function candidateAtOnce(
   const { context } = applier;
   const isReady = applier.value === 'idle' && !context.degraded && context.standing?.role === 'follower';
   const isLinked = peer.value === 'linked' && !peer.context.joins;
-  if (!isReady || !isLinked || !supervisor.matches({ member: 'following' })) return null;
+  if (!isReady || !isLinked || !isMember(supervisor, 'following')) return null;
   const screened = screen(context, message);
   if (screened.kind !== 'verify') return null;
   const { linkId, fingerprint, hello } = peer.context;
@@ -76,24 +76,35 @@ export function isAnnouncedFirst({ context }: Tree, { lineBytes }: { readonly li
 /** Whether the publisher would publish this change now, and the change concerns params only. */
 export function publishesAtOnce(supervisor: Supervisor, publisher: Publisher, { change }: Publish): boolean {
   const isReady = publisher.value === 'ready' && publisher.context.queue.length === 0;
-  return change.kind === 'params' && isReady && supervisor.matches({ member: 'leading' });
+  return change.kind === 'params' && isReady && isMember(supervisor, 'leading');
 }
 
-/** What the supervisor does about a payload that a member stored. */
-export function effectsOfStored(
+/** The events that the supervisor emits about a payload that a member stored. */
+export function newsOfStored(
   { context }: Supervisor,
   judged: ApplierContext,
   stored: PayloadStored,
-): readonly SupervisorEffect[] {
-  return takeApplied(context, appliedOf(judged, stored)).effects;
+): readonly SupervisorEmitted[] {
+  return emittedBy(reportTaken(context, appliedOf(judged, stored)));
 }
 
-/** What the supervisor does about a payload that the leader published. */
-export function effectsOfPublished(
+/** The events that the supervisor emits about a change of params that the leader published. */
+export function newsOfPublished(
   { context }: Supervisor,
-  request: Publish,
-  stored: PublishStored,
-): readonly SupervisorEffect[] {
-  const published = publishedOf(request, stored);
-  return [...takePublished(context, published).effects, ...settlePublished(context, published).effects];
+  published: PayloadPublished,
+): readonly SupervisorEmitted[] {
+  return emittedBy([
+    ...reportApplied(published, published.actor),
+    ...settlePublished(context, published).effects,
+  ]);
+}
+
+function emittedBy(effects: readonly SupervisorEffect[]): readonly SupervisorEmitted[] {
+  return effects.filter((effect) => effect.do === 'emit').map(({ event }) => event);
+}
+
+/** Like `matches`, which parses its argument at every call. */
+function isMember({ value }: Supervisor, how: 'leading' | 'following'): boolean {
+  if (typeof value === 'string' || !('member' in value)) return false;
+  return typeof value.member === 'string' ? value.member === how : how in value.member;
 }

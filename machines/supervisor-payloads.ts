@@ -68,8 +68,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   const companions = revokesUs && standing.succession !== undefined ? companionsOf(context) : [];
   const book = companions.length > 0 ? {} : bookAfter(context, event);
   const taken = { standing, revoked: revokesUs, companions, ...book };
-  const receipt = event.isReceipt ? [received(event.fingerprint, standing.version.seq)] : [];
-  const reports = [...receipt, ...reportApplied(event, null), ...reportReplaced(context, event)];
+  const reports = reportTaken(context, event);
   if (revokesUs) {
     const { lineBytes } = standing;
     const stored: SupervisorEffect = {
@@ -87,6 +86,12 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   };
 }
 
+/** The events for operators about a payload that came from a peer. */
+export function reportTaken(context: SupervisorContext, event: PayloadApplied): readonly SupervisorEffect[] {
+  const receipt = event.isReceipt ? [received(event.fingerprint, event.standing.version.seq)] : [];
+  return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
+}
+
 /** Whom a node that is removed goes on asking for a newer payload. */
 function companionsOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
   return revoked ? companions : (standing?.members ?? []);
@@ -94,26 +99,33 @@ function companionsOf({ standing, revoked, companions }: SupervisorContext): rea
 
 /** The leader's own next payload: stored, so the links may have it. */
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
-  const { standing, patch, membersRemoved, actor } = event;
-  const { version, lineBytes } = standing;
-  const verified = {
-    type: 'payload.verified' as const,
-    linkId: null,
-    fingerprint: context.input.ownFingerprint,
-    boot: null,
-    offer: { version, lineBytes, patch },
-    membersRemoved,
-  };
+  const { standing, actor } = event;
   return {
     changes: { standing, revoked: false, companions: [], ...bookAfter(context, event) },
     effects: [
-      { do: 'tree', event: verified },
+      { do: 'tree', event: verifiedOfPublished(context, event) },
       ...spread(context, event),
       ...fetchBack(context, event),
       { do: 'applier', event: { type: 'standing.changed', standing } },
       ...reportApplied(event, actor),
       ...reportReplaced(context, event),
     ],
+  };
+}
+
+/** What the tree hears of the leader's own payload. */
+export function verifiedOfPublished(
+  { input }: SupervisorContext,
+  { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
+): Extract<SupervisorToTree, { type: 'payload.verified' }> {
+  const offer = { version, lineBytes, patch };
+  return {
+    type: 'payload.verified',
+    linkId: null,
+    fingerprint: input.ownFingerprint,
+    boot: null,
+    offer,
+    membersRemoved,
   };
 }
 
@@ -134,11 +146,11 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
     do: 'tree',
     event: { type: 'payload.stored', claim: standing, lineBytes },
   };
+  const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
+  const ledBefore = context.standing?.role === 'leader';
+  if (hasSameMembers && ledBefore === (role === 'leader')) return [stored];
   const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
-  if (membersAdded.length + membersRemoved.length === 0) {
-    const ledBefore = context.standing?.role === 'leader';
-    return ledBefore === (role === 'leader') ? [stored] : [stored, toDialLoop];
-  }
+  if (hasSameMembers) return [stored, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
   return [
     // g[impl gossip.revocation]
@@ -170,7 +182,7 @@ export function trustOf({ members, version, succession }: Standing): TrustSet {
   return succession === undefined ? trust : { ...trust, admitsFormer: true };
 }
 
-function reportApplied(
+export function reportApplied(
   { standing, paramsChanged, membersAdded, membersRemoved }: PayloadApplied | PayloadPublished,
   actor: RequestActor | null,
 ): SupervisorEffect[] {

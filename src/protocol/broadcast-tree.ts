@@ -170,6 +170,9 @@ export type TreeOutput =
   | { readonly do: 'wait'; readonly timer: 'announcements' | 'search' | 'rest'; readonly ms: number }
   | { readonly do: 'stop-waiting'; readonly timer: 'search' };
 
+type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
+type SendPayload = Extract<TreeOutput, { do: 'send-payload' }>;
+
 export interface TreeStep {
   readonly state: TreeState;
   readonly outputs: readonly TreeOutput[];
@@ -231,6 +234,11 @@ export function handleInTree(state: TreeState, event: TreeEvent): TreeStep {
   const turn = new Turn(state);
   turn.take(event);
   return { state: turn.state, outputs: turn.outputs };
+}
+
+/** The links that a verified payload goes out on, as `handleInTree` will select them, without the tree's next state. */
+export function pushesOf(state: TreeState, event: PayloadVerified): readonly SendPayload[] {
+  return new Turn(state).pushesOf(event);
 }
 
 /** How long after it is stored the next payload is announced, in milliseconds. */
@@ -469,20 +477,35 @@ class Turn {
   // Payloads.
 
   // g[impl gossip.relay-before-store]
-  #push(event: Extract<TreeEvent, { type: 'payload.verified' }>): void {
-    const { linkId, offer, membersRemoved } = event;
-    const isOwn = event.fingerprint === this.state.fingerprint;
-    const { version } = this.state.newest;
-    // A payload that could not be stored is verified a second time.
-    if (isLater(version, offer.version) || sameVersion(offer.version, version)) return;
-    const source = linkOf(this.state, linkId)?.linkId ?? null;
-    this.#change({ newest: offer, source: isOwn ? this.state.source : source });
+  #push(event: PayloadVerified): void {
+    const { linkId, offer } = event;
+    if (!this.#takeOffer(offer)) return;
+    if (event.fingerprint !== this.state.fingerprint)
+      this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
     for (const link of this.state.links) {
-      if (link.boot === null || membersRemoved.includes(link.fingerprint)) continue;
-      if (isBringer(link, event)) this.#noteHeld(link.linkId, offer.version);
-      else if (this.#owes(link, 'verified')) this.#send(link.linkId);
+      if (this.#isPushedOver(link, event)) this.#send(link.linkId);
+      else if (staysInGrove(link, event) && isBringer(link, event))
+        this.#noteHeld(link.linkId, offer.version);
     }
     this.#endSearch(offer.version);
+  }
+
+  pushesOf(event: PayloadVerified): readonly SendPayload[] {
+    if (!this.#takeOffer(event.offer)) return [];
+    const eager = this.state.links.filter((link) => this.#isPushedOver(link, event));
+    return eager.map((link) => this.#sending(link, event.offer.version));
+  }
+
+  /** False for a known payload: one that could not be stored is verified a second time. */
+  #takeOffer(offer: Offer): boolean {
+    const { version } = this.state.newest;
+    if (isLater(version, offer.version) || sameVersion(offer.version, version)) return false;
+    this.state.newest = offer;
+    return true;
+  }
+
+  #isPushedOver(link: TreeLink, event: PayloadVerified): boolean {
+    return this.#owes(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
   }
 
   #store(claim: Claim, lineBytes: number): void {
@@ -761,9 +784,12 @@ class Turn {
   #send(linkId: string, version: Version = this.state.newest.version): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
-    const base = this.#patchFor(link)?.base ?? null;
+    this.outputs.push(this.#sending(link, version));
     this.#edit(link).sent = version;
-    this.outputs.push({ do: 'send-payload', linkId, version, base });
+  }
+
+  #sending(link: TreeLink, version: Version): SendPayload {
+    return { do: 'send-payload', linkId: link.linkId, version, base: this.#patchFor(link)?.base ?? null };
   }
 
   // g[impl gossip.patch]
@@ -860,14 +886,16 @@ function isStaying({ boot, retiring }: TreeLink): boolean {
   return boot !== null && !retiring;
 }
 
+/** The peer has greeted, and the payload does not remove it. */
+function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: PayloadVerified): boolean {
+  return boot !== null && !membersRemoved.includes(fingerprint);
+}
+
 /**
  * Whether the peer delivered the payload, over this link or another one. The boot number has to match, because a
  * restarted process may have lost the payload. For a payload that was set aside only the key is known.
  */
-function isBringer(
-  link: TreeLink,
-  { fingerprint, boot }: Extract<TreeEvent, { type: 'payload.verified' }>,
-): boolean {
+function isBringer(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);
 }
 

@@ -25,13 +25,13 @@ const closeBracket = 0x5d;
 export function diffCanonical(base: Uint8Array, next: Uint8Array): readonly Splice[] {
   const before = topLevelFields(base);
   const after = topLevelFields(next);
+  const whole = () => spliceOf(base, { start: 0, end: base.length }, next, { start: 0, end: next.length });
   const isAligned =
-    before.length === after.length &&
-    before.every((field, index) => hasSameName(base, field, next, after[index]));
-  if (!isAligned) return spliceOf(base, [0, base.length], next, [0, next.length]);
+    before.length === after.length && before.every((field, index) => field.name === after[index]?.name);
+  if (!isAligned) return whole();
   const splices = before.flatMap((field, index) => spliceOf(base, field, next, after[index] ?? field));
   // Receivers refuse more.
-  if (splices.length > payloadSplicesMax) return spliceOf(base, [0, base.length], next, [0, next.length]);
+  if (splices.length > payloadSplicesMax) return whole();
   return splices;
 }
 
@@ -67,11 +67,11 @@ export function patchedPayload(
   limits: PayloadLimits = payloadLimits,
 ): JsonObject | null {
   const payload: { [key: string]: Json } = {};
-  const fields: Range[] = [];
+  const fields: Field[] = [];
   let shift = 0;
   let next = 0;
   let previous = '';
-  for (const [start, end] of topLevelFields(base.canonical)) {
+  for (const { start, end, name } of topLevelFields(base.canonical)) {
     const from = start + shift;
     let isTouched = false;
     for (let splice = splices[next]; splice !== undefined && splice[0] <= end; splice = splices[next]) {
@@ -81,16 +81,13 @@ export function patchedPayload(
       isTouched = true;
       next += 1;
     }
-    const name = isTouched ? null : nameOf(base.canonical, start);
-    const kept = name === null ? undefined : base.payload[name];
+    const kept = isTouched ? undefined : base.payload[name];
     const field =
-      kept === undefined
-        ? readField(patched.subarray(from, end + shift), limits)
-        : ([name ?? '', kept] as const);
+      kept === undefined ? readField(patched.subarray(from, end + shift), limits) : ([name, kept] as const);
     if (field === null || field[0] <= previous) return readWhole(patched, limits);
     payload[field[0]] = field[1];
     previous = field[0];
-    fields.push([from, end + shift]);
+    fields.push({ start: from, end: end + shift, name: previous });
   }
   // Splices behind the last field.
   if (next < splices.length) return readWhole(patched, limits);
@@ -118,7 +115,8 @@ function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, J
 }
 
 function nameOf(canonical: Uint8Array, start: number): string {
-  return decoder.decode(canonical.subarray(start + 1, endOfString(canonical, start)));
+  if (canonical[start] !== quote) return '';
+  return JSON.parse(decoder.decode(canonical.subarray(start, endOfString(canonical, start) + 1))) as string;
 }
 
 /** Reads the splices of a patch message; null when their form is wrong. */
@@ -137,12 +135,19 @@ function isOffset(value: unknown): boolean {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
-type Range = readonly [start: number, end: number];
+interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+interface Field extends Range {
+  readonly name: string;
+}
 
 /** Caches the field positions of patched payloads, because each is the base of the next patch. */
-const knownFields = new WeakMap<Uint8Array, readonly Range[]>();
+const knownFields = new WeakMap<Uint8Array, readonly Field[]>();
 
-function topLevelFields(canonical: Uint8Array): readonly Range[] {
+function topLevelFields(canonical: Uint8Array): readonly Field[] {
   const known = knownFields.get(canonical);
   if (known !== undefined) return known;
   const fields = findFields(canonical);
@@ -151,8 +156,8 @@ function topLevelFields(canonical: Uint8Array): readonly Range[] {
 }
 
 /** Where each field of a canonical object begins and ends, its name included. */
-function findFields(canonical: Uint8Array): Range[] {
-  const fields: Range[] = [];
+function findFields(canonical: Uint8Array): Field[] {
+  const fields: Field[] = [];
   let depth = 0;
   let start = 1;
   for (let index = 0; index < canonical.length; index += 1) {
@@ -161,11 +166,11 @@ function findFields(canonical: Uint8Array): Range[] {
     else if (byte === openBrace || byte === openBracket) depth += 1;
     else if (byte === closeBrace || byte === closeBracket) depth -= 1;
     else if (byte === comma && depth === 1) {
-      fields.push([start, index]);
+      fields.push({ start, end: index, name: nameOf(canonical, start) });
       start = index + 1;
     }
   }
-  fields.push([start, canonical.length - 1]);
+  fields.push({ start, end: canonical.length - 1, name: nameOf(canonical, start) });
   return fields;
 }
 
@@ -178,18 +183,10 @@ function endOfString(bytes: Uint8Array, start: number): number {
   return bytes.length;
 }
 
-function hasSameName(base: Uint8Array, [start]: Range, next: Uint8Array, other: Range | undefined): boolean {
-  if (other === undefined) return false;
-  const length = endOfString(base, start) - start + 1;
-  for (let index = 0; index < length; index += 1)
-    if (base[start + index] !== next[other[0] + index]) return false;
-  return true;
-}
-
 /** The part in which two ranges differ, widened to whole characters. */
 function spliceOf(base: Uint8Array, from: Range, next: Uint8Array, to: Range): Splice[] {
-  let [start, end] = from;
-  let [nextStart, nextEnd] = to;
+  let { start, end } = from;
+  let { start: nextStart, end: nextEnd } = to;
   while (start < end && nextStart < nextEnd && base[start] === next[nextStart]) {
     start += 1;
     nextStart += 1;

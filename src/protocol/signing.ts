@@ -48,12 +48,16 @@ export function signedBytes(domain: SignatureDomain, canonical: Uint8Array): Uin
   return joinBytes([prefix, canonical]);
 }
 
+/** The store asks for the hash of the payload that was just verified or signed. Canonical bytes are never changed. */
+let latest: PayloadDigest | null = null;
+
 // g[impl payload.hash]
 /** The payload hash of canonical bytes. */
 export function payloadHash(
   canonical: Uint8Array,
   sha256: (bytes: Uint8Array) => string = sha256Hex,
 ): string {
+  if (canonical === latest?.canonical) return latest.hash;
   return sha256(signedBytes(signatureDomains.payload, canonical));
 }
 
@@ -64,7 +68,8 @@ export function digestPayload(
 ): PayloadDigest {
   const canonical = canonicalBytes(payload);
   const bytes = signedBytes(signatureDomains.payload, canonical);
-  return { canonical, signedBytes: bytes, hash: sha256(bytes) };
+  latest = { canonical, signedBytes: bytes, hash: sha256(bytes) };
+  return latest;
 }
 
 /** Signs canonical bytes for one domain. */

@@ -260,15 +260,12 @@ class Reader {
     let value = '';
     let escaped = false;
     for (;;) {
+      plainRun.lastIndex = index;
+      if (plainRun.test(text)) index = plainRun.lastIndex;
       const unit = text.charCodeAt(index);
       if (unit === quote) break;
-      // A comparison with NaN, past the end, is false as well.
-      if (!(unit >= 0x20))
+      if (unit !== backslash)
         return this.fail('syntax', 'a string holds a control character or does not end', index);
-      if (unit !== backslash) {
-        index += 1;
-        continue;
-      }
       this.position = index;
       const character = this.readEscape();
       if (character === refused) return refused;
@@ -313,6 +310,8 @@ class Reader {
   }
 }
 
+/** Characters that stand for themselves in a string: all but control characters, the quote and the backslash. */
+const plainRun = /[ !#-[\]-\uffff]+/y;
 const loneSurrogate = /[\u{d800}-\u{dfff}]/u;
 
 function isDigit(unit: number): boolean {

@@ -86,6 +86,7 @@ function followMembers(tables: GroveTables, commit: PayloadCommit): void {
 }
 
 function isSameList(some: readonly Member[] | null, others: readonly Member[]): boolean {
+  if (some === others) return true;
   if (some === null || some.length !== others.length) return false;
   return some.every(({ fp, label }, index) => fp === others[index]?.fp && label === others[index]?.label);
 }

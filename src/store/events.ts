@@ -28,7 +28,7 @@ export function eventsTable(
   );
   const insert = connection.prepare(
     `INSERT INTO node_events (id, type, timestamp, actor_json, data_json)
-     VALUES (@id, @type, @timestamp, @actorJson, @dataJson)`,
+     VALUES (?, ?, ?, ?, ?)`,
   );
   // The sequence has no gaps, so the oldest to keep is found by subtraction.
   const prune = connection.prepare(
@@ -47,13 +47,8 @@ export function eventsTable(
           // A reader that resumes after the newest id would never see an event below it.
           assert(event.id > newest, `event ids ascend: ${event.id} after ${newest}`);
           newest = event.id;
-          insert.run({
-            id: event.id,
-            type: event.type,
-            timestamp: event.timestamp,
-            actorJson: event.actor === undefined ? null : JSON.stringify(event.actor),
-            dataJson: JSON.stringify(event.data),
-          });
+          const actorJson = event.actor === undefined ? null : JSON.stringify(event.actor);
+          insert.run(event.id, event.type, event.timestamp, actorJson, JSON.stringify(event.data));
         }
         prune.run();
       });

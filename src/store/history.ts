@@ -50,11 +50,9 @@ export function historyTable(
     `SELECT ${columns} FROM grove_versions WHERE seq < ? ORDER BY seq DESC LIMIT ?`,
   );
   const selectOne = connection.prepare<VersionColumns>(`SELECT ${columns} FROM grove_versions WHERE seq = ?`);
-  const insert = connection.prepare(
-    `INSERT OR IGNORE INTO grove_versions (${columns}) VALUES (@seq, @payload, @signature, @receivedAt)`,
-  );
+  const insert = connection.prepare(`INSERT OR IGNORE INTO grove_versions (${columns}) VALUES (?, ?, ?, ?)`);
   const replace = connection.prepare(
-    `INSERT OR REPLACE INTO grove_versions (${columns}) VALUES (@seq, @payload, @signature, @receivedAt)`,
+    `INSERT OR REPLACE INTO grove_versions (${columns}) VALUES (?, ?, ?, ?)`,
   );
   const formerLeaders = formerLeadersTable(connection);
   const removeAfter = connection.prepare('DELETE FROM grove_versions WHERE seq > ?');
@@ -100,17 +98,13 @@ export function historyTable(
     check: () => seqs.all().flatMap(({ seq }) => (payloadAt(seq) === null ? [seq] : [])),
     replaceFrom: ({ version, signature, receivedAt }, payload) => {
       removeFrom.run(version.seq);
-      insert.run({ seq: version.seq, payload, signature: hexToBytes(signature, 64), receivedAt });
+      insert.run(version.seq, payload, hexToBytes(signature, 64), receivedAt);
       pruner.recount();
     },
     // g[impl store.byte-exact] g[impl store.fork-replaces]
     keep: (commit, cell) => {
-      (commit.replacesSameSeq ? replace : insert).run({
-        seq: commit.version.seq,
-        payload: cell,
-        signature: hexToBytes(commit.signature, 64),
-        receivedAt: commit.receivedAt,
-      });
+      const statement = commit.replacesSameSeq ? replace : insert;
+      statement.run(commit.version.seq, cell, hexToBytes(commit.signature, 64), commit.receivedAt);
       if (commit.replacesSameSeq) pruner.recount();
       pruner.added(commit.canonical.length);
     },
