@@ -6,7 +6,7 @@
 import type { GroveEvent } from '../machines/grove-events.ts';
 import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../src/ports/index.ts';
 import { formatTimestamp } from '../src/protocol/index.ts';
-import type { Json, RequestActor } from '../src/protocol/types.ts';
+import type { Json } from '../src/protocol/types.ts';
 import { EventReader, type EventSource } from './event-reader.ts';
 import type { GroveLog } from './ports.ts';
 import { whenStoreFails } from './store-failure.ts';
@@ -76,14 +76,12 @@ export function createEventLog(parts: {
 
   return {
     append: (event) => {
-      const { type, actor, ...data } = event;
-      const stored: StoredEvent = {
-        id: nextId(),
-        type,
-        timestamp: formatTimestamp(clock.now()),
-        ...(actor === undefined ? {} : { actor: actor satisfies RequestActor }),
-        data: data as { readonly [key: string]: Json },
-      };
+      const { type, actor, ...fields } = event;
+      const id = nextId();
+      const timestamp = formatTimestamp(clock.now());
+      const data = fields as { readonly [key: string]: Json };
+      const stored: StoredEvent =
+        actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
       const before = kept.add(stored);
       schedule(actor === undefined ? batchMs : actorBatchMs);
       for (const reader of readers) reader.appended(stored, before);

@@ -1,7 +1,8 @@
 /** Verifies, forwards and stores ordinary payloads before the machines get their events: see `short-way.ts`. */
 import type { AnyActorRef, SnapshotFrom } from 'xstate';
-import type { Publish } from '../machines/events.ts';
+import type { PayloadTaken, Publish } from '../machines/events.ts';
 import {
+  appliedOf,
   type applierMachine,
   applierName,
   candidateAtOnce,
@@ -24,7 +25,8 @@ import {
   verifyInput,
 } from '../machines/index.ts';
 import type { VersionEvent } from '../machines/peer-events.ts';
-import { nextAnnounceDelay, pushesOf, type TreeEvent } from '../src/protocol/index.ts';
+import { nextAnnounceDelay, type PayloadVerified, pushesOf } from '../src/protocol/index.ts';
+import { isInspected } from './inspected.ts';
 import type { GroveParts } from './parts.ts';
 import { publishChange } from './publish-change.ts';
 import { attempt } from './short-way.ts';
@@ -53,16 +55,25 @@ export function receivePayload(parts: GroveParts) {
       return;
     }
     // g[impl gossip.relay-before-store]
-    const links = forward(parts, running.tree, verifiedOf(judged));
+    const offered = verifiedOf(judged);
+    const links = forward(parts, running.tree, offered);
     const stored = attempt(() => store(storeInput(judged)));
     const work = { received: { message, verified, stored: { hash: judged.hash, done: stored } }, links };
     if ('error' in stored || stored.result.type === 'store.failed') {
       shortWay.pass(work, tell);
       return;
     }
-    const news = newsOfStored(running.supervisor, judged, stored.result);
+    const applied = appliedOf(judged, stored.result);
+    const news = newsOfStored(running.supervisor, applied);
     const announceMs = nextAnnounceDelay(running.tree.context);
-    shortWay.finish(work, { standing: stored.result.standing, news, announceMs }, tell);
+    shortWay.finish(work, { standing: stored.result.standing, news, announceMs }, () => {
+      // Inspectors show the message and each state of the applier. Without one, the result is enough.
+      if (isInspected(system)) tell();
+      else
+        system
+          .get(applierName)
+          ?.send({ type: 'payload.taken', verified: offered, applied } satisfies PayloadTaken);
+    });
   };
 }
 
@@ -116,7 +127,7 @@ function runningActors(system: System, linkId: string): PayloadActors | null {
 function forward(
   { wires }: GroveParts,
   { context }: SnapshotFrom<typeof treeMachine>,
-  verified: Extract<TreeEvent, { type: 'payload.verified' }>,
+  verified: PayloadVerified,
 ): readonly string[] {
   const sent: string[] = [];
   for (const { linkId, version, base } of pushesOf(context, verified)) {

@@ -51,8 +51,12 @@ export function createPayloadShelf(
   work: PayloadWork,
 ): PayloadShelf {
   const shelf = new Map<string, ShelvedPayload>();
+  /** The last entry of the shelf. */
+  let latest: ShelvedPayload | null = null;
 
   function keep(payload: ShelvedPayload): ShelvedPayload {
+    if (payload === latest) return payload;
+    latest = payload;
     shelf.delete(payload.hash);
     shelf.set(payload.hash, payload);
     for (const hash of shelf.keys()) {
@@ -73,7 +77,14 @@ export function createPayloadShelf(
     // g[impl store.unknown-key]
     const ours = signed.payload.leader_fp === own.fingerprint ? own.publicKey : null;
     const leader_key = signed.leader_key ?? ours;
-    return keep(new Shelved(hash, { ...signed, leader_key }, canonical, work));
+    return keep(
+      new Shelved(
+        hash,
+        leader_key === signed.leader_key ? signed : { ...signed, leader_key },
+        canonical,
+        work,
+      ),
+    );
   }
 
   // g[impl gossip.patch]

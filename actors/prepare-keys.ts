@@ -17,6 +17,7 @@ export function prepareKeys(
   change: Change,
 ): Promise<PreparedKeys> | null {
   if (current === null || current.leader_fp !== ports.signer.fingerprint) return null;
+  if (current.members.length <= stepMembers) return null;
   const plan = planKeys(current, change, createSealer(ports, current), stepMembers);
   if (plan === null) return null;
   const { steps, prepared } = plan;

@@ -26,6 +26,8 @@ import { whenStoreFails } from './store-failure.ts';
 
 export function publishChange(parts: GroveParts) {
   const { ports, shelf, lost } = parts;
+  /** This program knows every part of a payload that it drafted itself. */
+  let drafted: ShelvedPayload | null = null;
   return ({ request, current }: PublishInput): PublishDone => {
     const known = parts.shortWay.work?.published;
     if (known?.requestId === request.requestId) return resultOf(known.done);
@@ -33,7 +35,10 @@ export function publishChange(parts: GroveParts) {
     if (refusal !== null) return { type: 'draft.refused', refusal };
     const before = current === null ? null : shelf.get(current);
     assert(current === null || before !== null, 'the payload in force is at hand');
-    const base = baseOf(request, before, ports);
+    const base =
+      before !== null && before === drafted
+        ? { payload: before.payload, unknown: [] }
+        : baseOf(request, before, ports);
     if (base.unknown.length > 0) return { type: 'draft.refused', refusal: upgradeNeeded(base.unknown) };
     // g[impl leader.lost-payload]
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
@@ -44,7 +49,7 @@ export function publishChange(parts: GroveParts) {
       now,
       signer: ports.signer,
       limits: parts.work.limits,
-      sealer: { ...createSealer(ports, base.payload), prepared: keys },
+      sealer: { prepared: keys, ...createSealer(ports, base.payload) },
       ...(secretValue === undefined ? {} : { secretValue }),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });
@@ -54,6 +59,7 @@ export function publishChange(parts: GroveParts) {
     const { payload, json } = draft.value;
     const { signed, digest } = signPayload(json, ports.signer);
     const shelved = shelf.put(signed, digest);
+    drafted = shelved;
     const version = versionOf(payload, payload.seq, digest.hash);
     if (current !== null && !isLater(version, current))
       return { type: 'draft.refused', refusal: grantIsGone };

@@ -1,7 +1,7 @@
 /**
  * The short way of a payload. Other nodes and operators wait until a payload is verified, forwarded and stored. For an
- * ordinary payload `ordinary-payloads.ts` does this first. The machines get the `version` or `publish` event of the
- * payload some milliseconds later, and their actions take the results from here instead of repeating the work.
+ * ordinary payload `ordinary-payloads.ts` does this first. The machines get the event of the payload some milliseconds
+ * later, and their actions take the results from here instead of repeating the work.
  *
  * No other event reaches the machines in between: each line, timer and request calls `settle` first, and so does each
  * reader of a machine's state.
@@ -18,9 +18,6 @@ import type { VersionMessage } from '../src/protocol/types.ts';
  * members of a grove on one computer. Apps wait for the machines, and so does the next publish.
  */
 const postponedMs = 10;
-
-/** The wait ends at a multiple of this interval, like that of delayed QUIC acknowledgements, so that both share a wake-up. */
-const gridMs = 10;
 
 /** How many copies of a payload from other links may wait for the machines. */
 const copiesMax = 16;
@@ -94,11 +91,12 @@ export class ShortWay {
     const reported = news.map(({ type }) => type);
     const sinceMs = this.#clock.monotonicMs();
     this.#untold = { work, standing, news: reported, sinceMs, tell, copies: [] };
-    const dueMs = Math.ceil((sinceMs + postponedMs + standing.members.length) / gridMs) * gridMs;
-    const delayMs = Math.min(announceMs, dueMs - sinceMs);
-    this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
     for (const event of news) this.#report(event);
     if (this.isFollowed) this.settle();
+    // A reader of the news may have looked at the machines, or published the next payload.
+    if (this.#untold?.work !== work) return;
+    const delayMs = Math.min(announceMs, postponedMs + standing.members.length);
+    this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
   }
 
   /** Sends the machines the event of a payload that is not ordinary, with the results that exist already. */

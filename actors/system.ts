@@ -24,10 +24,10 @@ import type { AppAsks } from './app-asks.ts';
 import { type AppSurvey, createAppSurvey } from './app-survey.ts';
 import { type CarriedGrove, carryGrove } from './carry-grove.ts';
 import { standingOf } from './commit.ts';
-import { interpretWhileInspected } from './direct-steps/index.ts';
 import { createEventLog, type EventLog } from './event-log.ts';
 import { FileWatch } from './file-watch.ts';
 import { unreadableSecrets } from './grove-value.ts';
+import { trackInspectors } from './inspected.ts';
 import { lastListing } from './last-listing.ts';
 import { createLinkTable } from './link-table.ts';
 import { bindParts } from './node-parts.ts';
@@ -144,7 +144,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     const reports: AnyActorRef | undefined = supervisor.system.get(reportsName);
     if (news !== null && reports?.getSnapshot().status === 'active') reports.send(news);
   };
-  interpretWhileInspected(supervisor.system, options.inspect !== undefined);
+  trackInspectors(supervisor.system, options.inspect !== undefined);
   bindParts(supervisor.system, parts);
   supervisor.start();
 

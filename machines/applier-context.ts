@@ -8,11 +8,11 @@ import {
   memberFingerprints,
   missingFrom,
   type Offer,
+  type PayloadVerified,
   pinsOfHolding,
   readSuccession,
   refusedPayloadMs,
   refusedPayloadsMax,
-  type TreeEvent,
   type VerifiedVerdict,
   versionOf,
 } from '../src/protocol/index.ts';
@@ -29,8 +29,6 @@ import type {
 import { holdingOf, jumpRefusal, jumpSettled, rejectionOf } from './applier-judgement.ts';
 import type { ApplierToSupervisor, JoinPin, PayloadApplied, RefusedHash, Standing } from './events.ts';
 import type { CandidateOutcome } from './peer-events.ts';
-
-type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
 
 export interface ApplierContext {
   ownFingerprint: string;
@@ -132,23 +130,17 @@ export function verifyInput(context: ApplierContext): VerifyInput {
   };
 }
 
-/** The short way, a guard and an action ask for the same judgement, which holds while the node's standing stays. */
+/** A guard and an action ask for the same judgement one after the other. */
 const judgements = new WeakMap<
   CandidateVerified,
-  Pick<ApplierContext, 'standing' | 'pin'> & {
-    readonly message: unknown;
-    readonly judged: Partial<ApplierContext>;
-  }
+  { readonly context: ApplierContext; readonly judged: Partial<ApplierContext> }
 >();
 
 export function judgement(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
-  const { standing, pin } = context;
-  const { message, acceptedBy } = candidateOf(context);
-  if (acceptedBy !== undefined) return judge(context, verified);
   const known = judgements.get(verified);
-  if (known?.message === message && known.standing === standing && known.pin === pin) return known.judged;
+  if (known?.context === context) return known.judged;
   const judged = judge(context, verified);
-  judgements.set(verified, { standing, pin, message, judged });
+  judgements.set(verified, { context, judged });
   return judged;
 }
 

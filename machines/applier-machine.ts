@@ -49,12 +49,13 @@ import {
 } from './applier-judgement.ts';
 import { inTurn } from './changes.ts';
 import { applierDelays } from './delays.ts';
-import type { ApplierToSupervisor, SupervisorToApplier } from './events.ts';
+import type { ApplierToSupervisor, PayloadTaken, SupervisorToApplier } from './events.ts';
 import { parentOf } from './parent-of.ts';
 import { unprovidedAction, unprovidedActor } from './unprovided.ts';
 
 type ApplierEvent =
   | SupervisorToApplier
+  | PayloadTaken
   | CandidateVerified
   | StoreDone
   | KeepDone
@@ -178,6 +179,12 @@ export const applierMachine = setup({
       enqueue.assign(inTurn<ApplierContext>(afterStored(context, event), noCandidate));
       enqueue.sendTo(parentOf, appliedOf(context, event));
     }),
+    followTaken: enqueueActions(({ context, event, enqueue }) => {
+      if (event.type !== 'payload.taken') return;
+      enqueue.assign(afterStored(context, event.applied));
+      enqueue.sendTo(actorOfNode(treeName), event.verified);
+      enqueue.sendTo(parentOf, event.applied);
+    }),
     reportFork: enqueueActions(({ context, enqueue }) => {
       if (context.verdict?.kind !== 'fork' || context.forks.includes(context.verdict.version.hash)) return;
       const { version } = context.verdict;
@@ -276,6 +283,7 @@ export const applierMachine = setup({
           { guard: 'isWorthVerifying', target: 'verifying', actions: 'takeAtOnce' },
           { actions: ['takeAtOnce', 'answerScreening', 'dropCandidate'] },
         ],
+        'payload.taken': { actions: 'followTaken' },
         'parked.due': 'rereading',
         'clock.moved': 'rereading',
       },
@@ -398,7 +406,10 @@ export const applierMachine = setup({
 });
 
 /** What a stored payload leaves behind. */
-function afterStored({ parked }: ApplierContext, { standing }: PayloadStored): Partial<ApplierContext> {
+function afterStored(
+  { parked }: ApplierContext,
+  { standing }: Pick<PayloadStored, 'standing'>,
+): Partial<ApplierContext> {
   const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(standing.version.hash));
   return { standing, pin: null, parked: left };
 }

@@ -2,7 +2,7 @@
  * The events between actors, each with one line of documentation. `machines/README.md` lists them with sender and
  * receiver; a test compares the two lists.
  */
-import type { Offer } from '../src/protocol/broadcast-tree.ts';
+import type { Offer, PayloadVerified } from '../src/protocol/broadcast-tree.ts';
 import type { TermsPins } from '../src/protocol/terms.ts';
 import type {
   AbortReason,
@@ -292,4 +292,12 @@ export type RequestSettled = {
   readonly type: 'request.settled';
   readonly requestId: string;
   readonly verdict: Verdict<{ readonly [key: string]: Json }, Refusal>;
+};
+
+// Short way → applier.
+/** An ordinary payload was verified, forwarded and stored while the applier was idle. */
+export type PayloadTaken = {
+  readonly type: 'payload.taken';
+  readonly verified: PayloadVerified;
+  readonly applied: PayloadApplied;
 };

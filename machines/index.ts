@@ -3,7 +3,7 @@
 export { applierName, peerName, reportsName, treeName } from './actor-of-node.ts';
 export { actuatorMachine } from './actuator-machine.ts';
 export { appMachine } from './app-machine.ts';
-export { storeInput, verifiedOf, verifyInput } from './applier-context.ts';
+export { appliedOf, storeInput, verifiedOf, verifyInput } from './applier-context.ts';
 export { applierMachine } from './applier-machine.ts';
 export { appDelays } from './delays.ts';
 export { dialAttemptMachine } from './dial-attempt-machine.ts';

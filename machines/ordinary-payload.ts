@@ -4,17 +4,11 @@
  */
 import type { SnapshotFrom } from 'xstate';
 import { memberFingerprints } from '../src/protocol/index.ts';
-import type { CandidateVerified, PayloadStored } from './applier-actors.ts';
-import {
-  type ApplierContext,
-  appliedOf,
-  isKnownRefusal,
-  judgement,
-  membersRemoved,
-} from './applier-context.ts';
+import type { CandidateVerified } from './applier-actors.ts';
+import { type ApplierContext, isKnownRefusal, judgement, membersRemoved } from './applier-context.ts';
 import { screen } from './applier-judgement.ts';
 import type { applierMachine } from './applier-machine.ts';
-import type { PayloadPublished, Publish } from './events.ts';
+import type { PayloadApplied, PayloadPublished, Publish } from './events.ts';
 import type { VersionEvent } from './peer-events.ts';
 import type { peerMachine } from './peer-machine.ts';
 import type { publisherMachine } from './publisher-machine.ts';
@@ -80,12 +74,8 @@ export function publishesAtOnce(supervisor: Supervisor, publisher: Publisher, { 
 }
 
 /** The events that the supervisor emits about a payload that a member stored. */
-export function newsOfStored(
-  { context }: Supervisor,
-  judged: ApplierContext,
-  stored: PayloadStored,
-): readonly SupervisorEmitted[] {
-  return emittedBy(reportTaken(context, appliedOf(judged, stored)));
+export function newsOfStored({ context }: Supervisor, applied: PayloadApplied): readonly SupervisorEmitted[] {
+  return emittedBy(reportTaken(context, applied));
 }
 
 /** The events that the supervisor emits about a change of params that the leader published. */

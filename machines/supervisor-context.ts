@@ -201,10 +201,13 @@ export const nothing: SupervisorStep = { changes: {}, effects: [] };
 
 /** Steps of one event that do not build on each other's changes. */
 export function inSequence(...steps: readonly SupervisorStep[]): SupervisorStep {
-  return {
-    changes: Object.assign({}, ...steps.map(({ changes }) => changes)),
-    effects: steps.flatMap(({ effects }) => effects),
-  };
+  const changes = {};
+  let effects: SupervisorStep['effects'] = [];
+  for (const step of steps) {
+    Object.assign(changes, step.changes);
+    effects = effects.concat(step.effects);
+  }
+  return { changes, effects };
 }
 
 export function initialContext(input: SupervisorInput): SupervisorContext {

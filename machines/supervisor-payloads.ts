@@ -1,7 +1,7 @@
 /**
  * The supervisor and payloads: what follows from a new current payload, and which events operators receive about it.
  */
-import { abortReasonText, refusedPayloadMs } from '../src/protocol/index.ts';
+import { abortReasonText, type PayloadVerified, refusedPayloadMs } from '../src/protocol/index.ts';
 import type { RequestActor } from '../src/protocol/types.ts';
 import type {
   ForkDetected,
@@ -117,7 +117,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
 export function verifiedOfPublished(
   { input }: SupervisorContext,
   { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
-): Extract<SupervisorToTree, { type: 'payload.verified' }> {
+): PayloadVerified {
   const offer = { version, lineBytes, patch };
   return {
     type: 'payload.verified',

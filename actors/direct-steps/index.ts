@@ -6,41 +6,16 @@
  * transitions of an inspected system, because inspectors need its microsteps and the senders of events.
  */
 import type { AnyActorScope, AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate';
+import { isInspected } from '../inspected.ts';
 import { MachineRoutes, type Route } from './routes.ts';
 import { Step } from './step.ts';
-
-type System = AnyActorScope['system'];
-
-const inspected = new WeakSet<System>();
 
 export function withDirectSteps<Machine extends AnyStateMachine>(machine: Machine): Machine {
   const routes = new MachineRoutes(machine);
   const transition = (snapshot: AnyMachineSnapshot, event: EventObject, scope: AnyActorScope) =>
-    (inspected.has(scope.system) ? null : stepDirectly(routes, snapshot, event, scope)) ??
+    (isInspected(scope.system) ? null : stepDirectly(routes, snapshot, event, scope)) ??
     machine.transition(snapshot, event, scope);
   return Object.create(machine, { transition: { value: transition } });
-}
-
-/** Leaves all steps of a system to the interpreter while it has an inspector. `hasOne`: it was created with one. */
-export function interpretWhileInspected(system: System, hasOne: boolean): void {
-  if (hasOne) {
-    inspected.add(system);
-    return;
-  }
-  const { inspect } = system;
-  const subscriptions = new Set<object>();
-  system.inspect = (observer) => {
-    const subscription = inspect(observer);
-    subscriptions.add(subscription);
-    inspected.add(system);
-    return {
-      unsubscribe: () => {
-        subscription.unsubscribe();
-        subscriptions.delete(subscription);
-        if (subscriptions.size === 0) inspected.delete(system);
-      },
-    };
-  };
 }
 
 /** The next snapshot. Null: the event needs the interpreter, and nothing has happened yet. */

@@ -4,9 +4,18 @@ import { setFlagsFromString } from 'node:v8';
 export const firstRunFlag = '--always-sparkplug';
 
 /**
+ * V8's optimiser inlines less: a node runs many functions a few times each, and large compilations cost more than they save.
+ * Node 20 lacks the quick optimiser of later releases, so its only optimiser starts sooner.
+ */
+export function optimiserFlags(nodeVersion: string): readonly string[] {
+  const sooner = nodeVersion.startsWith('20.') ? ['--interrupt-budget=20000'] : [];
+  return ['--max-inlined-bytecode-size-cumulative=200', ...sooner];
+}
+
+/**
  * From now on V8 compiles each new function to machine code at its first call, instead of after many calls. Functions that ran
  * during the start stay bytecode: their machine code would take ten megabytes.
  */
 export function compileAtFirstRun(): void {
-  setFlagsFromString(firstRunFlag);
+  for (const flag of [firstRunFlag, ...optimiserFlags(process.versions.node)]) setFlagsFromString(flag);
 }

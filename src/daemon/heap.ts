@@ -1,16 +1,16 @@
 /** How the daemon's heap is kept small: it lives for years on small machines and works in short bursts. */
 import { setFlagsFromString } from 'node:v8';
 
-/**
- * The first flag limits V8's young generation to two MiB. By default it grows to 32 MiB with each burst of work and never
- * shrinks, without a measurable gain in speed. With the second one, V8 collects all garbage once after a burst, and not several
- * times: the later collections free little and use as much processor time as several idle minutes. Node 20 names this flag
- * differently.
- */
 export function heapFlags(nodeVersion: string): readonly string[] {
   const isNode20 = nodeVersion.startsWith('20.');
   return [
+    // The young generation stays at two MiB. By default it grows to 32 MiB with bursts of work and never shrinks.
     '--semi-space-growth-factor=1',
+    // Waking helper threads costs more than collecting so small a generation.
+    '--no-parallel-scavenge',
+    // During a burst the heap may double before all of it is collected. By default a tenth more can be enough.
+    '--heap-growing-percent=100',
+    // One full collection after a burst: later ones free little, and cost as much as several idle minutes.
     isNode20 ? '--memory-reducer-single-gc' : '--memory-reducer-gc-count=1',
   ];
 }

@@ -170,7 +170,7 @@ export type TreeOutput =
   | { readonly do: 'wait'; readonly timer: 'announcements' | 'search' | 'rest'; readonly ms: number }
   | { readonly do: 'stop-waiting'; readonly timer: 'search' };
 
-type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
+export type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
 type SendPayload = Extract<TreeOutput, { do: 'send-payload' }>;
 
 export interface TreeStep {
@@ -199,8 +199,8 @@ export const treeTimes = {
 
 /** Rounds without a repair after which each next wait is twice as long. */
 const quietRoundsMin = 12;
-/** While payloads keep coming, each later round announces over this many links. */
-const quietLinksMax = 1;
+/** From this many on the wait is the longest. */
+const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
 
 const nothingHeld: Version = { seq: 0, hash: '' };
 
@@ -533,7 +533,7 @@ class Turn {
   // g[impl gossip.announcement]
   /**
    * Announces the stored payload to the peers that may lack it, and to the leader, which shows its operator who has it.
-   * While payloads keep coming and the tree has needed no repair for a while, each round tells one peer: a single
+   * While payloads keep coming and the tree has needed no repair for a while, a round tells at most one peer: a single
    * announcement lets a peer graft, and its other links announce as well.
    */
   #announce(): void {
@@ -543,7 +543,7 @@ class Turn {
     const isDue = ({ wishUnsaid, theirs, fingerprint }: TreeLink) =>
       wishUnsaid || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
     const due = this.#untold().filter(isDue);
-    const now = storedSinceRound && isCalm ? longestUntold(due, quietLinksMax) : due;
+    const now = storedSinceRound && isCalm ? longestUntold(due, calmLinksMax(quietRounds)) : due;
     for (const { linkId } of now) this.#announceOver(linkId);
     if (now.length < due.length) this.#scheduleAnnouncements();
     else this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.rest });
@@ -873,6 +873,11 @@ class Turn {
 /** Payloads follow each other, and the tree has needed no repair for a while. */
 function isCalmNow({ isRested, quietRounds }: TreeState): boolean {
   return !isRested && quietRounds > quietRoundsMin;
+}
+
+/** While payloads keep coming, a calm round announces over one link. After the longest waits only every second round does. */
+function calmLinksMax(quietRounds: number): number {
+  return quietRounds > quietRoundsMax ? quietRounds % 2 : 1;
 }
 
 function announceDelay({ quietRounds }: TreeState, isCalm: boolean): number {

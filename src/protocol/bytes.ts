@@ -12,7 +12,7 @@ let block = new ArrayBuffer(0);
 let used = 0;
 
 /** Zeroed bytes that no other array overlaps. */
-export function allocateBytes(length: number): Uint8Array {
+function allocateBytes(length: number): Uint8Array {
   if (length > sharedBytesMax) return new Uint8Array(length);
   if (used + length > block.byteLength) {
     block = new ArrayBuffer(blockBytes);
@@ -44,6 +44,11 @@ export function utf8Bytes(text: string): Uint8Array {
 
 export function utf8Length(text: string): number {
   return isAscii(text) ? text.length : encoder.encode(text).length;
+}
+
+/** Whether the text has more bytes of UTF-8. Short text is not read: a UTF-16 unit takes at most three bytes. */
+export function exceedsBytes(text: string, bytesMax: number): boolean {
+  return text.length > bytesMax || (text.length * 3 > bytesMax && utf8Length(text) > bytesMax);
 }
 
 function isAscii(text: string): boolean {

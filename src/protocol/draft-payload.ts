@@ -109,15 +109,35 @@ export function draftPayload(
   if (content.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last sequence number');
-  const { grove_id, leader_fp } = current;
+  const { grove_id } = current;
   // g[impl terms.numbers]
   const above = Math.max(change.kind === 'republish' ? (change.above ?? 0) : 0, options.seqAbove ?? 0);
-  const changed = { leader_fp, succession: successionOf(current), ...content.value };
+  const {
+    members,
+    params,
+    unsetSecrets = [],
+    leader_fp = current.leader_fp,
+    succession = successionOf(current),
+  } = content.value;
   const seq = Math.max(current.seq, above) + 1;
-  const secrets = nextSecrets(current, change, { ...changed, seq }, options);
+  const secrets = nextSecrets(
+    current,
+    change,
+    { members, params, unsetSecrets, leader_fp, succession, seq },
+    options,
+  );
   if (!secrets.ok) return secrets;
   if (secrets.value === null) return { ok: true, value: { unchanged: true } };
-  const payload = makePayload({ ...changed, secrets: secrets.value, grove_id, seq, now });
+  const payload = makePayload({
+    members,
+    params,
+    leader_fp,
+    succession,
+    secrets: secrets.value,
+    grove_id,
+    seq,
+    now,
+  });
   // These must always be possible: publishing the same again ends a fork, and a grove whose leader is gone needs another.
   const isUrgent = ['republish', 'take-over'].includes(change.kind);
   const capBytes = isUrgent ? limits.payloadBytesMax : limits.payloadBytesLeaderMax;
@@ -131,8 +151,13 @@ function nextSecrets(
   { members, leader_fp, succession, seq, unsetSecrets }: Content & Pick<Payload, 'leader_fp' | 'seq'>,
   { sealer, secretValue }: DraftOptions,
 ): Verdict<Payload['secrets'] | null, Refusal> {
-  const sorted = [...members].sort((left, right) => (left.fp < right.fp ? -1 : 1));
-  const next: NextReaders = { members: sorted, leader_fp, standby: succession?.standby ?? [], seq };
+  if (change.kind === 'params' && current.secrets.length === 0) return { ok: true, value: current.secrets };
+  const next: NextReaders = {
+    members: ascending(members, 'fp'),
+    leader_fp,
+    standby: succession?.standby ?? [],
+    seq,
+  };
   if (change.kind === 'secret') {
     assert(secretValue !== undefined, 'a secret comes with its value');
     return draftSecret(current, next, sealer, change, secretValue);
@@ -435,11 +460,17 @@ function makePayload({
     seq,
     created_at: formatTimestamp(now),
     leader_fp,
-    members: [...members].sort((left, right) => (left.fp < right.fp ? -1 : 1)),
-    params: [...params].sort((left, right) => (left.name < right.name ? -1 : 1)),
+    members: ascending(members, 'fp'),
+    params: ascending(params, 'name'),
     secrets,
     ...succession,
   };
+}
+
+/** A list that ascends already stays the same list, so that cached judgements of it hold. */
+function ascending<Entry>(list: readonly Entry[], key: keyof Entry): readonly Entry[] {
+  const isSorted = list.every((entry, index) => index === 0 || (list[index - 1] ?? entry)[key] < entry[key]);
+  return isSorted ? list : list.toSorted((left, right) => (left[key] < right[key] ? -1 : 1));
 }
 
 // g[impl payload.leader-size]

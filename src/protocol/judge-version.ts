@@ -7,7 +7,7 @@ import { otherReason } from './abort-reasons.ts';
 import { isHex } from './hex.ts';
 import { fingerprintOfKey, publicKeyRefusal } from './keys.ts';
 import type { PayloadLimits } from './limits.ts';
-import { futureToleranceMs, seqJumpMax, strictWindowMs } from './limits.ts';
+import { futureToleranceMs, payloadLimits, seqJumpMax, strictWindowMs } from './limits.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
 import { isLater, isSameLine } from './payload-order.ts';
@@ -193,7 +193,7 @@ export function judgeVerified(
     leaderFingerprint,
     groveId: holding.groveId,
     canonicalBytes: candidate.canonicalBytes,
-    ...(options.limits === undefined ? {} : { limits: options.limits }),
+    limits: options.limits ?? payloadLimits,
   });
   if (!validity.ok) return refuse(abortReasonOf(validity.reason), describePayloadRefusal(validity.reason));
   const payload = validity.value;

@@ -14,6 +14,7 @@ import {
   nonceDigitsMax,
   type PayloadLimits,
   payloadLimits,
+  payloadSplicesMax,
   peersEntriesMax,
   peersLineBytesMax,
   peerTextCharactersMax,
@@ -79,7 +80,7 @@ export function lineBytesMaxOf(type: string): number {
 /** Reads one line without its newline. */
 export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLimits): MessageVerdict {
   if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);
-  const whole = readWholeVersion(line, limits);
+  const whole = readWholeVersion(line, limits) ?? readShortPatch(line);
   if (whole !== null) return { ok: true, value: whole };
   const read = parseStrictJsonWithNonce(line);
   if (!read.ok) {
@@ -108,7 +109,7 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
   }
 }
 
-const versionHead = new TextEncoder().encode('{"type":"version","payload":');
+const versionHead = '{"type":"version","payload":';
 const signatureTail = ',"signature":"';
 const keyTail = '","leader_key":"';
 const versionTailBytes = signatureTail.length + 128 + keyTail.length + 64 + '"}'.length;
@@ -116,7 +117,7 @@ const versionTailBytes = signatureTail.length + 128 + keyTail.length + 64 + '"}'
 /** A version line as this program writes it, read without looking at each letter; null for any other line. */
 function readWholeVersion(line: Uint8Array, limits: PayloadLimits): VersionMessage | null {
   const end = line.length - versionTailBytes;
-  if (end <= versionHead.length || !versionHead.every((byte, index) => line[index] === byte)) return null;
+  if (end <= versionHead.length || !beginsWith(line, versionHead)) return null;
   const tail = String.fromCharCode(...line.subarray(end));
   const signature = tail.slice(signatureTail.length, signatureTail.length + 128);
   const leader_key = tail.slice(-66, -2);
@@ -127,6 +128,30 @@ function readWholeVersion(line: Uint8Array, limits: PayloadLimits): VersionMessa
   if (payload === null) return null;
   rememberCanonical(payload, canonical);
   return { type: 'version', payload, signature, leader_key };
+}
+
+/** A splice with numbers of up to nine digits, and printable ASCII without escapes. */
+const plainSplice = String.raw`\[(?:(?:0|[1-9]\d{0,8}),){2}"[ !#-[\]-~]*"\]`;
+const plainPatch = new RegExp(
+  String.raw`^\{"type":"version","base":"[0-9a-f]{64}","patch":\[${plainSplice}(?:,${plainSplice}){0,${payloadSplicesMax - 1}}\],"signature":"[0-9a-f]{128}"\}$`,
+);
+const patchHead = '{"type":"version","base"';
+const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** A short patch line that can be read in one way only, read by the platform's parser; null for any other line. */
+function readShortPatch(line: Uint8Array): PatchMessage | null {
+  if (line.length > shortLineBytesMax || !beginsWith(line, patchHead)) return null;
+  const text = lenientDecoder.decode(line);
+  if (!plainPatch.test(text)) return null;
+  const { base, patch, signature } = JSON.parse(text) as { base: string; patch: Splice[]; signature: string };
+  return { type: 'patch', base, splices: patch, signature };
+}
+
+function beginsWith(line: Uint8Array, ascii: string): boolean {
+  // From the end, where the heads of lines differ.
+  for (let index = ascii.length - 1; index >= 0; index -= 1)
+    if (line[index] !== ascii.charCodeAt(index)) return false;
+  return true;
 }
 
 // g[impl message.patch]
@@ -164,7 +189,7 @@ export function encodeVersionLine(canonical: Uint8Array, signature: string, lead
   assert(isHex(signature, 64), 'a signature is 128 hex digits');
   assert(leaderKey === undefined || isHex(leaderKey, 32), 'a leader key is 64 hex digits');
   const key = leaderKey === undefined ? '' : `,"leader_key":"${leaderKey}"`;
-  return joinBytes([versionHead, canonical, utf8Bytes(`,"signature":"${signature}"${key}}`)]);
+  return joinBytes([utf8Bytes(versionHead), canonical, utf8Bytes(`,"signature":"${signature}"${key}}`)]);
 }
 
 // g[impl message.patch]

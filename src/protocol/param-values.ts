@@ -1,5 +1,5 @@
 /** Checks whether a value fits the kind of a param. */
-import { utf8Length } from './bytes.ts';
+import { exceedsBytes } from './bytes.ts';
 import { paramValueBytesMax } from './limits.ts';
 import { isWellFormed } from './names.ts';
 import type { ParamKind } from './types.ts';
@@ -20,6 +20,7 @@ const emailCharactersMax = 254;
  * characters stay, including blanks.
  */
 export function plainValue(kind: string, value: string): string {
+  if (!value.includes('\n')) return value;
   const text = value.replaceAll('\r\n', '\n');
   return kind !== 'multiline' && /^[^\n]*\n$/.test(text) ? text.slice(0, -1) : text;
 }
@@ -32,8 +33,7 @@ export function kindOfValue(value: string): ParamKind {
 // i[impl app.value-kinds]
 /** Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds the value. */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
-  if (value.length > paramValueBytesMax || utf8Length(value) > paramValueBytesMax)
-    return `is longer than ${paramValueBytesMax} bytes`;
+  if (exceedsBytes(value, paramValueBytesMax)) return `is longer than ${paramValueBytesMax} bytes`;
   if (!isWellFormed(value)) return 'is not text: it holds half a character';
   switch (kind) {
     case 'multiline':

@@ -35,32 +35,69 @@ export interface PayloadDiff {
 // g[impl payload.diff]
 /** Compares by fingerprint and by name; null stands for a grove that was not there. Each list ascends. */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
-  // A payload that came as a patch shares the lists that did not change.
-  const sameMembers = previous?.members === next.members;
-  const oldMembers = new Map(
-    (sameMembers ? [] : (previous?.members ?? [])).map((member) => [member.fp, member]),
+  const { membersAdded, membersRemoved, membersRelabelled } = diffMembers(
+    previous?.members ?? [],
+    next.members,
   );
-  const oldParams = new Map((previous?.params ?? []).map((param) => [param.name, param]));
-  const members = sameMembers ? [] : next.members;
-  const newMembers = new Set(members.map(({ fp }) => fp));
-  const oldSecrets = previous === null ? [] : secretsOf(previous);
-  const newSecrets = secretsOf(next);
-  const newParams = new Set(next.params.map(({ name }) => name));
+  const { paramsSet, paramsUnset } = diffParams(previous?.params ?? [], next.params);
+  const { secretsSet, secretsUnset } = diffSecrets(previous, next);
   return {
-    membersAdded: members.filter(({ fp }) => !oldMembers.has(fp)),
-    membersRemoved: [...oldMembers.values()].filter(({ fp }) => !newMembers.has(fp)),
-    membersRelabelled: members.flatMap(({ fp, label }) => {
-      const oldLabel = oldMembers.get(fp)?.label ?? label;
+    membersAdded,
+    membersRemoved,
+    membersRelabelled,
+    paramsSet,
+    paramsUnset,
+    secretsSet,
+    secretsUnset,
+  };
+}
+
+const sameMembers = { membersAdded: [], membersRemoved: [], membersRelabelled: [] };
+const sameSecrets = { secretsSet: [], secretsUnset: [] };
+
+function diffMembers(
+  before: readonly Member[],
+  after: readonly Member[],
+): Pick<PayloadDiff, keyof typeof sameMembers> {
+  // A payload that was drafted here or came as a patch shares an unchanged list.
+  if (before === after) return sameMembers;
+  const oldLabels = new Map(before.map(({ fp, label }) => [fp, label]));
+  const staying = new Set(after.map(({ fp }) => fp));
+  return {
+    membersAdded: after.filter(({ fp }) => !oldLabels.has(fp)),
+    membersRemoved: before.filter(({ fp }) => !staying.has(fp)),
+    membersRelabelled: after.flatMap(({ fp, label }) => {
+      const oldLabel = oldLabels.get(fp) ?? label;
       return oldLabel === label ? [] : [{ fp, oldLabel, newLabel: label }];
     }),
-    paramsSet: next.params.flatMap((param) => paramSet(oldParams.get(param.name), param)),
-    paramsUnset: [...oldParams.values()]
-      .filter(({ name }) => !newParams.has(name))
-      .map(({ name, kind, value }) => ({ name, kind, oldValue: value })),
-    secretsSet: newSecrets.filter(
-      ({ name, seq }) => !oldSecrets.some((before) => before.name === name && before.seq === seq),
-    ),
-    secretsUnset: oldSecrets.filter(({ name }) => !newSecrets.some((after) => after.name === name)),
+  };
+}
+
+function diffParams(
+  before: readonly Param[],
+  after: readonly Param[],
+): Pick<PayloadDiff, 'paramsSet' | 'paramsUnset'> {
+  const unmatched = new Map<string, Param>();
+  for (const param of before) unmatched.set(param.name, param);
+  const paramsSet: ParamSet[] = [];
+  for (const { name, kind, value } of after) {
+    const old = unmatched.get(name);
+    unmatched.delete(name);
+    if (old?.kind !== kind || old.value !== value)
+      paramsSet.push({ name, kind, oldValue: old?.value ?? null, newValue: value });
+  }
+  const paramsUnset: ParamUnset[] = [];
+  for (const { name, kind, value } of unmatched.values()) paramsUnset.push({ name, kind, oldValue: value });
+  return { paramsSet, paramsUnset };
+}
+
+function diffSecrets(previous: Payload | null, next: Payload): Pick<PayloadDiff, keyof typeof sameSecrets> {
+  if (next.secrets.length === 0 && previous?.secrets.length === 0) return sameSecrets;
+  const before = previous === null ? [] : secretsOf(previous);
+  const after = secretsOf(next);
+  return {
+    secretsSet: after.filter(({ name, seq }) => !before.some((old) => old.name === name && old.seq === seq)),
+    secretsUnset: before.filter(({ name }) => !after.some((secret) => secret.name === name)),
   };
 }
 
@@ -86,11 +123,6 @@ export function listChanges(diff: PayloadDiff): HistoryChange[] {
 
 function secretChange(change: 'param-set' | 'param-unset', name: string, kind: Param['kind']): HistoryChange {
   return { change, name, kind, old_value: null, new_value: null };
-}
-
-function paramSet(before: Param | undefined, { name, kind, value }: Param): ParamSet[] {
-  if (before?.kind === kind && before.value === value) return [];
-  return [{ name, kind, oldValue: before?.value ?? null, newValue: value }];
 }
 
 function memberChange(

@@ -2,11 +2,11 @@
  * Encodes a payload as a patch of the previous one. A change of one param then fits one datagram, whatever the
  * number of members. Offsets count bytes of the canonical form.
  */
-import { allocateBytes, joinBytes, utf8Bytes, utf8Length } from './bytes.ts';
+import { joinBytes, utf8Bytes, utf8Length } from './bytes.ts';
 import { canonicalText } from './canonical.ts';
 import { type PayloadLimits, payloadLimits, payloadSplicesMax } from './limits.ts';
 import { isObject } from './payload.ts';
-import { readCanonicalObject } from './read-canonical.ts';
+import { readCanonicalFields, readCanonicalObject } from './read-canonical.ts';
 import { parseStrictJson } from './strict-json.ts';
 import type { Json, Splice } from './types.ts';
 
@@ -27,7 +27,8 @@ export function diffCanonical(base: Uint8Array, next: Uint8Array): readonly Spli
   const after = topLevelFields(next);
   const whole = () => spliceOf(base, { start: 0, end: base.length }, next, { start: 0, end: next.length });
   const isAligned =
-    before.length === after.length && before.every((field, index) => field.name === after[index]?.name);
+    before.length === after.length &&
+    before.every((field, index) => hasSameName(base, field, next, after[index]));
   if (!isAligned) return whole();
   const splices = before.flatMap((field, index) => spliceOf(base, field, next, after[index] ?? field));
   // Receivers refuse more.
@@ -71,7 +72,7 @@ export function patchedPayload(
   let shift = 0;
   let next = 0;
   let previous = '';
-  for (const { start, end, name } of topLevelFields(base.canonical)) {
+  for (const { start, end, name: known } of topLevelFields(base.canonical)) {
     const from = start + shift;
     let isTouched = false;
     for (let splice = splices[next]; splice !== undefined && splice[0] <= end; splice = splices[next]) {
@@ -81,6 +82,7 @@ export function patchedPayload(
       isTouched = true;
       next += 1;
     }
+    const name = known ?? nameOf(base.canonical, start);
     const kept = isTouched ? undefined : base.payload[name];
     const field =
       kept === undefined ? readField(patched.subarray(from, end + shift), limits) : ([name, kept] as const);
@@ -106,17 +108,16 @@ function readWhole(canonical: Uint8Array, limits: PayloadLimits): JsonObject | n
 
 /** Name and value of one field, read as an object of its own. */
 function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, Json] | null {
-  const object = allocateBytes(text.length + 2);
-  object[0] = openBrace;
-  object.set(text, 1);
-  object[text.length + 1] = closeBrace;
-  const fields = Object.entries(readCanonicalObject(object, limits) ?? {});
-  return fields.length === 1 ? (fields[0] ?? null) : null;
+  const object = readCanonicalFields(text, limits) ?? {};
+  const names = Object.keys(object);
+  const name = names.length === 1 ? names[0] : undefined;
+  return name === undefined ? null : [name, object[name] ?? null];
 }
 
 function nameOf(canonical: Uint8Array, start: number): string {
   if (canonical[start] !== quote) return '';
-  return JSON.parse(decoder.decode(canonical.subarray(start, endOfString(canonical, start) + 1))) as string;
+  const written = decoder.decode(canonical.subarray(start + 1, endOfString(canonical, start)));
+  return written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
 }
 
 /** Reads the splices of a patch message; null when their form is wrong. */
@@ -141,7 +142,8 @@ interface Range {
 }
 
 interface Field extends Range {
-  readonly name: string;
+  /** Null: not read yet. */
+  readonly name: string | null;
 }
 
 /** Caches the field positions of patched payloads, because each is the base of the next patch. */
@@ -166,11 +168,11 @@ function findFields(canonical: Uint8Array): Field[] {
     else if (byte === openBrace || byte === openBracket) depth += 1;
     else if (byte === closeBrace || byte === closeBracket) depth -= 1;
     else if (byte === comma && depth === 1) {
-      fields.push({ start, end: index, name: nameOf(canonical, start) });
+      fields.push({ start, end: index, name: null });
       start = index + 1;
     }
   }
-  fields.push({ start, end: canonical.length - 1, name: nameOf(canonical, start) });
+  fields.push({ start, end: canonical.length - 1, name: null });
   return fields;
 }
 
@@ -181,6 +183,19 @@ function endOfString(bytes: Uint8Array, start: number): number {
     if (escapes % 2 === 0) return index;
   }
   return bytes.length;
+}
+
+function hasSameName(
+  base: Uint8Array,
+  { start }: Range,
+  next: Uint8Array,
+  other: Range | undefined,
+): boolean {
+  if (other === undefined) return false;
+  const length = endOfString(base, start) - start + 1;
+  for (let index = 0; index < length; index += 1)
+    if (base[start + index] !== next[other.start + index]) return false;
+  return true;
 }
 
 /** The part in which two ranges differ, widened to whole characters. */

@@ -4,7 +4,7 @@
  */
 
 import { assert } from './assert.ts';
-import { utf8Length } from './bytes.ts';
+import { exceedsBytes, utf8Length } from './bytes.ts';
 import { canonicalBytes } from './canonical.ts';
 import { fingerprintOfKey } from './keys.ts';
 import {
@@ -174,12 +174,19 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     created_at: payload.created_at,
     grove_id: payload.grove_id,
     leader_fp: payload.leader_fp,
-    members: payload.members.map(({ fp, label }) => ({ fp, label })),
+    members: membersJson(payload.members),
     params: payload.params.map(({ name, kind, value }) => ({ kind, name, value })),
     secrets: payload.secrets as unknown as Json,
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
   };
+}
+
+/** A list that `readMembers` made has no other fields, and a draft that keeps it need not judge it again. */
+function membersJson(members: readonly Member[]): Json {
+  const judged = judgedMembers.get(members);
+  if (judged?.ok === true && judged.value === members) return members as unknown as Json;
+  return members.map(({ fp, label }) => ({ fp, label }));
 }
 
 const unlimited = { membersMax: Infinity, payloadBytesMax: Infinity };
@@ -243,7 +250,9 @@ function readMembers(value: Json | undefined): Verdict<Member[], PayloadRefusal>
     members.push({ fp, label });
     previous = fp;
   }
-  return { ok: true, value: members };
+  const verdict = { ok: true, value: members } as const;
+  judgedMembers.set(members, verdict);
+  return verdict;
 }
 
 function readParams(value: Json | undefined): Verdict<Param[], PayloadRefusal> {
@@ -274,8 +283,8 @@ function readParam(entry: JsonObject, field: string): Verdict<Param, PayloadRefu
     return malformed(`${field}.kind`, 'is secret, and grove params never are');
   const text = isKnown || typeof value === 'string' ? value : textOf(value);
   if (typeof text !== 'string' || !isWellFormed(text)) return malformed(`${field}.value`, 'is not text');
-  const bytes = utf8Length(text);
-  if (bytes > paramValueBytesMax) {
+  if (exceedsBytes(text, paramValueBytesMax)) {
+    const bytes = utf8Length(text);
     return malformed(`${field}.value`, `has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`);
   }
   return { ok: true, value: { name, kind: isKnown ? kind : (kind as NewerKind), value: text } };

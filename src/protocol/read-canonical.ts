@@ -6,6 +6,7 @@ import { jsonDepthMax, type PayloadLimits, payloadLimits } from './limits.ts';
 import type { Json } from './types.ts';
 
 type JsonObject = { readonly [key: string]: Json };
+type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const forbiddenKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
@@ -15,14 +16,20 @@ const halfPair = /(?<!\\)(?:\\\\)*\\ud/;
 
 // g[impl read.canonical]
 /** The object in these bytes; null when they are not canonical or hold what the strict reader refuses. */
-export function readCanonicalObject(
-  bytes: Uint8Array,
-  { jsonValuesMax }: Pick<PayloadLimits, 'jsonValuesMax'> = payloadLimits,
-): JsonObject | null {
+export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadLimits): JsonObject | null {
+  return read(bytes, false, limits);
+}
+
+/** The same for fields of an object, without the braces around them. */
+export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObject | null {
+  return read(bytes, true, limits);
+}
+
+function read(bytes: Uint8Array, lacksBraces: boolean, { jsonValuesMax }: Limits): JsonObject | null {
   let text: string;
   let value: Json;
   try {
-    text = decoder.decode(bytes);
+    text = lacksBraces ? `{${decoder.decode(bytes)}}` : decoder.decode(bytes);
     value = JSON.parse(text) as Json;
   } catch {
     return null;

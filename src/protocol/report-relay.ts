@@ -136,7 +136,8 @@ export type RelayEvent =
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
   /** `holdings`: the newest version that each peer sent or announced, as the broadcast tree knows it. */
   | { readonly type: 'relay.due'; readonly holdings?: Holdings | undefined }
-  | { readonly type: `${Exclude<RelayTimer, 'relay'>}.due` };
+  | { readonly type: 'report.due' | 'pause.due' | 'burst.due' }
+  | { readonly type: 'watch.due' | 'pulse.due' | 'save.due' | 'telling.due' };
 
 type Holdings = readonly { readonly linkId: string; readonly theirs: Version }[];
 
@@ -165,7 +166,7 @@ export const relayTimes = {
   /** A burst of publishes is over after this time without one; in a large grove after `restPerMember` for each member. */
   pause: 500,
   /** A burst holds a report back for this long at most, so that the leader hears of every publish within five seconds. */
-  burstMax: 2_750,
+  burstMax: 4_000,
   /** The leader's report goes over every link of the grove, so it comes more seldom. */
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
@@ -314,7 +315,8 @@ class Turn {
     if (burst === 'none') {
       if (!isPaced || owes !== null || restMs > this.#shortRest) return;
       this.state.burst = 'on';
-      this.#wait('burst', relayTimes.burstMax + this.#turnInWave());
+      const waveMs = (ranksOf(members.length) - 1) * relayTimes.perRank;
+      this.#wait('burst', relayTimes.burstMax - 2 * waveMs + this.#turnInWave());
     }
     const pauseMs = Math.max(relayTimes.pause, members.length * relayTimes.restPerMember);
     this.#wait('pause', pauseMs + this.#turnInWave());

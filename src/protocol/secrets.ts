@@ -105,6 +105,7 @@ export function changedSecrets(
   previous: Pick<Payload, 'params' | 'secrets'> | null,
   next: Pick<Payload, 'params' | 'secrets'>,
 ): readonly string[] {
+  if (next.secrets.length === 0 && (previous?.secrets.length ?? 0) === 0) return [];
   const rowsOf = (payload: Pick<Payload, 'secrets'> | null) =>
     payload === null ? [] : paramRows({ params: [], secrets: payload.secrets });
   const [before, after] = [rowsOf(previous), rowsOf(next)];

@@ -9,6 +9,17 @@ const pattern = /^\d{4}-\d{2}-\d{2}T(?:[01]\d|2[0-3]):\d{2}:\d{2}(?:\.\d+)?Z$/;
 
 /** Milliseconds since the Unix epoch, or null when the text is not a real moment in UTC. */
 export function parseTimestamp(text: string): number | null {
+  // A payload's date is read when it is validated, and again when it is compared with the clock.
+  if (text !== parsed.text) parsed = { text, milliseconds: readTimestamp(text) };
+  return parsed.milliseconds;
+}
+
+let parsed: { readonly text: string; readonly milliseconds: number | null } = {
+  text: '',
+  milliseconds: null,
+};
+
+function readTimestamp(text: string): number | null {
   if (text.length > timestampCharactersMax || !pattern.test(text)) return null;
   const milliseconds = Date.parse(text);
   if (Number.isNaN(milliseconds)) return null;

@@ -25,14 +25,14 @@ export function auditTable(connection: Connection, damage: DamageReport): AuditT
     'SELECT sequence, at, actor_json, method, summary FROM node_audit ORDER BY sequence DESC LIMIT ?',
   );
   const insert = connection.prepare(
-    'INSERT INTO node_audit (at, actor_json, method, summary) VALUES (@at, @actorJson, @method, @summary)',
+    'INSERT INTO node_audit (at, actor_json, method, summary) VALUES (?, ?, ?, ?)',
   );
   const prune = connection.prepare(
     `DELETE FROM node_audit WHERE sequence <= (SELECT max(sequence) FROM node_audit) - ${auditEntriesMax}`,
   );
 
   function append({ at, actor, method, summary }: AuditEntry): void {
-    insert.run({ at, actorJson: JSON.stringify(actor), method, summary });
+    insert.run(at, JSON.stringify(actor), method, summary);
     prune.run();
   }
 

@@ -1,7 +1,13 @@
 /** One SQLite connection: opened with the pragmas the store relies on, its errors wrapped. The only file that runs SQL. */
 import { chmodSync } from 'node:fs';
 import SqliteDatabase from 'better-sqlite3';
-import { busyTimeoutMs, checkpointPages, memoryPageBytes, writeAheadLogBytesMax } from './limits.ts';
+import {
+  busyTimeoutMs,
+  checkpointPages,
+  memoryPageBytes,
+  rewindAfterWrites,
+  writeAheadLogBytesMax,
+} from './limits.ts';
 import { StoreError, toStoreError, wrapErrors } from './store-error.ts';
 
 export type SqlValue = string | number | Uint8Array | null;
@@ -30,6 +36,8 @@ export class Connection {
   readonly #durability: Durability;
   /** How transactions are flushed now. */
   #flushed: Durability | null = null;
+  /** Since the log was last rewound. */
+  #durableWrites = 0;
   #beforeDurable: (() => void) | null = null;
 
   constructor(options: ConnectionOptions) {
@@ -120,6 +128,7 @@ export class Connection {
   /** Runs `body` in one transaction that takes the write lock at once: all of it happens, or, when anything throws, nothing. */
   write<Result>(body: () => Result): Result {
     this.#beforeWrite();
+    this.#durableWrites += 1;
     return this.#run(body);
   }
 
@@ -141,6 +150,7 @@ export class Connection {
         ),
       write: (body) => {
         const before = this.#flushed;
+        this.#rewindLog();
         try {
           return this.writeUnflushed(body);
         } finally {
@@ -171,6 +181,18 @@ export class Connection {
 
   #run<Result>(body: () => Result): Result {
     return wrapErrors(this.path, () => this.#transaction.immediate(body)) as Result;
+  }
+
+  // g[impl store.log-reused]
+  /**
+   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. No request waits for
+   * this checkpoint, and it skips pages that another program is reading.
+   */
+  #rewindLog(): void {
+    if (this.#durableWrites < rewindAfterWrites || this.#database.inTransaction || this.path === ':memory:')
+      return;
+    this.#durableWrites = 0;
+    this.pragma('wal_checkpoint(PASSIVE)');
   }
 
   #beforeWrite(): void {

@@ -32,6 +32,8 @@ export const memoryPageBytes = 1_024;
 export const writeAheadLogBytesMax = 16 * 1024 * 1024;
 /** Pages of the log after which SQLite carries them over into the database, and everything waits for the disk twice. */
 export const checkpointPages = 4_000;
+/** After this many flushed transactions the log is carried over, and written again from its start. */
+export const rewindAfterWrites = 16;
 
 /** A starting node asks for the directory lock this often, this long each time, before it gives up without knowing the holder. */
 export const lockAttemptsMax = 20;
