@@ -12,7 +12,7 @@ import {
   pinsOf,
   versionOf,
 } from '../src/protocol/index.ts';
-import type { Payload, Version } from '../src/protocol/types.ts';
+import type { Payload, Version, Writable } from '../src/protocol/types.ts';
 import type { GroveParts } from './parts.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 
@@ -65,7 +65,7 @@ function prepare(
   const standing = standingOf(shelved, signer.fingerprint);
   const shared =
     before === null ? undefined : sharedUpTo(parts.ports.store, before, payload, standing.version);
-  const commit: PayloadCommit = {
+  const commit: Writable<PayloadCommit> = {
     role: standing.role,
     groveId: payload.grove_id,
     leaderFingerprint: payload.leader_fp,
@@ -79,22 +79,26 @@ function prepare(
     receivedAt: formatTimestamp(clock.now()),
     revokesUs,
     replacesSameSeq,
-    ...(shared === undefined ? {} : { sharedUpTo: shared }),
-    ...(audit === undefined ? {} : { audit }),
   };
-  const committed: Committed = {
+  if (audit !== undefined) commit.audit = audit;
+  const params = diff.paramsSet.map(nameOf).concat(diff.paramsUnset.map(nameOf));
+  const secrets = changedSecrets(before?.payload ?? null, payload);
+  const committed: Writable<Committed> = {
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),
     membersRemoved,
-    paramsChanged: [
-      ...new Set([
-        ...[...diff.paramsSet, ...diff.paramsUnset].map(({ name }) => name),
-        ...changedSecrets(before?.payload ?? null, payload),
-      ]),
-    ],
-    ...(shared === undefined || before === null ? {} : { setAside: before.payload.seq - shared }),
+    // A name is in both lists when a param became a secret.
+    paramsChanged: secrets.length === 0 ? params : [...new Set([...params, ...secrets])],
   };
+  if (shared !== undefined && before !== null) {
+    commit.sharedUpTo = shared;
+    committed.setAside = before.payload.seq - shared;
+  }
   return { commit, committed };
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name;
 }
 
 /** What a stored payload makes of this node. */

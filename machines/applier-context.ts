@@ -144,7 +144,7 @@ export function judgement(context: ApplierContext, verified: CandidateVerified):
   return judged;
 }
 
-function judge(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
+export function judge(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
   const { hash, canonicalBytes, signatureValid, lineBytes, patch, now, floorSeq, floorLine } = verified;
   const { payload } = candidateOf(context).message;
   const verdict = judgeVerified(

@@ -5,7 +5,7 @@
 import type { SnapshotFrom } from 'xstate';
 import { memberFingerprints } from '../src/protocol/index.ts';
 import type { CandidateVerified } from './applier-actors.ts';
-import { type ApplierContext, isKnownRefusal, judgement, membersRemoved } from './applier-context.ts';
+import { type ApplierContext, isKnownRefusal, judge, membersRemoved } from './applier-context.ts';
 import { screen } from './applier-judgement.ts';
 import type { applierMachine } from './applier-machine.ts';
 import type { PayloadApplied, PayloadPublished, Publish } from './events.ts';
@@ -45,7 +45,7 @@ export function candidateAtOnce(
   return { ...context, screened, candidate: { linkId, fingerprint, boot: hello?.nonce ?? null, message } };
 }
 
-/** The applier's context with its verdict; null if the payload is not ordinary. */
+/** Adds the verdict to a context from `candidateAtOnce`; null if the payload is not ordinary. */
 export function judgedOrdinary(
   context: ApplierContext,
   tree: Tree,
@@ -53,12 +53,13 @@ export function judgedOrdinary(
 ): ApplierContext | null {
   const { standing } = context;
   if (standing === null || isAnnouncedFirst(tree, verified) || isKnownRefusal(context, verified)) return null;
-  const judged = { ...context, ...judgement(context, verified) };
+  const judged = Object.assign(context, judge(context, verified));
   const { verdict } = judged;
   if (verdict?.kind !== 'apply' || verdict.payload.leader_fp !== standing.leaderFingerprint) return null;
+  const members = memberFingerprints(verdict.payload);
   const hasSameMembers =
-    memberFingerprints(verdict.payload).length === standing.members.length &&
-    membersRemoved(judged).length === 0;
+    members === standing.members ||
+    (members.length === standing.members.length && membersRemoved(judged).length === 0);
   return hasSameMembers ? judged : null;
 }
 

@@ -3,19 +3,8 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import type { Clock, Host, Random } from '../ports/index.ts';
 
-const gridMs = 10;
-
-/**
- * Lets a timer end at the next multiple of 10 ms, like delayed QUIC acknowledgements: waking the process costs more than the
- * work of most timers, and timers that end together share one wake-up. Delays below 20 ms stay exact.
- */
-export function alignedDelay(delayMs: number, nowMs: number): number {
-  if (delayMs < 2 * gridMs) return delayMs;
-  return Math.ceil(Math.ceil((nowMs + delayMs) / gridMs) * gridMs - nowMs);
-}
-
 export const systemClock: Clock = {
-  setTimeout: (callback, delayMs) => setTimeout(callback, alignedDelay(delayMs, performance.now())),
+  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
   now: () => Date.now(),
   monotonicMs: () => performance.now(),

@@ -110,7 +110,9 @@ function judgedList<Entry>(
   read: (list: Json | undefined) => Verdict<Entry[], PayloadRefusal>,
 ): Verdict<Entry[], PayloadRefusal> {
   if (!Array.isArray(list)) return read(list);
-  const verdict = judged.get(list) ?? read(list);
+  const known = judged.get(list);
+  if (known !== undefined) return known;
+  const verdict = read(list);
   judged.set(list, verdict);
   return verdict;
 }

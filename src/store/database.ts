@@ -204,7 +204,7 @@ export class Connection {
   /** It is decided where a transaction begins, and stays until another one needs it otherwise. */
   #flushAs(durability: Durability): void {
     if (this.#flushed === durability || this.#database.inTransaction || this.path === ':memory:') return;
-    this.pragma(`synchronous = ${durability}`);
+    wrapErrors(this.path, () => this.#database.exec(`PRAGMA synchronous = ${durability}`));
     this.#flushed = durability;
   }
 }

@@ -226,11 +226,11 @@ export class CarriedConnection implements Connection {
       this.discard(this.#givenUp);
       return;
     }
-    wire.beginRound();
     if (this.#phase === 'handshaking') this.#lookAtHandshake(wire);
     if (this.#wire === null) return;
     if (this.#phase === 'open' || this.#phase === 'flushing') this.#streams?.attend(wire);
     if (this.#wire === null) return;
+    wire.tidy();
     this.#pump(wire);
     if (this.#phase === 'flushing' && this.#isFlushed(wire)) this.#sayLastWords(wire);
     this.#lookForEnd(wire);

@@ -69,8 +69,8 @@ export interface Wire extends StreamWire {
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */
   admitted(): void;
-  /** Called at the start of each round. */
-  beginRound(): void;
+  /** Called in each round, after the streams were read. */
+  tidy(): void;
   /** Null until the handshake is done. */
   peer(): WirePeer | null;
   /** Hands what is ready to the socket. True when more waits, for another turn. */

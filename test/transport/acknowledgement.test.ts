@@ -13,39 +13,66 @@ import {
 } from './fixture.ts';
 import { startRelay } from './relay.ts';
 
-function withDatagrams(count: number): Acknowledgement {
-  const acknowledgement = new Acknowledgement();
-  acknowledgement.received();
-  acknowledgement.sent();
-  for (let each = 0; each < count; each += 1) acknowledgement.received();
-  return acknowledgement;
+/** An acknowledgement at this time, and its running timers with their delays. */
+function acknowledgementAt(now: number, due = () => {}) {
+  const timers = new Map<unknown, { fire: () => void; delayMs: number }>();
+  const acknowledgement = new Acknowledgement(
+    {
+      monotonicMs: () => now,
+      setTimeout: (fire, delayMs) => {
+        const handle = {};
+        timers.set(handle, { fire, delayMs });
+        return handle;
+      },
+      clearTimeout: (handle) => void timers.delete(handle),
+    },
+    due,
+  );
+  return { acknowledgement, timers };
+}
+
+function withDatagrams(count: number, now = 1_000, due = () => {}) {
+  const made = acknowledgementAt(now, due);
+  made.acknowledgement.received();
+  made.acknowledgement.sent();
+  for (let each = 0; each < count; each += 1) made.acknowledgement.received();
+  return made;
 }
 
 describe('the acknowledgement of a datagram with data', () => {
   // t[verify flow.acknowledged]
   it('waits between 10 and 20 ms, until a moment that all connections share', () => {
     for (const at of [1_000, 1_004, 1_009.9]) {
-      const acknowledgement = withDatagrams(1);
-      expect(acknowledgement.waits(at)).toBe(true);
-      expect(acknowledgement.remainingMs(at)).toBeCloseTo(1_020 - at);
-      expect([acknowledgement.waits(1_019), acknowledgement.waits(1_020)]).toEqual([true, false]);
+      const mayWaitWhenDue: boolean[] = [];
+      const { acknowledgement, timers } = withDatagrams(
+        1,
+        at,
+        (): void => void mayWaitWhenDue.push(acknowledgement.mayWait),
+      );
+      expect(acknowledgement.mayWait).toBe(true);
+      acknowledgement.wait();
+      acknowledgement.wait();
+      expect([...timers.values()].map(({ delayMs }) => Math.floor(at + delayMs))).toEqual([1_020]);
+      for (const { fire } of timers.values()) fire();
+      expect(mayWaitWhenDue).toEqual([false]);
     }
   });
 
   // t[verify flow.acknowledged]
   it('is sent at once together with other data, and after a second datagram', () => {
-    const answered = withDatagrams(1);
+    const { acknowledgement: answered, timers } = withDatagrams(1);
+    answered.wait();
     answered.hasWords();
-    expect([answered.waits(1_000), withDatagrams(2).waits(1_000)]).toEqual([false, false]);
+    expect([answered.mayWait, withDatagrams(2).acknowledgement.mayWait]).toEqual([false, false]);
     answered.sent();
-    expect([answered.waits(1_000), answered.remainingMs(1_000)]).toEqual([false, null]);
+    expect([answered.mayWait, timers.size]).toEqual([false, 0]);
   });
 
   // t[verify flow.acknowledged]
   it('leaves at once after the first data of a connection, because the same packet ends the TLS handshake', () => {
-    const first = new Acknowledgement();
+    const { acknowledgement: first } = acknowledgementAt(1_000);
     first.received();
-    expect(first.waits(1_000)).toBe(false);
+    expect(first.mayWait).toBe(false);
   });
 
   // t[verify flow.acknowledged]

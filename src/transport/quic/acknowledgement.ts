@@ -3,6 +3,7 @@
  * after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section 18.2) and asks for an acknowledgement of
  * every second packet (section 13.2.2).
  */
+import type { TransportTimers } from '../timers.ts';
 
 /** Delayed acknowledgements leave at multiples of this interval, so that one wake-up serves all connections. */
 const gridMs = 10;
@@ -12,15 +13,29 @@ export class Acknowledgement {
   #received = 0;
   /** Something besides an acknowledgement has to be sent, such as stream data or a close. */
   #hasWords = false;
-  #dueAt: number | null = null;
+  /** A timer of its own, so that the connection's timer for keep-alives need not be set twice for each message. */
+  #timer: unknown = null;
   /**
    * Whether received data was acknowledged before. The first acknowledgement is never delayed, because the end of the TLS handshake
    * leaves in the same packet.
    */
   #hasBegun = false;
 
+  readonly #timers: TransportTimers;
+  readonly #due: () => void;
+
+  /** `due` is called when a delayed acknowledgement has to leave. */
+  constructor(timers: TransportTimers, due: () => void) {
+    this.#timers = timers;
+    this.#due = () => {
+      this.#timer = null;
+      this.#hasWords = true;
+      due();
+    };
+  }
+
   get isWaiting(): boolean {
-    return this.#dueAt !== null;
+    return this.#timer !== null;
   }
 
   received(): void {
@@ -35,18 +50,22 @@ export class Acknowledgement {
     if (this.#received > 0) this.#hasBegun = true;
     this.#received = 0;
     this.#hasWords = false;
-    this.#dueAt = null;
+    this.cancel();
   }
 
-  /** Whether the connection has only an acknowledgement to send, and the acknowledgement's delay is not over. */
-  waits(now: number): boolean {
-    if (!this.#hasBegun || this.#hasWords || this.#received !== 1) return false;
-    this.#dueAt ??= (Math.floor(now / gridMs) + 2) * gridMs;
-    return now < this.#dueAt;
+  /** Whether the connection has only the acknowledgement of one datagram to send. */
+  get mayWait(): boolean {
+    return this.#hasBegun && !this.#hasWords && this.#received === 1;
   }
 
-  /** Milliseconds until a waiting acknowledgement has to leave; null when none waits. */
-  remainingMs(now: number): number | null {
-    return this.#dueAt === null ? null : Math.max(0, this.#dueAt - now);
+  wait(): void {
+    if (this.#timer !== null) return;
+    const delayMs = Math.ceil(2 * gridMs - (this.#timers.monotonicMs() % gridMs));
+    this.#timer = this.#timers.setTimeout(this.#due, delayMs);
+  }
+
+  cancel(): void {
+    if (this.#timer !== null) this.#timers.clearTimeout(this.#timer);
+    this.#timer = null;
   }
 }

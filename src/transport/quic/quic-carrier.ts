@@ -156,7 +156,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
       remote,
       local: localEnd(socket, remote),
       limits: this.#core.limits,
-      now: () => this.#core.timers.monotonicMs(),
+      timers: this.#core.timers,
       ...(unreachable === undefined ? {} : { unreachable }),
       gone: () => {
         for (const id of ids) if (this.#routes.get(id) === wire) this.#routes.delete(id);

@@ -5,6 +5,7 @@ import type { Verdict } from '../../protocol/types.ts';
 import { keyOfCertificate } from '../certificate.ts';
 import { describeTransportError, printableReason } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
+import type { TransportTimers } from '../timers.ts';
 import { type ProvenKey, StreamBroken, type Wire, type WireEvents, type WirePeer } from '../wire.ts';
 import { Acknowledgement } from './acknowledgement.ts';
 import {
@@ -23,8 +24,7 @@ export interface QuicWireOptions {
   /** The constant local end of the path, as quiche was told it. */
   readonly local: NativeHost;
   readonly limits: TransportLimits;
-  /** Monotonic milliseconds. */
-  now(): number;
+  readonly timers: TransportTimers;
   /** Dials only: the system would not send to that address. */
   readonly unreachable?: (code: string) => void;
   /** The connection has ended and its ids can be reused. */
@@ -40,7 +40,7 @@ export class QuicWire implements Wire {
   readonly #options: QuicWireOptions;
   readonly #native: NativeConnection;
   readonly #receiveInfo: NativeReceiveInfo;
-  readonly #acknowledgement = new Acknowledgement();
+  readonly #acknowledgement: Acknowledgement;
   #events: WireEvents | null = null;
 
   constructor(options: QuicWireOptions) {
@@ -49,6 +49,7 @@ export class QuicWire implements Wire {
     this.address = formatAddress({ family, ip: remote.host, port: remote.port });
     this.#options = options;
     this.#native = options.native;
+    this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
 
@@ -81,7 +82,7 @@ export class QuicWire implements Wire {
     this.#events.changed('after-reads');
   }
 
-  beginRound(): void {
+  tidy(): void {
     // Nobody migrates here, but quiche keeps such events until they are fetched.
     while (this.#native.pathEventNext() !== null);
     while (this.#native.retiredScidNext() !== null);
@@ -99,10 +100,13 @@ export class QuicWire implements Wire {
   }
 
   pump(handshaking: boolean): boolean {
-    const { socket, remote, limits, unreachable, now } = this.#options;
+    const { socket, remote, limits, unreachable } = this.#options;
     // t[impl flow.acknowledged]
     // While sent data is not acknowledged, quiche may hold more that can leave now.
-    if (!handshaking && this.isDelivered() && this.#acknowledgement.waits(now())) return false;
+    if (!handshaking && this.#acknowledgement.mayWait && this.isDelivered()) {
+      this.#acknowledgement.wait();
+      return false;
+    }
     const reporting = handshaking ? unreachable : undefined;
     if (socket.queued() > limits.datagramsQueuedMax) return true;
     this.#acknowledgement.sent();
@@ -151,9 +155,7 @@ export class QuicWire implements Wire {
   }
 
   timeoutMs(): number | null {
-    const timeout = this.#native.timeout();
-    const waiting = this.#acknowledgement.remainingMs(this.#options.now());
-    return timeout === null || waiting === null ? (timeout ?? waiting) : Math.min(timeout, waiting);
+    return this.#native.timeout();
   }
 
   timeoutOver(): void {
@@ -167,6 +169,7 @@ export class QuicWire implements Wire {
   }
 
   discard(): void {
+    this.#acknowledgement.cancel();
     this.#events = null;
     this.#options.gone();
   }
@@ -210,6 +213,16 @@ export class QuicWire implements Wire {
 
   streamsLeft(kind: 'bidirectional' | 'unidirectional'): number {
     return kind === 'bidirectional' ? this.#native.peerStreamsLeftBidi() : this.#native.peerStreamsLeftUni();
+  }
+
+  /** Sends a delayed acknowledgement. The connection needs a round only if more left with it, or is still to leave. */
+  #acknowledge(): void {
+    try {
+      if (!this.pump(false) && this.isDelivered()) return;
+    } catch {
+      // The round sends again, and closes the connection with the error.
+    }
+    this.#events?.changed('now');
   }
 
   /** Shutting down a finished direction of the stream is not an error. */

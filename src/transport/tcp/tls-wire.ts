@@ -98,7 +98,7 @@ export class TlsWire implements Wire {
     this.#socket.on('data', (bytes: Buffer) => this.#arrived(bytes));
   }
 
-  beginRound(): void {}
+  tidy(): void {}
 
   pump(): boolean {
     if (this.#out.length === 0 || this.#peer === null || this.#state === 'over') return false;
