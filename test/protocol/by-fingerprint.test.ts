@@ -31,6 +31,15 @@ describe.each([1, 40, 3_000])('values of %i members', (count) => {
     expect(shared.length).toBeGreaterThanOrEqual(changed.parts.length - 2);
   });
 
+  it('name the entries that changed since an earlier copy', () => {
+    const changes = [
+      [names[0] ?? '', -1],
+      ['00'.repeat(32), 7],
+    ] as const;
+    expect(new Map(values.with(changes).changedSince(values))).toEqual(new Map<string, number>(changes));
+    expect(new Map(values.changedSince(ByFingerprint.of([])))).toEqual(new Map(entries));
+  });
+
   it('are filtered, without a copy when the filter keeps every value', () => {
     expect(values.filter(() => true)).toBe(values);
     const even = values.filter((_, value) => value % 2 === 0);

@@ -1,0 +1,24 @@
+/** What the leader hears from its members while publishes follow each other closely. */
+import { expect, it } from 'vitest';
+import { type Plan, play } from '../../src/simulation/plan/index.ts';
+
+// g[verify report.burst]
+it.each([4, 40])(
+  '%i nodes report a burst of publishes in few lines, each version within five seconds and the last one soon',
+  (nodes) => {
+    const plan: Plan = Array.from({ length: 40 }, (_, count) => ({
+      at: 3_000 + count * 300,
+      do: 'publish',
+      value: `${count}`,
+    }));
+    const { world, violations, traffic } = play({ seed: 1, nodes, warmUp: 1, plan });
+    world.close();
+    const heardMs = world.spreads.all.slice(1).map(({ publishedAt, reportedAt }) => reportedAt - publishedAt);
+    expect([violations, heardMs.length]).toEqual([[], 40]);
+    expect(Math.max(...heardMs)).toBeLessThan(5_000);
+    expect(heardMs[0]).toBeLessThan(1_500);
+    expect(heardMs.at(-1)).toBeLessThan(1_500);
+    // A report and its confirmation every second would be 26 lines for each member.
+    expect(traffic.reportLines / (nodes - 1)).toBeLessThan(15);
+  },
+);
