@@ -91,12 +91,14 @@ export class ShortWay {
     const reported = news.map(({ type }) => type);
     const sinceMs = this.#clock.monotonicMs();
     this.#untold = { work, standing, news: reported, sinceMs, tell, copies: [] };
-    for (const event of news) this.#report(event);
-    if (this.isFollowed) this.settle();
-    // A reader of the news may have looked at the machines, or published the next payload.
-    if (this.#untold?.work !== work) return;
     const delayMs = Math.min(announceMs, postponedMs + standing.members.length);
-    this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
+    try {
+      for (const event of news) this.#report(event);
+      if (this.isFollowed) this.settle();
+    } finally {
+      // A reader of the news may have looked at the machines, or published the next payload.
+      if (this.#untold?.work === work) this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
+    }
   }
 
   /** Sends the machines the event of a payload that is not ordinary, with the results that exist already. */

@@ -165,8 +165,8 @@ export const relayTimes = {
   restMax: 60_000,
   /** A burst of publishes is over after this time without one; in a large grove after `restPerMember` for each member. */
   pause: 500,
-  /** A burst holds a report back for this long at most, so that the leader hears of every publish within five seconds. */
-  burstMax: 4_000,
+  /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
+  burstMax: 3_500,
   /** The leader's report goes over every link of the grove, so it comes more seldom. */
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
@@ -313,7 +313,7 @@ class Turn {
   #noteBurst({ members }: RelayStanding): void {
     const { burst, isPaced, owes, restMs } = this.state;
     if (burst === 'none') {
-      if (!isPaced || owes !== null || restMs > this.#shortRest) return;
+      if (!isPaced || owes === 'publish' || restMs > this.#shortRest) return;
       this.state.burst = 'on';
       const waveMs = (ranksOf(members.length) - 1) * relayTimes.perRank;
       this.#wait('burst', relayTimes.burstMax - 2 * waveMs + this.#turnInWave());

@@ -38,6 +38,7 @@ export class Connection {
   #flushed: Durability | null = null;
   /** Since the log was last rewound. */
   #durableWrites = 0;
+  #rewindFailed: ((error: StoreError) => void) | null = null;
   #beforeDurable: (() => void) | null = null;
 
   constructor(options: ConnectionOptions) {
@@ -59,6 +60,8 @@ export class Connection {
         this.pragma('fullfsync = on');
         this.pragma('checkpoint_fullfsync = on');
       }
+      // No other connection can open a database in memory, so no transaction needs to take a lock.
+      if (this.path === ':memory:') this.pragma('locking_mode = exclusive');
       this.pragma('foreign_keys = on');
       this.pragma(`journal_size_limit = ${writeAheadLogBytesMax}`);
       this.pragma(`wal_autocheckpoint = ${checkpointPages}`);
@@ -109,6 +112,11 @@ export class Connection {
   /** Sets a function that runs before each durable write. It may throw. */
   beforeDurableWrites(prepare: () => void): void {
     this.#beforeDurable = prepare;
+  }
+
+  /** Sets a function that is told when the log could not be copied into the database file. Writes go on. */
+  whenRewindFails(failed: (error: StoreError) => void): void {
+    this.#rewindFailed = failed;
   }
 
   /** Runs a script of several statements. */
@@ -185,14 +193,20 @@ export class Connection {
 
   // g[impl store.log-reused]
   /**
-   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. No request waits for
-   * this checkpoint, and it skips pages that another program is reading.
+   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. The checkpoint
+   * skips pages that another program is reading.
    */
   #rewindLog(): void {
     if (this.#durableWrites < rewindAfterWrites || this.#database.inTransaction || this.path === ':memory:')
       return;
     this.#durableWrites = 0;
-    this.pragma('wal_checkpoint(PASSIVE)');
+    try {
+      this.pragma('wal_checkpoint(PASSIVE)');
+    } catch (error) {
+      // The log may have room for the next write although the database file cannot grow.
+      if (!(error instanceof StoreError) || this.#rewindFailed === null) throw error;
+      this.#rewindFailed(error);
+    }
   }
 
   #beforeWrite(): void {

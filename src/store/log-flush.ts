@@ -67,18 +67,19 @@ export class LogFlush {
     try {
       this.#descriptor ??= openSync(this.#path, 'r+');
     } catch (error) {
-      this.#fail(error instanceof Error ? error : new Error(String(error)));
+      this.fail(error instanceof Error ? error : new Error(String(error)));
       return;
     }
     this.#isFlushing = true;
     (this.#options.flushFile ?? fdatasync)(this.#descriptor, (error) => {
       this.#isFlushing = false;
       if (this.#isClosed) this.#release();
-      else if (error !== null) this.#fail(error);
+      else if (error !== null) this.fail(error);
     });
   }
 
-  #fail(error: Error): void {
+  /** A flush of the log failed, here or in a checkpoint. */
+  fail(error: Error): void {
     this.#hasFailed = true;
     this.#options.failed(error);
   }

@@ -88,6 +88,10 @@ export function openStore(options: OpenStoreOptions): NodeStore {
       flush = new LogFlush({ databasePath: path, clock, failed, flushFile });
       repairBeforeWrites(connections.durable, flush);
     }
+    connections.durable.whenRewindFails((error) => {
+      if (error.code === 'io' && flush !== null) flush.fail(error);
+      else warn?.('the log could not be copied into the database file', { detail: error.message });
+    });
     const damage = damageReport(options.warn);
     const isAuthentic = authenticity(options.verify);
     const cells = options.payloadCells ?? plainCells;

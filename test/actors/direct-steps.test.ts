@@ -31,7 +31,7 @@ function chartOf(log: string[]) {
     guards: { isOdd: ({ context }) => context.count % 2 === 1, isHigh: ({ context }) => context.count > 5 },
     delays: { soon: ({ context }) => 5 + context.count },
     actions: {
-      note: ({ context }, { what }: { what: string }) => void log.push(`${what} ${context.count}`),
+      note: ({ context }, params) => void log.push(`${JSON.stringify(params)} ${context.count}`),
       count: assign(({ context }) => ({ count: context.count + 1 })),
       reset: assign({ count: 0, name: 'reset' }),
       double: assign({ count: ({ context }) => context.count * 2 }),
@@ -65,7 +65,7 @@ function chartOf(log: string[]) {
       double: { actions: 'double' },
       spawn: { actions: [note('spawning'), 'tell', 'spawn'] },
       now: { actions: [note('raising'), 'now'] },
-      combined: { guard: and(['isOdd', 'isHigh']), actions: 'reset' },
+      combined: { guard: and([({ context }) => context.count > 2]), actions: 'reset' },
     },
     states: {
       awake: {

@@ -3,6 +3,7 @@
  * forwards.
  */
 import { describe, expect, it } from 'vitest';
+import { appliedOf, verifiedOf } from '../../machines/applier-context.ts';
 import { applierMachine } from '../../machines/applier-machine.ts';
 import { candidateQueueMax } from '../../src/protocol/index.ts';
 import { example, leader, noon } from '../protocol/fixtures.ts';
@@ -45,6 +46,7 @@ describe('an applier that starts', () => {
       'parked.due',
       'parked.read',
       'payload.stored',
+      'payload.taken',
       'standing.changed',
       'standing.lost',
       'store.due',
@@ -108,6 +110,22 @@ describe('a verified payload', () => {
     ]);
     const following = offer({ seq: 44 });
     expect(leadTo(stored.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
+  });
+
+  it('that the short way has stored is told to the tree and the supervisor as if the applier had stored it', () => {
+    const storing = judged(offer());
+    const next = standingOf({ seq: 43 });
+    const changes = { standing: next, membersAdded: [], membersRemoved: [], paramsChanged: ['greeting'] };
+    const stored = { type: 'payload.stored', ...changes } as const;
+    const { context } = storing.snapshot;
+    const taken = leadTo(started(), {
+      type: 'payload.taken',
+      verified: verifiedOf(context),
+      applied: appliedOf(context, stored),
+    });
+    expect(taken.out).toEqual([sentOn(offer()), ...leadTo(storing.snapshot, stored).out]);
+    const following = offer({ seq: 44 });
+    expect(leadTo(taken.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
   });
 
   it("reports the node's removal when the payload does not list the node", () => {

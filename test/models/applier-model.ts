@@ -187,7 +187,10 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
   },
   statesMax: 30_000,
   endings: /the grove is lost/,
-  unreachable: {},
+  unreachable: {
+    'applier.idle payload.taken[0]':
+      'only the short way sends this event, and the model offers every payload as a candidate',
+  },
   mutants: [
     {
       mistake: 'a payload is refused and its hash forgotten',

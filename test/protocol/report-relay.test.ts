@@ -481,3 +481,15 @@ it('a member counts as lost when its last link broke, and not when the link ende
   expect(lost.lost).toEqual([{ fp: one, since: lostAt }]);
   expect(run(lost, greeted('d', one)).state.lost).toEqual([]);
 });
+
+// g[verify report.burst]
+it.each(['pause.due', 'burst.due'] as const)(
+  'a burst of publishes holds a report back until %s, also when apps changed meanwhile',
+  (type) => {
+    const resting = run(member, { type: 'report.due' }, { type: 'facts.changed' }).state;
+    const held = run(resting, { type: 'standing.changed', standing }, { type: 'report.due' });
+    const report = { do: 'make-report', isForced: true };
+    expect(held.outputs).not.toContainEqual(report);
+    expect(run(held.state, { type }).outputs).toContainEqual(report);
+  },
+);

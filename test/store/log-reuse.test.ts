@@ -1,14 +1,16 @@
 /** The write-ahead log of a leader that publishes again and again. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { openStore } from '../../src/store/index.ts';
+import { expect, it, vi } from 'vitest';
+import { Connection } from '../../src/store/database.ts';
+import { openStore, StoreError } from '../../src/store/index.ts';
 import { event, payloadCommit, text } from './payload-fixture.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 // g[verify store.log-reused]
-it('the log of a leader stops growing, and every version stays', () => {
-  const { path: directory } = temporaryDirectory();
+it('the log of a leader stops growing, and every version stays', ({ onTestFinished }) => {
+  const { path: directory, remove } = temporaryDirectory();
+  onTestFinished(remove);
   const store = openStore({ directory });
   const logBytes = Array.from({ length: 150 }, (_, index) => {
     store.commitPayload(
@@ -22,4 +24,24 @@ it('the log of a leader stops growing, and every version stays', () => {
   const again = openStore({ directory });
   expect([again.membership()?.current.seq, again.history({ limit: 200 }).length]).toEqual([150, 150]);
   again.close();
+});
+
+it('events are written, with a warning, when the disk has no room for the checkpoint', ({
+  onTestFinished,
+}) => {
+  const { path: directory, remove } = temporaryDirectory();
+  const warnings: string[] = [];
+  const store = openStore({ directory, warn: (message) => void warnings.push(message) });
+  for (let seq = 1; seq <= 20; seq += 1) store.commitPayload(payloadCommit(seq, {}, { role: 'leader' }));
+  const checkpoint = vi.spyOn(Connection.prototype, 'pragma').mockImplementation(() => {
+    throw new StoreError('disk_full', 'the disk is full');
+  });
+  onTestFinished(() => {
+    checkpoint.mockRestore();
+    store.close();
+    remove();
+  });
+  store.appendEvents([event(1)]);
+  expect(store.eventsSince(null, 10)).toEqual([event(1)]);
+  expect(warnings).toEqual(['the log could not be copied into the database file']);
 });

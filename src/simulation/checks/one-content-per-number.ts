@@ -49,7 +49,8 @@ export function oneContentPerNumber(): Check {
   return {
     name,
     begin: (world) => {
-      for (const { onDisk } of world.nodes) if (onDisk !== null) note(contents, onDisk);
+      for (const { onDisk } of world.nodes)
+        if (onDisk !== null && note(contents, onDisk).size > 1) hasFork = true;
     },
     stored: (world, node, version) => {
       if (node.lies !== null) return;

@@ -23,7 +23,12 @@ const traceLinesMax = 40;
 /** Milliseconds of a diagram nobody chose a window for. */
 const windowMs = 1_500;
 
+/** The world of the last run. The next run closes it, and after the last one the end of the thread frees it sooner. */
+let unclosed: Played['world'] | null = null;
+
 export function runJob(job: Job, tell: (progress: JobProgress) => void): JobDone {
+  unclosed?.close();
+  unclosed = null;
   const started = performance.now();
   const keepsTrace = job.files.trace !== null || job.files.mermaid !== null;
   const played = playJob(job, { keepsTrace, progress: throttled(tell) });
@@ -31,7 +36,7 @@ export function runJob(job: Job, tell: (progress: JobProgress) => void): JobDone
   const result = resultOf(played, { scenario: job.scenario, wallMs, rssBytes: process.memoryUsage.rss() });
   writeFiles(job, played);
   const failure = job.shrinks && result.violations.length > 0 ? shrinkJob(job, played) : null;
-  played.world.close();
+  unclosed = played.world;
   return { kind: 'done', result, failure };
 }
 

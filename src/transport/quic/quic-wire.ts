@@ -42,6 +42,8 @@ export class QuicWire implements Wire {
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
   #events: WireEvents | null = null;
+  /** Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection. */
+  #failure: { readonly error: unknown } | null = null;
 
   constructor(options: QuicWireOptions) {
     const { remote } = options;
@@ -83,6 +85,9 @@ export class QuicWire implements Wire {
   }
 
   tidy(): void {
+    const failure = this.#failure;
+    this.#failure = null;
+    if (failure !== null) throw failure.error;
     // Nobody migrates here, but quiche keeps such events until they are fetched.
     while (this.#native.pathEventNext() !== null);
     while (this.#native.retiredScidNext() !== null);
@@ -219,8 +224,8 @@ export class QuicWire implements Wire {
   #acknowledge(): void {
     try {
       if (!this.pump(false) && this.isDelivered()) return;
-    } catch {
-      // The round sends again, and closes the connection with the error.
+    } catch (error) {
+      this.#failure = { error };
     }
     this.#events?.changed('now');
   }
