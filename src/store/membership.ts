@@ -81,9 +81,6 @@ export function membershipTable(
        leader_fingerprint = excluded.leader_fingerprint, current_seq = excluded.current_seq,
        current_payload = excluded.current_payload, current_signature = excluded.current_signature`,
   );
-  const advance = connection.prepare(
-    'UPDATE grove_membership SET role = ?, current_seq = ?, current_payload = ?, current_signature = ? WHERE id = 1',
-  );
   const remove = connection.prepare('DELETE FROM grove_membership');
   const details = membershipDetails(connection);
   /** What the row says; undefined when not known. */
@@ -122,22 +119,17 @@ export function membershipTable(
       details.reread();
     },
     put: (commit, cell) => {
-      const { groveId, role, leaderFingerprint, version, receivedAt: joinedAt } = commit;
-      const { seq } = version;
-      const signature = hexToBytes(commit.signature, 64);
-      const isAdvanced =
-        current?.leaderFingerprint === leaderFingerprint && advance.run(role, seq, cell, signature) === 1;
-      if (!isAdvanced)
-        upsert.run({
-          groveId: uuidToBytes(groveId),
-          role,
-          leaderFingerprint,
-          seq,
-          payload: cell,
-          signature,
-          joinedAt,
-        });
+      upsert.run({
+        groveId: uuidToBytes(commit.groveId),
+        role: commit.role,
+        leaderFingerprint: commit.leaderFingerprint,
+        seq: commit.version.seq,
+        payload: cell,
+        signature: hexToBytes(commit.signature, 64),
+        joinedAt: commit.receivedAt,
+      });
       details.put(commit);
+      const { groveId, leaderFingerprint, version } = commit;
       current = { groveId, leaderFingerprint, ...version };
     },
     reread: () => {
