@@ -67,7 +67,7 @@ export function receivePayload(parts: GroveParts) {
     const news = newsOfStored(running.supervisor, applied);
     const announceMs = nextAnnounceDelay(running.tree.context);
     shortWay.finish(work, { standing: stored.result.standing, news, announceMs }, () => {
-      // Inspectors show the message and each state of the applier. Without one, the result is enough.
+      // Inspectors show the message and each state of the applier. Without an inspector the applier needs only the result.
       if (isInspected(system)) tell();
       else
         system

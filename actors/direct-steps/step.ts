@@ -202,7 +202,7 @@ function hasFunction(changes: MachineContext): boolean {
   return false;
 }
 
-/** Changes of all fields are the next context as they are. */
+/** Changes that name every field of the context replace the context without a copy. */
 function hasSameFields(changes: MachineContext, context: MachineContext): boolean {
   const changed = Object.keys(changes);
   let index = 0;

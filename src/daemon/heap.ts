@@ -8,7 +8,7 @@ export function heapFlags(nodeVersion: string): readonly string[] {
     '--semi-space-growth-factor=1',
     // Waking helper threads costs more than collecting so small a generation.
     '--no-parallel-scavenge',
-    // During a burst the heap may double before all of it is collected. By default a tenth more can be enough.
+    // During a burst the heap may double before all of it is collected. By default V8 may collect after 10 % of growth.
     '--heap-growing-percent=100',
     // One full collection after a burst: later ones free little, and cost as much as several idle minutes.
     isNode20 ? '--memory-reducer-single-gc' : '--memory-reducer-gc-count=1',

@@ -199,7 +199,7 @@ export const treeTimes = {
 
 /** Rounds without a repair after which each next wait is twice as long. */
 const quietRoundsMin = 12;
-/** From this many on the wait is the longest. */
+/** Rounds without a repair after which announcements have their longest delay. */
 const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
 
 const nothingHeld: Version = { seq: 0, hash: '' };

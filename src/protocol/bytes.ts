@@ -22,7 +22,7 @@ function allocateBytes(length: number): Uint8Array {
   return new Uint8Array(block, used - length, length);
 }
 
-/** A copy of the pieces, one after the other. */
+/** Concatenates byte arrays into a new array. */
 export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const piece of pieces) length += piece.length;

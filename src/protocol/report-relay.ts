@@ -163,7 +163,7 @@ export const relayTimes = {
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,
-  /** A burst of publishes is over after this time without one; in a large grove after `restPerMember` for each member. */
+  /** A burst of publishes is over after this time without a publish; in a large grove after `restPerMember` for each member. */
   pause: 500,
   /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
   burstMax: 3_500,

@@ -386,5 +386,5 @@ export type HistoryChange =
       readonly new_value: string | null;
     };
 
-/** An object while it is being built, before others see it. */
+/** A type without `readonly`, for the function that builds such an object. */
 export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] };

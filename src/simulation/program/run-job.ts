@@ -23,7 +23,7 @@ const traceLinesMax = 40;
 /** Milliseconds of a diagram nobody chose a window for. */
 const windowMs = 1_500;
 
-/** The world of the last run. The next run closes it, and after the last one the end of the thread frees it sooner. */
+/** The world of the previous run, which the next run closes. A thread that ends frees its world sooner than `close` does. */
 let unclosed: Played['world'] | null = null;
 
 export function runJob(job: Job, tell: (progress: JobProgress) => void): JobDone {

@@ -118,7 +118,7 @@ export class SimulatedNode {
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
   #requests = 0;
-  /** As of the last call of `hasChanged`. */
+  /** The supervisor's snapshot at the last call of `hasChanged`. */
   #seenSupervisor: unknown = null;
   #seenTrustChanges = 0;
   #hasReported = false;

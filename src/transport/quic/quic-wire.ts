@@ -220,7 +220,7 @@ export class QuicWire implements Wire {
     return kind === 'bidirectional' ? this.#native.peerStreamsLeftBidi() : this.#native.peerStreamsLeftUni();
   }
 
-  /** Sends a delayed acknowledgement. The connection needs a round only if more left with it, or is still to leave. */
+  /** Sends a delayed acknowledgement. The connection needs a round only if other frames were sent too, or still wait. */
   #acknowledge(): void {
     try {
       if (!this.pump(false) && this.isDelivered()) return;
