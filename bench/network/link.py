@@ -23,7 +23,8 @@ IFF_TUN = 0x0001
 IFF_NO_PI = 0x1000
 PACKET_BYTES_MAX = 65_536
 # Longer than any burst of a bench, so that the only packets lost are those this program drops.
-QUEUED_PACKETS_MAX = 50_000
+# Some kernels refuse a queue of 50,000 packets as out of range.
+QUEUED_PACKETS_MAX = 30_000
 
 
 def open_device(address):
