@@ -29,7 +29,7 @@ import { isObject } from './payload.ts';
 import { parseLine } from './payload-order.ts';
 import { applySplices, patchedPayload, readSplices } from './payload-patch.ts';
 import { printable } from './printable.ts';
-import { readCanonicalObject } from './read-canonical.ts';
+import { readCanonicalObject, readCompactObject } from './read-canonical.ts';
 import { readReport, reportText } from './report.ts';
 import { type JsonRefusalCode, parseStrictJsonWithNonce } from './strict-json.ts';
 import { parseTimestamp } from './timestamp.ts';
@@ -82,6 +82,8 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
   if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);
   const whole = readWholeVersion(line, limits) ?? readShortPatch(line);
   if (whole !== null) return { ok: true, value: whole };
+  const listing = readListing(line);
+  if (listing !== null) return listing;
   const read = parseStrictJsonWithNonce(line);
   if (!read.ok) {
     const { code, message, at } = read.reason;
@@ -145,6 +147,16 @@ function readShortPatch(line: Uint8Array): PatchMessage | null {
   if (!plainPatch.test(text)) return null;
   const { base, patch, signature } = JSON.parse(text) as { base: string; patch: Splice[]; signature: string };
   return { type: 'patch', base, splices: patch, signature };
+}
+
+/** A `reports` or `peers` line as this program writes it, read by the platform's parser; null for any other line. */
+function readListing(line: Uint8Array): Read<ReportsMessage | PeersMessage> | null {
+  const isReports = line.length <= shortLineBytesMax && beginsWith(line, '{"type":"reports"');
+  const isPeers = line.length <= peersLineBytesMax && beginsWith(line, '{"type":"peers"');
+  const value = isReports || isPeers ? readCompactObject(line) : null;
+  // The strict reader has a rule of its own for a nonce.
+  if (value === null || value.nonce !== undefined) return null;
+  return isReports ? readReports(value) : readPeers(value);
 }
 
 function beginsWith(line: Uint8Array, ascii: string): boolean {

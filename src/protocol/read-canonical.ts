@@ -17,36 +17,49 @@ const halfPair = /(?<!\\)(?:\\\\)*\\ud/;
 // g[impl read.canonical]
 /** The object in these bytes; null when they are not canonical or hold what the strict reader refuses. */
 export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadLimits): JsonObject | null {
-  return read(bytes, false, limits);
+  return read(bytes, 'canonical', limits);
 }
 
 /** The same for fields of an object, without the braces around them. */
 export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObject | null {
-  return read(bytes, true, limits);
+  return read(bytes, 'fields', limits);
 }
 
-function read(bytes: Uint8Array, lacksBraces: boolean, { jsonValuesMax }: Limits): JsonObject | null {
+/** Reads an object that is canonical but for the order of its keys, as this program writes its messages; null for other bytes. */
+export function readCompactObject(bytes: Uint8Array): JsonObject | null {
+  return read(bytes, 'compact', payloadLimits);
+}
+
+function read(
+  bytes: Uint8Array,
+  form: 'canonical' | 'fields' | 'compact',
+  { jsonValuesMax }: Limits,
+): JsonObject | null {
   let text: string;
   let value: Json;
   try {
-    text = lacksBraces ? `{${decoder.decode(bytes)}}` : decoder.decode(bytes);
+    text = form === 'fields' ? `{${decoder.decode(bytes)}}` : decoder.decode(bytes);
     value = JSON.parse(text) as Json;
   } catch {
     return null;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
+  // The depth is checked first, because printing a deeply nested value overflows the stack.
+  if (!new Inspection(jsonValuesMax, form !== 'compact').accepts(value, 1)) return null;
   if (JSON.stringify(value) !== text) return null;
   // A lone surrogate survives parsing and printing unchanged, but the strict reader refuses it.
   if (text.includes('\\ud') && halfPair.test(text)) return null;
-  return new Inspection(jsonValuesMax).accepts(value, 1) ? (value as JsonObject) : null;
+  return value as JsonObject;
 }
 
 /** What the strict reader would have counted and compared on the way. */
 class Inspection {
   readonly #valuesMax: number;
+  readonly #needsOrder: boolean;
   #values = 0;
 
-  constructor(valuesMax: number) {
+  constructor(valuesMax: number, needsOrder: boolean) {
+    this.#needsOrder = needsOrder;
     this.#valuesMax = valuesMax;
   }
 
@@ -64,7 +77,7 @@ class Inspection {
     let previous: string | null = null;
     for (const key in object) {
       if ((previous !== null && key <= previous) || forbiddenKeys.has(key)) return false;
-      previous = key;
+      if (this.#needsOrder) previous = key;
       if (!this.accepts(object[key] ?? null, depth + 1)) return false;
     }
     return true;

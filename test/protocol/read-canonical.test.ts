@@ -1,7 +1,13 @@
 /** The fast reader of canonical JSON returns the same values as the strict one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { canonicalText, jsonDepthMax, jsonValuesMax, parseStrictJson } from '../../src/protocol/index.ts';
+import {
+  canonicalText,
+  jsonDepthMax,
+  jsonValuesMax,
+  parseMessage,
+  parseStrictJson,
+} from '../../src/protocol/index.ts';
 import { readCanonicalObject } from '../../src/protocol/read-canonical.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { examplePayload, wireJson } from './fixtures.ts';
@@ -98,5 +104,37 @@ describe('the quick reader', () => {
   ])('takes %s', (_title, text) => {
     expect(parseStrictJson(bytes(text)).ok).toBe(true);
     expect(readCanonicalObject(bytes(text))).toEqual(JSON.parse(text));
+  });
+});
+
+// g[verify read.canonical]
+describe('a line that begins like those of this program', () => {
+  const deep = nested(30_000);
+
+  it.each([
+    ['peers', `{"type":"peers","entries":[],"a":${deep}}`],
+    [
+      'version',
+      `{"type":"version","payload":${deep},"signature":"${'a'.repeat(128)}","leader_key":"${'b'.repeat(64)}"}`,
+    ],
+  ])('is refused when its %s message is nested deeper than the stack allows', (_type, line) => {
+    expect(parseMessage(bytes(line)).ok).toBe(false);
+  });
+
+  it.each([
+    '"a":1',
+    '"rank":2',
+    '"batch":0.5',
+    '"batch":-0',
+    '"asks":9007199254740992',
+    '"nonce":-1',
+    '"__proto__":1',
+    '"a":"\\ud800"',
+  ])('with the field %s gets the verdict of the strict reader', (field) => {
+    for (const type of ['reports', 'peers']) {
+      const line = `{"type":"${type}","rank":1,"entries":[],${field}}`;
+      // The quick reader takes no line with a space.
+      expect(parseMessage(bytes(line))).toEqual(parseMessage(bytes(`${line} `)));
+    }
   });
 });
