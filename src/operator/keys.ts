@@ -3,11 +3,11 @@
  * again after each change of the file), and the key of this machine's command line. A key is authorised while one of
  * them contains it.
  */
-import { type FSWatcher, watch } from 'node:fs';
 import { join } from 'node:path';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
+import { KeysWatch } from './keys-watch.ts';
 import { operatorKeysMax } from './limits.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -65,7 +65,7 @@ export function openAuthorisedKeys(options: AuthorisedKeysOptions): AuthorisedKe
 class KeyRing implements AuthorisedKeys {
   readonly #options: AuthorisedKeysOptions;
   readonly #path: string;
-  readonly #watcher: { close(): void };
+  readonly #watcher: KeysWatch;
   readonly #listeners: (() => void)[] = [];
   #inFile: ReadonlyMap<string, KeyLine> = new Map();
   #problems: readonly string[] = [];
@@ -75,11 +75,21 @@ class KeyRing implements AuthorisedKeys {
     this.#options = options;
     this.#path = join(options.dataDirectory, keysFileName);
     this.#inDatabase = byFingerprint(options.store.list());
+    this.#watcher = new KeysWatch({
+      path: this.#path,
+      timers: options.timers ?? systemTimers,
+      settleMs: options.settleMs ?? 100,
+      changed: () => this.reload(),
+      failed: (error) => {
+        const detail = error instanceof Error ? error.message : String(error);
+        options.report(`changes of ${keysFileName} are not noticed until the node is restarted (${detail})`);
+      },
+    });
     this.#load();
-    this.#watcher = watchFile(options, () => this.reload());
   }
 
   list(): readonly AuthorisedKey[] {
+    this.#loadIfNew();
     const { localFingerprint } = this.#options;
     const local = localFingerprint === null ? [] : [localFingerprint];
     const all = new Set([...local, ...this.#inDatabase.keys(), ...this.#inFile.keys()]);
@@ -91,6 +101,7 @@ class KeyRing implements AuthorisedKeys {
       return { fingerprint, label: 'local', source: 'local' };
     const database = this.#inDatabase.get(fingerprint);
     if (database !== undefined) return { ...database, source: 'database' };
+    this.#loadIfNew();
     const file = this.#inFile.get(fingerprint);
     return file === undefined ? null : { ...file, source: 'file' };
   }
@@ -112,6 +123,7 @@ class KeyRing implements AuthorisedKeys {
   }
 
   revoke(fingerprint: string): Verdict<KeyLine, Refusal> {
+    this.#loadIfNew();
     const present = this.find(fingerprint);
     if (present === null)
       return refuse('not_found', 'no key with this fingerprint is authorised: see keys list');
@@ -131,6 +143,7 @@ class KeyRing implements AuthorisedKeys {
   }
 
   problems(): readonly string[] {
+    this.#loadIfNew();
     return this.#problems;
   }
 
@@ -140,6 +153,11 @@ class KeyRing implements AuthorisedKeys {
 
   close(): void {
     this.#watcher.close();
+  }
+
+  /** A new file only adds keys, so no connection has to be checked again. */
+  #loadIfNew(): void {
+    if (this.#watcher.hasAppeared()) this.#load();
   }
 
   // i[impl keys.unreadable]
@@ -166,32 +184,4 @@ const localKeyStays =
 
 function byFingerprint(keys: readonly KeyLine[]): ReadonlyMap<string, KeyLine> {
   return new Map(keys.map(({ fingerprint, label }) => [fingerprint, { fingerprint, label }]));
-}
-
-// i[impl keys.file]
-/** Watches the directory, not the file: editors replace files by renaming, which ends a watch on the file itself. */
-function watchFile(options: AuthorisedKeysOptions, changed: () => void): { close(): void } {
-  const timers = options.timers ?? systemTimers;
-  let settling: unknown;
-  let watcher: FSWatcher | null = null;
-  try {
-    watcher = watch(options.dataDirectory, { persistent: false }, (_event, name) => {
-      if (name !== null && name !== keysFileName) return;
-      timers.clearTimeout(settling);
-      settling = timers.setTimeout(changed, options.settleMs ?? 100);
-    });
-    watcher.on('error', (error) => unwatched(error));
-  } catch (error) {
-    unwatched(error);
-  }
-  function unwatched(error: unknown): void {
-    const detail = error instanceof Error ? error.message : String(error);
-    options.report(`changes of ${keysFileName} are not noticed until the node is restarted (${detail})`);
-  }
-  return {
-    close: () => {
-      timers.clearTimeout(settling);
-      watcher?.close();
-    },
-  };
 }
