@@ -11,8 +11,8 @@ import { EventReader, type EventSource } from './event-reader.ts';
 import type { GroveLog } from './ports.ts';
 import { whenStoreFails } from './store-failure.ts';
 
-/** Events wait this long at most, so that several are written in one batch. */
-const batchMs = 1_000;
+/** Events wait this long at most, so that several are written in one batch. The store flushes a payload after the same time. */
+const batchMs = 950;
 /** The same for events caused by an operator, because the log is the only record of the operator. */
 const actorBatchMs = 50;
 /** After a failed write the next one waits this long: a full disk does not empty by asking often. */

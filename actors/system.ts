@@ -40,6 +40,7 @@ import { prepareKeys } from './prepare-keys.ts';
 import { providedSupervisor } from './provide.ts';
 import { reportNews } from './report-news.ts';
 import { createRequestDesk, type SettledRequest } from './request-desk.ts';
+import { useOwnScheduler } from './scheduler.ts';
 import { ShortWay } from './short-way.ts';
 import { floorOf } from './verify-candidate.ts';
 
@@ -145,6 +146,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     if (news !== null && reports?.getSnapshot().status === 'active') reports.send(news);
   };
   trackInspectors(supervisor.system, options.inspect !== undefined);
+  useOwnScheduler(supervisor.system, ports.clock);
   bindParts(supervisor.system, parts);
   supervisor.start();
 

@@ -8,7 +8,7 @@ export const firstRunFlag = '--always-sparkplug';
  * Node 20 lacks the quick optimiser of later releases, so its only optimiser starts sooner.
  */
 export function optimiserFlags(nodeVersion: string): readonly string[] {
-  const sooner = nodeVersion.startsWith('20.') ? ['--interrupt-budget=20000'] : [];
+  const sooner = nodeVersion.startsWith('20.') ? ['--interrupt-budget=28000'] : [];
   return ['--max-inlined-bytecode-size-cumulative=200', ...sooner];
 }
 

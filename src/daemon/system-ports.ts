@@ -2,13 +2,16 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import type { Clock, Host, Random } from '../ports/index.ts';
+import { coalescingTimers } from './coalescing-timers.ts';
 
-export const systemClock: Clock = {
+const exactClock: Clock = {
   setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
   now: () => Date.now(),
   monotonicMs: () => performance.now(),
 };
+
+export const systemClock: Clock = { ...exactClock, ...coalescingTimers(exactClock) };
 
 export const systemRandom: Random = {
   uint32: () => randomBytes(4).readUInt32LE(0),

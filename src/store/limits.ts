@@ -24,8 +24,8 @@ export const operationsPerAppMax = 64;
 
 /** How long a statement waits for another process's lock (a backup, an open shell) before it fails as busy. The whole node waits with it. */
 export const busyTimeoutMs = 1_000;
-/** A member's payload is flushed to the disk this long after it was committed, at the latest. */
-export const flushDelayMs = 1_000;
+/** A member's payload is flushed within a second of its commit. The daemon's timers may fire 50 ms late. */
+export const flushDelayMs = 950;
 /** Page size of in-memory databases. Files use SQLite's default. */
 export const memoryPageBytes = 1_024;
 /** The write-ahead log is cut back to this size after a checkpoint. */

@@ -85,6 +85,8 @@ export function membershipTable(
   const details = membershipDetails(connection);
   /** What the row says; undefined when not known. */
   let current: CurrentVersion | null | undefined;
+  /** Caches the bytes of the grove's id, which every commit writes. */
+  let grove: { readonly id: string; readonly bytes: Uint8Array } | null = null;
 
   return {
     membership: () => {
@@ -119,8 +121,9 @@ export function membershipTable(
       details.reread();
     },
     put: (commit, cell) => {
+      if (grove?.id !== commit.groveId) grove = { id: commit.groveId, bytes: uuidToBytes(commit.groveId) };
       upsert.run({
-        groveId: uuidToBytes(commit.groveId),
+        groveId: grove.bytes,
         role: commit.role,
         leaderFingerprint: commit.leaderFingerprint,
         seq: commit.version.seq,

@@ -52,7 +52,7 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
     parked: () =>
       damage.readable(
         'grove_parked_payloads',
-        select.all(),
+        isEmpty ? [] : select.all(),
         ({ hash }) => hash,
         (row) => ({
           ...versionFrom(row.line, row.seq, row.hash),
