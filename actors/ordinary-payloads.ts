@@ -49,7 +49,7 @@ export function receivePayload(parts: GroveParts) {
       return;
     }
     const verified = attempt(() => verify(verifyInput(candidate)));
-    const judged = 'result' in verified ? judgedOrdinary(candidate, running.tree, verified.result) : null;
+    const judged = 'result' in verified ? judgedOrdinary(candidate, verified.result) : null;
     if (judged === null) {
       shortWay.pass({ received: { message, verified, stored: null }, links: [] }, tell);
       return;
@@ -65,14 +65,18 @@ export function receivePayload(parts: GroveParts) {
     }
     const applied = appliedOf(judged, stored.result);
     const news = newsOfStored(running.supervisor, applied);
-    const announceMs = nextAnnounceDelay(running.tree.context);
+    const announceMs = isAnnouncedFirst(running.tree, stored.result.standing)
+      ? 0
+      : nextAnnounceDelay(running.tree.context);
     shortWay.finish(work, { standing: stored.result.standing, news, announceMs }, () => {
       // Inspectors show the message and each state of the applier. Without an inspector the applier needs only the result.
       if (isInspected(system)) tell();
       else
-        system
-          .get(applierName)
-          ?.send({ type: 'payload.taken', verified: offered, applied } satisfies PayloadTaken);
+        system.get(applierName)?.send({
+          type: 'payload.taken',
+          verified: { sentOver: links, ...offered },
+          applied,
+        } satisfies PayloadTaken);
     });
   };
 }
@@ -105,8 +109,10 @@ export function takeChange(parts: GroveParts) {
     const event = publishedOf(request, done.result);
     const links = forward(parts, tree, verifiedOfPublished(supervisor.context, event));
     const { standing } = done.result;
+    // Without `sentOver` the tree sends each wire an event for the payload, which inspectors show.
+    const result = isInspected(system) ? done.result : { sentOver: links, ...done.result };
     shortWay.finish(
-      { published, links },
+      { published: { requestId, done: { result } }, links },
       { standing, news: newsOfPublished(supervisor, event), announceMs: nextAnnounceDelay(tree.context) },
       tell,
     );

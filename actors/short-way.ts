@@ -94,7 +94,7 @@ export class ShortWay {
     const delayMs = Math.min(announceMs, postponedMs + standing.members.length);
     try {
       for (const event of news) this.#report(event);
-      if (this.isFollowed) this.settle();
+      if (this.isFollowed || delayMs === 0) this.settle();
     } finally {
       // A reader of the news may have looked at the machines, or published the next payload.
       if (this.#untold?.work === work) this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);

@@ -19,6 +19,7 @@ import {
   lastErrorCharactersMax,
   missesLinks,
   normalisePeerAddresses,
+  peersEntriesMax,
   planDials,
   planRound,
   planTold,
@@ -148,7 +149,18 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no address
   // of its grove.
   const unsaved = [...new Set([...context.unsaved, fingerprint])];
-  return join(up, saveBook({ ...proved, unsaved }), tellLater(context, newsOf(fingerprint)));
+  const news = isRoutineLink(context, addresses) ? newsOf() : newsOf(fingerprint);
+  return join(up, saveBook({ ...proved, unsaved }), tellLater(context, news));
+}
+
+// g[impl hint.routine]
+/**
+ * In a large grove most new links lead to members that this node never met. Its peers do not need each of these addresses
+ * at once, unless the member may have moved or links are missing.
+ */
+function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
+  const mayHaveMoved = addresses.length > 1;
+  return context.members.length > peersEntriesMax && !missesLinks(context) && !mayHaveMoved;
 }
 
 // g[impl dial.redial]

@@ -193,6 +193,8 @@ export type SupervisorToPublisher = Publish | Found | RequestWithdraw | MemberHe
 /** A payload of ours is signed and stored. */
 export type PayloadPublished = {
   readonly type: 'payload.published';
+  /** Links that have carried the payload already. */
+  readonly sentOver?: readonly string[] | undefined;
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly standing: Standing;

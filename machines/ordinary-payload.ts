@@ -1,5 +1,5 @@
 /**
- * Which payloads are ordinary: the machines would take them at once, they are short, and they name the leader and the
+ * Which payloads are ordinary: the machines would take them at once, and they name the leader and the
  * members of the payload in force. `actors/ordinary-payloads.ts` does the work for them before the machines do.
  */
 import type { SnapshotFrom } from 'xstate';
@@ -46,13 +46,9 @@ export function candidateAtOnce(
 }
 
 /** Adds the verdict to a context from `candidateAtOnce`; null if the payload is not ordinary. */
-export function judgedOrdinary(
-  context: ApplierContext,
-  tree: Tree,
-  verified: CandidateVerified,
-): ApplierContext | null {
+export function judgedOrdinary(context: ApplierContext, verified: CandidateVerified): ApplierContext | null {
   const { standing } = context;
-  if (standing === null || isAnnouncedFirst(tree, verified) || isKnownRefusal(context, verified)) return null;
+  if (standing === null || isKnownRefusal(context, verified)) return null;
   const judged = Object.assign(context, judge(context, verified));
   const { verdict } = judged;
   if (verdict?.kind !== 'apply' || verdict.payload.leader_fp !== standing.leaderFingerprint) return null;

@@ -11,6 +11,7 @@ import {
   judgeDuplicateLinks,
   parseRevokedReason,
   parseTimestamp,
+  recordWith,
   revocationVoicesMin,
   revokedReason,
   seqJumpMax,
@@ -176,7 +177,7 @@ export function judgeBoots(
   { fingerprint, boot, at }: PeerGreeted,
 ): SupervisorStep {
   const { history, conflict } = judgeBoot(context.boots[fingerprint] ?? [], boot);
-  const changes = { boots: { ...ofMembers(context, context.boots), [fingerprint]: history } };
+  const changes = { boots: recordWith(ofMembers(context, context.boots), [[fingerprint, history]]) };
   if (!conflict) return { changes, effects: [] };
   const noted = noteConflict(context, { fingerprint, at });
   return { changes: inTurn(changes, noted.changes), effects: noted.effects };
@@ -209,8 +210,8 @@ function ofMembers<Known>(
   byFingerprint: { readonly [fingerprint: string]: Known },
 ): { readonly [fingerprint: string]: Known } {
   const members = standing?.members ?? [];
+  if (Object.keys(byFingerprint).length <= members.length) return byFingerprint;
   const known = Object.entries(byFingerprint);
-  if (known.length <= members.length) return byFingerprint;
   return Object.fromEntries(known.filter(([fingerprint]) => isListed(members, fingerprint)));
 }
 

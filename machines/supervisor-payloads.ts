@@ -116,7 +116,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
 /** What the tree hears of the leader's own payload. */
 export function verifiedOfPublished(
   { input }: SupervisorContext,
-  { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
+  { standing: { version, lineBytes }, patch, membersRemoved, sentOver }: PayloadPublished,
 ): PayloadVerified {
   const offer = { version, lineBytes, patch };
   return {
@@ -126,6 +126,7 @@ export function verifiedOfPublished(
     boot: null,
     offer,
     membersRemoved,
+    sentOver,
   };
 }
 

@@ -52,6 +52,8 @@ export interface TreeLink {
   readonly sent: Version | null;
   /** What our last hello claimed. */
   readonly told: Version | null;
+  /** No round has announced over this link yet. Its peer may have no other way to learn of a long payload. */
+  readonly isNew: boolean;
   /** The surplus link of two to one peer: it closes in a moment. */
   readonly retiring: boolean;
 }
@@ -97,14 +99,14 @@ export interface TreeState {
   readonly refused: readonly string[];
   /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
   readonly quietRounds: number;
+  /** How many of the next rounds announce over every link, even in a burst. */
+  readonly fullRounds: number;
   /** A round of announcements is due. */
   readonly announcing: boolean;
-  /** That round may wait: payloads follow each other, and the tree has needed no repair for a while. */
-  readonly isCalm: boolean;
+  /** The last scheduled round belongs to a burst: its payload was stored before the tree had rested. */
+  readonly isInBurst: boolean;
   /** No payload was stored for some time, and every peer has been told which payload this node holds. */
   readonly isRested: boolean;
-  /** A payload was stored since the last round. */
-  readonly storedSinceRound: boolean;
 }
 
 export type TreeEvent =
@@ -142,6 +144,8 @@ export type TreeEvent =
       readonly boot: string | null;
       readonly offer: Offer;
       readonly membersRemoved: readonly string[];
+      /** Links from `pushesOf` that have carried the payload already. */
+      readonly sentOver?: readonly string[] | undefined;
     }
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
@@ -197,10 +201,18 @@ export const treeTimes = {
   answer: 2_000,
 };
 
+/** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
+const fullRoundsAfter = { repair: 2, relink: 12 };
+/** How many links a round of a burst announces over, once the full rounds are done. */
+const steadyLinksMax = 2;
 /** Rounds without a repair after which each next wait is twice as long. */
 const quietRoundsMin = 12;
 /** Rounds without a repair after which announcements have their longest delay. */
 const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
+/** At the longest delay only one of this many rounds announces. A member whose payloads stop says hello by itself. */
+const calmRoundsApart = 4;
+/** A peer that announced none of more than this many versions is taken to announce seldom. */
+const silentVersions = 4;
 
 const nothingHeld: Version = { seq: 0, hash: '' };
 
@@ -223,10 +235,10 @@ export function initialTree(input: {
     search: null,
     refused: [],
     quietRounds: 0,
+    fullRounds: fullRoundsAfter.repair,
     announcing: false,
-    isCalm: false,
+    isInBurst: false,
     isRested: true,
-    storedSinceRound: false,
   };
 }
 
@@ -243,7 +255,7 @@ export function pushesOf(state: TreeState, event: PayloadVerified): readonly Sen
 
 /** How long after it is stored the next payload is announced, in milliseconds. */
 export function nextAnnounceDelay(state: TreeState): number {
-  return announceDelay(state, isCalmNow(state));
+  return announceDelay(state, !state.isRested);
 }
 
 export function linkOf({ links }: Pick<TreeState, 'links'>, linkId: string | null): TreeLink | undefined {
@@ -343,9 +355,11 @@ class Turn {
       needsWhole: false,
       sent: null,
       told: null,
+      isNew: true,
       retiring: false,
     };
     this.#change({ links: [...this.state.links, link] });
+    if (isKnown) this.state.fullRounds = fullRoundsAfter.relink;
     this.#sayHello(linkId);
   }
 
@@ -385,6 +399,15 @@ class Turn {
       this.#update(linkId, { sent: null });
     } else if (this.#owes(link, 'hello')) this.#send(linkId);
     else if (this.#isBehind(link)) this.#hearAnnouncement(linkId, 'when-asked');
+    else if (this.#wasLeftOut(link)) this.#tellHeld(linkId);
+  }
+
+  // g[impl gossip.burst]
+  /** The peer lacks a stored payload, and the rounds of a burst may not announce it to this peer for a long time. */
+  #wasLeftOut({ theirs }: TreeLink): boolean {
+    const { claim, isInBurst } = this.state;
+    const skipsLinks = roundLinksMax(this.state, isInBurst) !== null;
+    return skipsLinks && claim !== null && claim.version.seq > theirs.seq + 1;
   }
 
   // g[impl gossip.once]
@@ -439,9 +462,9 @@ class Turn {
       this.#disturb();
       const staying = links.filter(isStaying);
       const twin = staying.find(({ fingerprint }) => fingerprint === gone.fingerprint);
-      // Give up a link whose peer receives its payloads from another node, if there is one. The other peers may
+      // Graft a link whose peer receives its payloads from another node, if there is one. The other peers may
       // depend on this node.
-      const other = twin ?? staying.find(({ theyWant }) => theyWant === 'hello') ?? staying[0];
+      const other = twin ?? staying.find((link) => !this.#feeds(link)) ?? staying[0];
       this.#change({ source: twin?.linkId ?? null });
       if (other !== undefined) this.#graft(other.linkId);
     }
@@ -456,11 +479,16 @@ class Turn {
   /** Closes surplus links to this peer, unless payloads travel over them and no other link could replace them. */
   #spare(fingerprint: string): void {
     const { links, source } = this.state;
-    const isSpare = ({ linkId, theyWant }: TreeLink) => linkId !== source && theyWant === 'hello';
+    const isSpare = (link: TreeLink) => link.linkId !== source && !this.#feeds(link);
     const offered = links.filter((link) => link.fingerprint === fingerprint);
     if (offered.some(({ linkId }) => linkId === source)) return;
     if (!offered.filter(isStaying).every(isSpare) && links.filter(isStaying).some(isSpare)) return;
     for (const { linkId } of offered) this.outputs.push({ do: 'close-link', linkId });
+  }
+
+  /** Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft or a first payload. */
+  #feeds({ theyWant, lacksPush, grafted, sent }: TreeLink): boolean {
+    return theyWant === 'version' && (!hasLongPayloads(this.state) || lacksPush || grafted || sent !== null);
   }
 
   // g[impl gossip.revocation]
@@ -483,7 +511,8 @@ class Turn {
     if (event.fingerprint !== this.state.fingerprint)
       this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
     for (const link of this.state.links) {
-      if (this.#isPushedOver(link, event)) this.#send(link.linkId);
+      if (event.sentOver?.includes(link.linkId)) this.#edit(link).sent = offer.version;
+      else if (this.#isPushedOver(link, event)) this.#send(link.linkId);
       else if (staysInGrove(link, event) && isBringer(link, event))
         this.#noteHeld(link.linkId, offer.version);
     }
@@ -509,55 +538,86 @@ class Turn {
   }
 
   #store(claim: Claim, lineBytes: number): void {
-    const { claim: before, newest, source } = this.state;
+    const { claim: before, newest, source, announceFirstBytes, isRested } = this.state;
     const isNewest = !isLater(newest.version, claim.version);
     const isKnown = sameVersion(claim.version, newest.version);
     this.#change({
       claim,
       newest: isNewest && !isKnown ? { version: claim.version, lineBytes, patch: null } : newest,
-      storedSinceRound: true,
     });
     // After a fork the other payload with this number is no longer stored, so hellos must stop claiming it.
     const isReplaced =
       before?.version.seq === claim.version.seq && before.version.hash !== claim.version.hash;
     // g[impl gossip.announce-first]
-    const isUrgent = ({ linkId, theyWant }: TreeLink) =>
-      linkId !== source && theyWant === 'version' && lineBytes > this.state.announceFirstBytes;
-    for (const link of this.state.links)
-      if (link.boot !== null && (isReplaced || isUrgent(link))) this.#announceOver(link.linkId);
+    const isUrgent = lineBytes > announceFirstBytes && roundLinksMax(this.state, !isRested) === null;
+    if (isReplaced || isUrgent) {
+      for (const { linkId, boot, theyWant } of this.state.links)
+        if (boot !== null && (isReplaced || (linkId !== source && theyWant === 'version')))
+          this.#announceOver(linkId);
+    }
     if (this.state.announcing) return;
-    this.#change({ isCalm: isCalmNow(this.state), isRested: false });
-    this.#scheduleAnnouncements();
+    this.outputs.push({ do: 'wait', timer: 'announcements', ms: nextAnnounceDelay(this.state) });
+    this.#change({ announcing: true, isInBurst: !this.state.isRested, isRested: false });
   }
 
-  // g[impl gossip.announcement]
+  // g[impl gossip.announcement] g[impl gossip.burst]
   /**
-   * Announces the stored payload to the peers that may lack it, and to the leader, which shows its operator who has it.
-   * While payloads keep coming and the tree has needed no repair for a while, a round tells at most one peer: a single
-   * announcement lets a peer graft, and its other links announce as well.
+   * Announces the stored payload. In a burst over a settled tree the links take turns: a single announcement lets a peer
+   * graft, and its other neighbours announce as well.
    */
   #announce(): void {
-    const { claim, storedSinceRound, quietRounds, isCalm } = this.state;
-    this.#change({ announcing: false, storedSinceRound: false, quietRounds: quietRounds + 1 });
-    if (claim === null) return;
-    const isDue = ({ wishUnsaid, theirs, fingerprint }: TreeLink) =>
-      wishUnsaid || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
-    const due = this.#untold().filter(isDue);
-    const now = storedSinceRound && isCalm ? longestUntold(due, calmLinksMax(quietRounds)) : due;
-    for (const { linkId } of now) this.#announceOver(linkId);
-    if (now.length < due.length) this.#scheduleAnnouncements();
-    else this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.rest });
+    const { quietRounds, fullRounds, isInBurst } = this.state;
+    const linksMax = roundLinksMax(this.state, isInBurst);
+    this.#change({
+      announcing: false,
+      quietRounds: quietRounds + 1,
+      fullRounds: Math.max(0, fullRounds - 1),
+    });
+    if (this.state.claim === null) return;
+    if (linksMax !== 0) {
+      const due = this.#due();
+      for (const { linkId } of linksMax === null ? due : longestUntold(due, linksMax))
+        this.#announceOver(linkId);
+    }
+    this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.rest });
   }
 
   /**
-   * No payload arrived for a while. Later, peers that hold the stored payload learn that this node has it too, for
-   * their operators.
+   * No payload arrived for a while, so the links that the last round left out are told. Later, peers that hold the stored
+   * payload learn that this node has it too, for their operators.
    */
   #rest(): void {
-    const untold = this.#untold();
-    if (this.state.isRested) for (const { linkId } of untold) this.#announceOver(linkId);
-    else if (untold.length > 0) this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
+    const { isRested } = this.state;
+    const told = isRested ? this.#untold() : this.#due();
+    for (const { linkId } of told) this.#announceOver(linkId);
+    if (!isRested && told.length === 0) this.#probe();
+    if (this.#untold().length > 0) this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
     this.#change({ isRested: true });
+  }
+
+  // g[impl gossip.burst]
+  /**
+   * Repeats the last announcement to a lazy peer that was silent during the burst. If the burst goes on and only this node's
+   * eager link has stopped, the peer answers with its newer version.
+   */
+  #probe(): void {
+    const { links, newest, isInBurst } = this.state;
+    const wasSilent = (link: TreeLink) =>
+      isStaying(link) &&
+      link.weWant === 'hello' &&
+      !this.#feeds(link) &&
+      link.theirs.seq < newest.version.seq - silentVersions;
+    const silent = isInBurst ? links.find(wasSilent) : undefined;
+    if (silent !== undefined) this.#sayHello(silent.linkId);
+  }
+
+  /** Untold links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */
+  #due(): readonly TreeLink[] {
+    const { claim } = this.state;
+    if (claim === null) return [];
+    const isDue = ({ wishUnsaid, theirs, fingerprint }: TreeLink) =>
+      wishUnsaid || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
+    return this.#untold().filter(isDue);
   }
 
   /** Links of greeted peers that were not told what is stored here. */
@@ -565,26 +625,19 @@ class Turn {
     return this.state.links.filter((link) => link.boot !== null && !this.#isTold(link));
   }
 
-  #scheduleAnnouncements(): void {
-    this.#change({ announcing: true });
-    this.outputs.push({
-      do: 'wait',
-      timer: 'announcements',
-      ms: announceDelay(this.state, this.state.isCalm),
-    });
-  }
-
   /** A link was grafted, pruned or lost: until the tree has settled, announcements follow soon. */
   #disturb(): void {
-    const { isCalm, announcing } = this.state;
-    this.#change({ quietRounds: 0, isCalm: false });
-    if (isCalm && announcing)
+    const { isInBurst, announcing, fullRounds } = this.state;
+    if (announcing && isInBurst && isCalm(this.state))
       this.outputs.push({ do: 'wait', timer: 'announcements', ms: treeTimes.announceMin });
+    this.state.quietRounds = 0;
+    this.state.fullRounds = Math.max(fullRounds, fullRoundsAfter.repair);
   }
 
   #announceOver(linkId: string): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
+    if (link.isNew) this.#edit(link).isNew = false;
     if (this.#owes(link, 'verified')) this.#send(linkId);
     this.#tellHeld(linkId);
   }
@@ -638,7 +691,6 @@ class Turn {
       newest: { version: nothingHeld, lineBytes: 0, patch: null },
       source: null,
       refused: [],
-      storedSinceRound: false,
     });
     this.#stopSearch();
   }
@@ -818,7 +870,7 @@ class Turn {
     if (link.theyWant !== 'version') return false;
     // g[impl gossip.announce-first]
     if (lineBytes <= this.state.announceFirstBytes) return true;
-    if (occasion === 'hello') return link.grafted || sameVersion(told, version);
+    if (occasion === 'hello') return link.grafted || (told !== null && isLater(told, theirs));
     // g[impl gossip.branch]
     return occasion === 'verified' && (sent !== null || link.grafted);
   }
@@ -870,19 +922,26 @@ class Turn {
   }
 }
 
-/** Payloads follow each other, and the tree has needed no repair for a while. */
-function isCalmNow({ isRested, quietRounds }: TreeState): boolean {
-  return !isRested && quietRounds > quietRoundsMin;
+function hasLongPayloads({ newest, announceFirstBytes }: TreeState): boolean {
+  return newest.lineBytes > announceFirstBytes;
 }
 
-/** While payloads keep coming, a calm round announces over one link. After the longest waits only every second round does. */
-function calmLinksMax(quietRounds: number): number {
-  return quietRounds > quietRoundsMax ? quietRounds % 2 : 1;
+/** The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because new links depend on them. */
+function isCalm(state: TreeState): boolean {
+  return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
 }
 
-function announceDelay({ quietRounds }: TreeState, isCalm: boolean): number {
-  if (!isCalm) return treeTimes.announceMin;
-  const doublings = quietRounds - quietRoundsMin;
+/** Over how many links a round announces; null: over all that are due. */
+function roundLinksMax(state: TreeState, isInBurst: boolean): number | null {
+  const { quietRounds, fullRounds } = state;
+  if (!isInBurst || fullRounds > 0) return null;
+  if (!isCalm(state)) return steadyLinksMax;
+  return quietRounds <= quietRoundsMax || quietRounds % calmRoundsApart === 0 ? 1 : 0;
+}
+
+function announceDelay(state: TreeState, isInBurst: boolean): number {
+  if (!isInBurst || !isCalm(state)) return treeTimes.announceMin;
+  const doublings = state.quietRounds - quietRoundsMin;
   return Math.min(treeTimes.announceMax, treeTimes.announceMin * 2 ** Math.min(doublings, 16));
 }
 
@@ -915,9 +974,10 @@ function nearerThanBringer({ asked, announcers }: Search, arrived: Version): Ann
   return known.find(({ version, comes }) => sameVersion(version, arrived) && ways.includes(comes));
 }
 
-/** Selects at most `max` of the links: those that went longest without an announcement. */
+/** Selects at most `max` of the links: new ones, then those that went longest without an announcement. */
 function longestUntold(links: readonly TreeLink[], max: number): readonly TreeLink[] {
-  return links.toSorted((left, right) => (left.told?.seq ?? 0) - (right.told?.seq ?? 0)).slice(0, max);
+  const toldSeq = ({ isNew, told }: TreeLink) => (isNew ? 0 : (told?.seq ?? 0));
+  return links.toSorted((left, right) => toldSeq(left) - toldSeq(right)).slice(0, max);
 }
 
 function newerOf(newest: Version | null, { version }: Announcer): Version {
@@ -937,10 +997,10 @@ function copyOfState(state: TreeState): Writable<TreeState> {
     search: state.search,
     refused: state.refused,
     quietRounds: state.quietRounds,
+    fullRounds: state.fullRounds,
     announcing: state.announcing,
-    isCalm: state.isCalm,
+    isInBurst: state.isInBurst,
     isRested: state.isRested,
-    storedSinceRound: state.storedSinceRound,
   };
 }
 
@@ -961,6 +1021,7 @@ function copyOfLink(link: TreeLink): Writable<TreeLink> {
     needsWhole: link.needsWhole,
     sent: link.sent,
     told: link.told,
+    isNew: link.isNew,
     retiring: link.retiring,
   };
 }

@@ -35,10 +35,9 @@ export interface PayloadDiff {
 // g[impl payload.diff]
 /** Compares by fingerprint and by name; null stands for a grove that was not there. Each list ascends. */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
-  const { membersAdded, membersRemoved, membersRelabelled } = diffMembers(
-    previous?.members ?? [],
-    next.members,
-  );
+  // A payload that was drafted here or came as a patch shares an unchanged list.
+  const { membersAdded, membersRemoved, membersRelabelled } =
+    previous?.members === next.members ? sameMembers : diffMembers(previous?.members ?? [], next.members);
   const { paramsSet, paramsUnset } = diffParams(previous?.params ?? [], next.params);
   const { secretsSet, secretsUnset } = diffSecrets(previous, next);
   return {
@@ -59,8 +58,6 @@ function diffMembers(
   before: readonly Member[],
   after: readonly Member[],
 ): Pick<PayloadDiff, keyof typeof sameMembers> {
-  // A payload that was drafted here or came as a patch shares an unchanged list.
-  if (before === after) return sameMembers;
   const oldLabels = new Map(before.map(({ fp, label }) => [fp, label]));
   const staying = new Set(after.map(({ fp }) => fp));
   return {

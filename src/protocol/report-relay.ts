@@ -167,6 +167,8 @@ export const relayTimes = {
   pause: 500,
   /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
   burstMax: 3_500,
+  /** The longest hold of a report in a grove where the leader links with every member, so that no report passes a neighbour. */
+  burstMaxDirect: 4_400,
   /** The leader's report goes over every link of the grove, so it comes more seldom. */
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
@@ -316,7 +318,9 @@ class Turn {
       if (!isPaced || owes === 'publish' || restMs > this.#shortRest) return;
       this.state.burst = 'on';
       const waveMs = (ranksOf(members.length) - 1) * relayTimes.perRank;
-      this.#wait('burst', relayTimes.burstMax - 2 * waveMs + this.#turnInWave());
+      const isDirect = waveMs === 0 && this.#direct?.isSilent === false;
+      const holdMs = isDirect ? relayTimes.burstMaxDirect : relayTimes.burstMax;
+      this.#wait('burst', holdMs - 2 * waveMs + this.#turnInWave());
     }
     const pauseMs = Math.max(relayTimes.pause, members.length * relayTimes.restPerMember);
     this.#wait('pause', pauseMs + this.#turnInWave());

@@ -307,3 +307,24 @@ describe('the dial loop', () => {
     expect(JSON.stringify(loop.context()).length).toBeLessThan(1_500_000);
   });
 });
+
+// g[verify hint.routine]
+it('in a large grove a new link is news for peers only while links are missing, or when the member has another address', () => {
+  const loop = startLoop(inputFor(70, { rows: [] }));
+  const news = () => {
+    loop.clock.advance(dialDelays.tellPeersDelay);
+    return told(loop).flatMap((telling) => telling.news);
+  };
+  news();
+  for (let member = 1; member <= 7; member += 1) loop.linkUp(member);
+  expect(news()).toEqual([1, 2, 3, 4, 5, 6].map(fingerprintOf));
+  const fingerprint = fingerprintOf(7);
+  loop.send({
+    type: 'link.up',
+    fingerprint,
+    address: '192.0.2.77:7891',
+    direction: 'inbound',
+    at: loop.context().at,
+  });
+  expect(news()).toEqual([fingerprint]);
+});

@@ -286,19 +286,19 @@ describe('a stored payload', () => {
   });
 
   // g[verify gossip.announcement]
-  it('is announced to one peer in every second round, longest untold first, while payloads follow each other in a settled tree', () => {
+  it('is announced to one peer in every fourth round, longest untold first, while payloads follow each other in a settled tree', () => {
     let state = walk(linked('p5', 'a', 'b', 'c'), prunes('b', 'p5'), prunes('c', 'p5'));
     const told: string[] = [];
     for (let seq = 6; seq < 60; seq += 1) {
       const stored = walk(state, brings('a', `p${seq}`), stores(`p${seq}`));
-      if (seq >= 52) told.push(...lines(stored, announcementsAreDue));
+      if (seq >= 44) told.push(...lines(stored, announcementsAreDue));
       state = walk(stored, announcementsAreDue);
     }
     expect(told).toEqual([
-      'b: hello p53 eager',
-      'c: hello p55 eager',
-      'b: hello p57 eager',
-      'c: hello p59 eager',
+      'c: hello p46 eager',
+      'b: hello p50 eager',
+      'c: hello p54 eager',
+      'b: hello p58 eager',
     ]);
   });
 

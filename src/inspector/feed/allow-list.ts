@@ -100,7 +100,7 @@ const treeLink = fields({
     'beganLazy',
     'grafted',
   ),
-  ...plain('lacksPush', 'readsPatches', 'needsWhole', 'retiring'),
+  ...plain('lacksPush', 'readsPatches', 'needsWhole', 'isNew', 'retiring'),
   theirs: version,
   sent: version,
   told: version,
@@ -146,7 +146,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   tree: {
     ...plain('fingerprint', 'boot', 'announceFirstBytes', 'source'),
-    ...plain('quietRounds', 'announcing', 'storedSinceRound', 'isCalm', 'isRested'),
+    ...plain('quietRounds', 'fullRounds', 'announcing', 'isInBurst', 'isRested'),
     claim: standing,
     newest: offer,
     links: each(treeLink),

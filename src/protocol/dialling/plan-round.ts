@@ -123,10 +123,10 @@ export function isMesh(view: { readonly members: readonly unknown[] }): boolean 
 }
 
 function dialsInFlight({ book, linked }: DialView): number {
-  return Object.entries(book).filter(
-    ([fingerprint, { phase }]) =>
-      (phase === 'dialling' || phase === 'settling') && linked[fingerprint] === undefined,
-  ).length;
+  return Object.keys(book).filter((fingerprint) => {
+    const phase = book[fingerprint]?.phase;
+    return (phase === 'dialling' || phase === 'settling') && linked[fingerprint] === undefined;
+  }).length;
 }
 
 function waiting({ book, linked }: DialView, only: readonly string[] | null): readonly string[] {
