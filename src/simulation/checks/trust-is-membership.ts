@@ -44,6 +44,7 @@ function trustedBy(state: string, { standing, revoked, companions }: Context): r
 }
 
 function isSameList(some: readonly string[], others: readonly string[]): boolean {
+  if (some === others) return true;
   return some.length === others.length && some.every((fingerprint, index) => fingerprint === others[index]);
 }
 

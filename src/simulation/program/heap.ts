@@ -1,4 +1,4 @@
-/** How V8 keeps the heap of a simulated grove. */
+/** The settings of V8 for a simulated grove. */
 import { setFlagsFromString } from 'node:v8';
 
 /** Young objects live shortly, and there are many: more room for them means far fewer collections. */
@@ -11,7 +11,14 @@ export const youngMb = 192;
  */
 export const youngFlag = '--no-allocation-site-pretenuring';
 
+/** A run spreads its time over thousands of functions, so V8 compiles them sooner and inlines less. */
+const compilerFlags = [
+  '--always-sparkplug',
+  '--max-inlined-bytecode-size-cumulative=200',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=28000'] : []),
+];
+
 /** Applies to threads that start after this call. */
-export function keepObjectsYoung(): void {
-  setFlagsFromString(youngFlag);
+export function setFlagsOfRuns(): void {
+  for (const flag of [youngFlag, ...compilerFlags]) setFlagsFromString(flag);
 }

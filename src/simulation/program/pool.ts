@@ -4,7 +4,7 @@
  */
 import { totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { keepObjectsYoung, youngMb } from './heap.ts';
+import { setFlagsOfRuns, youngMb } from './heap.ts';
 import type { Job, JobDone, JobProgress } from './job.ts';
 
 export class JobBrokenError extends Error {}
@@ -20,7 +20,7 @@ export async function runAll(
     readonly done: (done: JobDone) => void;
   },
 ): Promise<readonly JobDone[]> {
-  keepObjectsYoung();
+  setFlagsOfRuns();
   const results: JobDone[] = [];
   let next = 0;
   async function work(): Promise<void> {

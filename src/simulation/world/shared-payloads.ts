@@ -60,7 +60,10 @@ function wholeMessage(message: MessageVerdict, library: PayloadLibrary, work: Pa
   const { value } = message;
   if (value.type !== 'patch') return { ok: true, value };
   const base = library.find(value.base);
-  const whole = base === null ? null : work.applyPatch(value, { ...base.digest, payload: base.payload });
+  const whole =
+    base === null
+      ? null
+      : work.applyPatch(value, { hash: value.base, canonical: base.digest.canonical, payload: base.payload });
   // A liar's: it stands for no payload.
   return { ok: true, value: whole ?? { type: 'unknown', name: 'patch' } };
 }

@@ -67,11 +67,12 @@ export class SpreadBook {
     });
   }
 
-  /** The leader knows by now which number each node reported, its own not included. */
-  reported(numbers: readonly number[], at: number): void {
+  /** The leader knows by now how many other nodes reported each version. */
+  reported(membersBySeq: ReadonlyMap<number, number>, at: number): void {
     for (const spread of this.#spreads.values()) {
       if (!Number.isNaN(spread.reportedAt)) continue;
-      const reached = numbers.filter((seq) => seq >= spread.seq).length + 1;
+      let reached = 1;
+      for (const [seq, members] of membersBySeq) if (seq >= spread.seq) reached += members;
       if (reached >= spread.expected) spread.reportedAt = at;
     }
   }

@@ -7,6 +7,7 @@ import type { GroveEvent } from '../../../machines/grove-events.ts';
 import { assert, ByFingerprint } from '../../protocol/index.ts';
 import type { GroveMessage, Version } from '../../protocol/types.ts';
 import { isNewerByTheRules } from '../checks/order-of-the-rules.ts';
+import { withBatchedWrites } from './batched-store.ts';
 import { calmConditions, type NetworkConditions } from './conditions.ts';
 import { foundGrove } from './genesis.ts';
 import { SignatureVerdicts, simulatedSigner } from './keys.ts';
@@ -68,11 +69,16 @@ export interface WorldOptions {
   readonly checks?: readonly Check[];
   /** Nodes that may lose power: only for these it is known what their disks have flushed. */
   readonly losePower?: readonly number[];
+  /** Whether databases take their writes in batches, which changes nothing in a run but its speed. Default: in large worlds. */
+  readonly batchesWrites?: boolean;
   /** Keep the records of the trace. */
   readonly keepsTrace?: boolean;
   /** Violations after which the world stops being looked at. */
   readonly violationsMax?: number;
 }
+
+/** Up to this size each write is carried out at once, so that its error shows in the step that caused it. */
+const unbatchedNodesMax = 200;
 
 export class World implements NodeWorld {
   readonly seed: number;
@@ -139,8 +145,9 @@ export class World implements NodeWorld {
     this.groveId = genesis.groveId;
     const losePower = new Set(options.losePower);
     this.nodes = founders.map(({ signer, address }, number) => {
-      const store = genesis.stores[number];
-      assert(store !== undefined, 'every node has a disk');
+      const disk = genesis.stores[number];
+      assert(disk !== undefined, 'every node has a disk');
+      const store = (options.batchesWrites ?? count > unbatchedNodesMax) ? withBatchedWrites(disk) : disk;
       return new SimulatedNode(this, number, { signer, address, store, losesPower: losePower.has(number) });
     });
     this.#checks = options.checks ?? [];
@@ -323,10 +330,11 @@ export class World implements NodeWorld {
     for (const [fingerprint, { report }] of isContinued ? changed : known)
       this.#reported.set(fingerprint, report.seq);
     this.#reports = known;
-    const numbers = [...this.#reported.values()];
+    const membersBySeq = new Map<number, number>();
+    for (const seq of this.#reported.values()) membersBySeq.set(seq, (membersBySeq.get(seq) ?? 0) + 1);
     const own = this.#reported.get(this.leader.fingerprint);
-    if (own !== undefined) numbers.splice(numbers.indexOf(own), 1);
-    this.spreads.reported(numbers, this.time.now);
+    if (own !== undefined) membersBySeq.set(own, (membersBySeq.get(own) ?? 0) - 1);
+    this.spreads.reported(membersBySeq, this.time.now);
   }
   #reports: ReturnType<typeof knownReports> = ByFingerprint.of([]);
   /** By author, the version in each of `#reports`. */
