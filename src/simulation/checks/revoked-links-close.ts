@@ -8,12 +8,10 @@ const closedWithinMs = 8_000;
 
 /** What a node stored is believed, not what it reports: a bug that closes nothing may report nothing either. */
 export function revokedLinksClose(): Check {
-  const looked = new Map<SimulatedNode, SimulatedNode['storedMembers']>();
   return {
     name: 'revoked-links-close',
     stored: (world, node) => {
-      if (node.lies !== null || looked.get(node) === node.storedMembers) return;
-      looked.set(node, node.storedMembers);
+      if (node.lies !== null) return;
       const { starts } = node;
       const look = () => {
         const stranger = node.starts === starts ? strangerOf(world, node) : null;

@@ -15,7 +15,7 @@ import {
 import type { GroveEvent } from '../../../machines/grove-events.ts';
 import type { Signer } from '../../ports/index.ts';
 import type { AppAsk } from '../../protocol/app-types.ts';
-import type { Change, Member, Version } from '../../protocol/types.ts';
+import type { Change, Version } from '../../protocol/types.ts';
 import { type NodeStore, openStore } from '../../store/index.ts';
 import type { Due } from './due-heap.ts';
 import { NodeClock } from './node-clock.ts';
@@ -101,8 +101,6 @@ export class SimulatedNode {
   restores = 0;
   /** The payload on the node's disk; null outside a grove. */
   onDisk: Version | null;
-  /** The member list of the last payload that the node committed. Patched payloads share an unchanged list. */
-  storedMembers: readonly Member[] | null = null;
   /** An operator told the node to leave, or never told it to join. */
   mayBeOutside: boolean;
   /** Requests of operators that its process has not answered, by what was asked. */
@@ -443,11 +441,10 @@ export class SimulatedNode {
         isDead,
         isFull: () => this.diskIsFull,
         reach,
-        committed: ({ role, version, leaderFingerprint, members }) => {
+        committed: ({ role, version, leaderFingerprint }) => {
           // A leader waits for its disk, and a member does not.
           if (this.commitMs > 0 && role === 'leader') clock.occupy(this.commitMs);
           this.onDisk = version;
-          this.storedMembers = members;
           this.mayBeOutside = false;
           world.stored(this, version, leaderFingerprint);
         },
