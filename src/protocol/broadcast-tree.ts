@@ -52,7 +52,7 @@ export interface TreeLink {
   readonly sent: Version | null;
   /** What our last hello claimed. */
   readonly told: Version | null;
-  /** No round has announced over this link yet. Its peer may have no other way to learn of a long payload. */
+  /** No round has announced over this link yet. A new peer needs an announcement to request a long payload. */
   readonly isNew: boolean;
   /** The surplus link of two to one peer: it closes in a moment. */
   readonly retiring: boolean;
@@ -583,7 +583,7 @@ class Turn {
   }
 
   /**
-   * No payload arrived for a while, so the links that the last round left out are told. Later, peers that hold the stored
+   * After a pause in publishing, announces the stored payload over the skipped links. Later, peers that hold the stored
    * payload learn that this node has it too, for their operators.
    */
   #rest(): void {

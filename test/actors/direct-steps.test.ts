@@ -22,7 +22,7 @@ afterEach(() => {
 const simple = ['count', 'tell', 'later', 'cancel', 'any.thing', 'unknown', 'rest', 'wake'];
 const others = ['double', 'spawn', 'now', 'combined', 'nest', 'again', 'fail', 'end'];
 
-/** A chart with each kind of transition and action. Everything that it does is written to `log`. */
+/** A chart with each kind of transition and action. The machine writes each action to `log`. */
 function chartOf(log: string[]) {
   const note = (what: string) => ({ type: 'note', params: { what } }) as const;
   return setup({

@@ -108,7 +108,7 @@ describe('the quick reader', () => {
 });
 
 // g[verify read.canonical]
-describe('a line that begins like those of this program', () => {
+describe('a message line with the prefix of the quick reader', () => {
   const deep = nested(30_000);
 
   it.each([

@@ -46,7 +46,7 @@ describe.each([
     expect([announced(state, `${kind}4`), announced(next, `${kind}5`)]).toEqual(['bc', 'de']);
   });
 
-  it('ends with an announcement over the links that were left out', () => {
+  it('ends with an announcement to the peers that the last round skipped', () => {
     expect(lines(next, restIsDue)).toEqual([`d: hello ${kind}4 eager`, `e: hello ${kind}4 eager`]);
   });
 
