@@ -4,7 +4,16 @@
  * that a machine needs neither npm nor a compiler.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -115,7 +124,21 @@ function copyPrograms(target, processor) {
   for (const part of ['deps', 'src', 'build']) rmSync(join(sqlite, part), { recursive: true, force: true });
   mkdirSync(dirname(compiled), { recursive: true });
   cpSync(compileSqlite(processor), compiled);
+  removeOtherLibsodiumBuilds(join(target, 'node_modules/sodium-native/prebuilds'), processor);
   return [node, compiled];
+}
+
+/**
+ * `sodium-native` contains a build for every system and runtime that it supports.
+ *
+ * @param {string} builds
+ * @param {Processor} processor
+ */
+function removeOtherLibsodiumBuilds(builds, processor) {
+  const ours = `linux-${processor}`;
+  for (const system of readdirSync(builds))
+    if (system !== ours) rmSync(join(builds, system), { recursive: true });
+  rmSync(join(builds, ours, 'sodium-native.bare'));
 }
 
 /** @param {string} target */

@@ -29,6 +29,7 @@ import {
   type Endpoint,
   hasIdentity,
   loadIdentity,
+  loadLibsodium,
   type TransportLimits,
 } from '../transport/index.ts';
 import { writeAddressFile } from './address-file.ts';
@@ -113,6 +114,9 @@ export async function startNode(options: NodeOptions): Promise<GroveNode> {
     const endpoint = await createEndpoint({ identity, listen, log, quic, tcp, ...limits });
     try {
       reportMissing(endpoint, log);
+      const libsodium = loadLibsodium();
+      if (!libsodium.ok)
+        log.debug({ detail: libsodium.reason }, 'no libsodium on this machine: signatures use OpenSSL');
       const instruments = options.inspector === undefined ? null : await loadInspector(options.inspector);
       const node = assemble({ ...options, log }, store, endpoint, createNodeSigner(identity), instruments);
       return await withInspector(node, instruments, dataDir, log);
@@ -414,7 +418,7 @@ function logEvents(control: NodeControl, log: NodeLog, since: string): void {
   control.subscribe(since, (delivery) => {
     if (delivery.kind === 'event') {
       const { type, data, actor } = delivery.event;
-      log.info(actor === undefined ? data : { ...data, actor: actor.display }, type);
+      log.info(actor === undefined ? data : Object.assign({}, data, { actor: actor.display }), type);
     }
     return true;
   });

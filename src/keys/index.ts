@@ -1,2 +1,3 @@
-/** Signing and verifying with Node's own cryptography. */
+/** Signing and verifying with native libraries. */
+export { loadLibsodium } from './libsodium.ts';
 export { createNodeSigner, createVerifier, type KeyPair } from './node-signer.ts';

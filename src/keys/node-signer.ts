@@ -1,18 +1,14 @@
 /**
- * The signer of the daemon and of the simulation: `node:crypto` behind the signer port, about fifteen times faster than
- * plain JavaScript. OpenSSL accepts some invalid keys, so the protocol's own checks come first. A test compares its
- * results with those of the plain implementation.
+ * The signer of the daemon and of the simulation: libsodium or OpenSSL behind the signer port. The two libraries refuse
+ * different invalid keys, so the protocol's own checks come first. A test compares both with the plain implementation.
  */
-import { createPublicKey, hash, type KeyObject, sign, verify } from 'node:crypto';
+import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
-import {
-  type Agree,
-  agreementSecret,
-  publicKeyRefusal,
-  signatureRefusal,
-  spkiOfKey,
-} from '../protocol/index.ts';
+import { type Agree, agreementSecret, publicKeyRefusal, signatureRefusal } from '../protocol/index.ts';
+import { type Ed25519Library, seedOf, type VerifyWithKey } from './ed25519-library.ts';
+import { loadLibsodium } from './libsodium.ts';
 import { nodeAgreement, nodeSealing } from './node-sealing.ts';
+import { openssl } from './openssl.ts';
 
 /** The key pair of a node. */
 export interface KeyPair {
@@ -27,14 +23,14 @@ export interface KeyPair {
 const parsedKeysMax = 2_048;
 
 /** Verifies signatures of any node. */
-export function createVerifier(): Signer['verify'] {
-  const parsedKeys = new Map<string, KeyObject | null>();
+export function createVerifier(library = fastestLibrary()): Signer['verify'] {
+  const parsedKeys = new Map<string, VerifyWithKey | null>();
 
   // t[impl identity.strict-verify]
-  const parsedKey = (publicKey: string): KeyObject | null => {
+  const parsedKey = (publicKey: string): VerifyWithKey | null => {
     const known = parsedKeys.get(publicKey);
     if (known !== undefined) return known;
-    const parsed = publicKeyRefusal(publicKey) === null ? parseKey(publicKey) : null;
+    const parsed = publicKeyRefusal(publicKey) === null ? library.verifyWith(publicKey) : null;
     const oldest = parsedKeys.keys().next();
     if (parsedKeys.size >= parsedKeysMax && oldest.done !== true) parsedKeys.delete(oldest.value);
     parsedKeys.set(publicKey, parsed);
@@ -43,18 +39,18 @@ export function createVerifier(): Signer['verify'] {
 
   return (signature, message, publicKey) => {
     if (signatureRefusal(signature) !== null) return false;
-    const key = parsedKey(publicKey);
-    return key !== null && verify(null, message, key, Buffer.from(signature, 'hex'));
+    return parsedKey(publicKey)?.(Buffer.from(signature, 'hex'), message) ?? false;
   };
 }
 
-export function createNodeSigner(identity: KeyPair): Signer {
+export function createNodeSigner(identity: KeyPair, library = fastestLibrary()): Signer {
+  const sign = library.signWith(identity.privateKey);
   let agree: Agree | null = null;
   return {
     publicKey: identity.publicKey,
     fingerprint: identity.fingerprint,
-    sign: (message) => sign(null, message, identity.privateKey).toString('hex'),
-    verify: createVerifier(),
+    sign: (message) => sign(message).toString('hex'),
+    verify: createVerifier(library),
     agree: (publicKey) => {
       agree ??= nodeAgreement(agreementSecret(seedOf(identity.privateKey)));
       return agree(publicKey);
@@ -64,17 +60,7 @@ export function createNodeSigner(identity: KeyPair): Signer {
   };
 }
 
-/** The 32 bytes from which the private key is derived. */
-function seedOf(privateKey: KeyObject): Uint8Array {
-  const { d = '' } = privateKey.export({ format: 'jwk' });
-  return Buffer.from(d, 'base64url');
-}
-
-/** Null when OpenSSL finds no point on the curve. */
-function parseKey(publicKey: string): KeyObject | null {
-  try {
-    return createPublicKey({ key: Buffer.from(spkiOfKey(publicKey)), format: 'der', type: 'spki' });
-  } catch {
-    return null;
-  }
+function fastestLibrary(): Ed25519Library {
+  const libsodium = loadLibsodium();
+  return libsodium.ok ? libsodium.value : openssl;
 }

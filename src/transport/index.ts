@@ -1,6 +1,6 @@
 /** Exports of the transport: identity, the shared endpoint, and gossip links. */
 
-export { createNodeSigner, createVerifier } from '../keys/index.ts';
+export { createNodeSigner, createVerifier, loadLibsodium } from '../keys/index.ts';
 export { dialableAddresses, dialableAddressesMax } from './dialable-addresses.ts';
 export { createEndpoint, type EndpointOptions, listenMax } from './endpoint.ts';
 export type { LinkRenewal } from './grove-link.ts';

@@ -8,9 +8,9 @@ import { describe, expect, it } from 'vitest';
 import { createNodeSigner } from '../../src/keys/index.ts';
 import { verifyEd25519 } from '../../src/protocol/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { ed25519Libraries } from './ed25519-libraries.ts';
 
 const groupOrder = 2n ** 252n + 27742317777372353535851937790883648493n;
-const signer = createNodeSigner(createEphemeralIdentity());
 const message = Buffer.from('a payload');
 
 function littleEndian(value: bigint): string {
@@ -21,7 +21,9 @@ function numberOf(hex: string): bigint {
   return BigInt(`0x${Buffer.from(hex, 'hex').reverse().toString('hex')}`);
 }
 
-describe('the node signer', () => {
+describe.each(ed25519Libraries)('the node signer with $name', ({ library }) => {
+  const signer = createNodeSigner(createEphemeralIdentity(), library);
+
   // t[verify identity.strict-verify]
   it('signs with the key of the node, and verifies what it signed', () => {
     const signature = signer.sign(message);

@@ -1,0 +1,52 @@
+/** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a signature on each hop. */
+import { createRequire } from 'node:module';
+import { decodeHex } from '../protocol/index.ts';
+import type { Verdict } from '../protocol/types.ts';
+import { type Ed25519Library, seedOf } from './ed25519-library.ts';
+
+interface Sodium {
+  crypto_sign_seed_keypair(publicKey: Uint8Array, secretKey: Uint8Array, seed: Uint8Array): void;
+  crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;
+  crypto_sign_verify_detached(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean;
+}
+
+const publicKeyBytes = 32;
+const secretKeyBytes = 64;
+const signatureBytes = 64;
+
+let loaded: Verdict<Ed25519Library, string> | null = null;
+
+/** The library, or why this machine cannot load it. Tried once in the life of the process. */
+export function loadLibsodium(): Verdict<Ed25519Library, string> {
+  loaded ??= load();
+  return loaded;
+}
+
+function load(): Verdict<Ed25519Library, string> {
+  try {
+    return { ok: true, value: libraryOf(createRequire(import.meta.url)('sodium-native') as Sodium) };
+  } catch (error) {
+    return { ok: false, reason: String(error).replace(/\n.*/s, '') };
+  }
+}
+
+function libraryOf(sodium: Sodium): Ed25519Library {
+  return {
+    signWith: (privateKey) => {
+      const secretKey = Buffer.alloc(secretKeyBytes);
+      const seed = seedOf(privateKey);
+      sodium.crypto_sign_seed_keypair(Buffer.alloc(publicKeyBytes), secretKey, seed);
+      // Short buffers share their memory with other buffers.
+      seed.fill(0);
+      return (message) => {
+        const signature = Buffer.allocUnsafe(signatureBytes);
+        sodium.crypto_sign_detached(signature, message, secretKey);
+        return signature;
+      };
+    },
+    verifyWith: (publicKey) => {
+      const key = decodeHex(publicKey);
+      return (signature, message) => sodium.crypto_sign_verify_detached(signature, message, key);
+    },
+  };
+}

@@ -1,0 +1,21 @@
+/** Ed25519 of OpenSSL, which is part of Node on every system. */
+import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
+import { spkiOfKey } from '../protocol/index.ts';
+import type { Ed25519Library } from './ed25519-library.ts';
+
+export const openssl: Ed25519Library = {
+  signWith: (privateKey) => (message) => sign(null, message, privateKey),
+  verifyWith: (publicKey) => {
+    const key = parseKey(publicKey);
+    return (signature, message) => key !== null && verify(null, message, key, signature);
+  },
+};
+
+/** Null when OpenSSL finds no point on the curve. */
+function parseKey(publicKey: string): KeyObject | null {
+  try {
+    return createPublicKey({ key: Buffer.from(spkiOfKey(publicKey)), format: 'der', type: 'spki' });
+  } catch {
+    return null;
+  }
+}
