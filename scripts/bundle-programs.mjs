@@ -48,7 +48,8 @@ const programs = [
       { name: 'transport', test: /^src\/transport\/(?!quic\/)/ },
       { name: 'store', test: /^src\/store\// },
       { name: 'operator', test: /^src\/operator\// },
-      { name: 'node', test: /^src\/daemon\/(?:run-daemon|node)\.ts$/ },
+      { name: 'node', test: /^src\/daemon\/node\.ts$/ },
+      { name: 'daemon', test: /^src\/daemon\/run-daemon\.ts$/ },
     ],
   },
   // These find other files beside themselves, so they stay whole.

@@ -52,16 +52,21 @@ export interface Method {
   run(call: MethodCall, params: { readonly [key: string]: Json }): MethodOutcome | Promise<MethodOutcome>;
 }
 
-/** Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. */
+/**
+ * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. A function builds the schema at
+ * the first call: schemas take memory, and a node is asked for few of its methods.
+ */
 export function defineMethod<Schema extends z.ZodType>(
   name: string,
-  schema: Schema,
+  schema: Schema | (() => Schema),
   handle: (call: MethodCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
 ): Method {
+  let built: Schema | null = null;
   return {
     name,
     run: (call, params) => {
-      const parsed = schema.safeParse(params, { error: ownWords });
+      built ??= typeof schema === 'function' ? schema() : schema;
+      const parsed = built.safeParse(params, { error: ownWords });
       return parsed.success ? handle(call, parsed.data) : refuseShape(parsed.error, name);
     },
   };

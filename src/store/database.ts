@@ -3,6 +3,7 @@ import { chmodSync } from 'node:fs';
 import SqliteDatabase from 'better-sqlite3';
 import {
   busyTimeoutMs,
+  cacheKibibytes,
   checkpointPages,
   memoryPageBytes,
   rewindAfterWrites,
@@ -56,6 +57,7 @@ export class Connection {
       // sequence number that was already announced.
       this.#flushAs(this.#durability);
       if (this.path !== ':memory:') {
+        this.pragma(`cache_size = -${cacheKibibytes}`);
         // On macOS fsync leaves data in the cache of the disk. Other systems ignore these two.
         this.pragma('fullfsync = on');
         this.pragma('checkpoint_fullfsync = on');

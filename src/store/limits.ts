@@ -28,6 +28,8 @@ export const busyTimeoutMs = 1_000;
 export const flushDelayMs = 950;
 /** Page size of in-memory databases. Files use SQLite's default. */
 export const memoryPageBytes = 1_024;
+/** SQLite's own cache, which would fill 16 MB with history and events. The system caches the file too. */
+export const cacheKibibytes = 256;
 /** The write-ahead log is cut back to this size after a checkpoint. */
 export const writeAheadLogBytesMax = 16 * 1024 * 1024;
 /** Pages of the log after which SQLite carries them over into the database, and everything waits for the disk twice. */

@@ -24,15 +24,19 @@ export const appsMethods: readonly Method[] = [
     create(call, definition, ['generation']),
   ),
   // i[impl app.definition-text]
-  defineMethod('/apps/create-from', z.strictObject({ text: z.string() }), async (call, { text }) => {
-    const file = parseDefinitionFile(text);
-    if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-    return create(call, file.definition, ['app', 'generation'], file.warnings);
-  }),
+  defineMethod(
+    '/apps/create-from',
+    () => z.strictObject({ text: z.string() }),
+    async (call, { text }) => {
+      const file = parseDefinitionFile(text);
+      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+      return create(call, file.definition, ['app', 'generation'], file.warnings);
+    },
+  ),
   // g[impl apps.apply]
   defineMethod(
     '/apps/apply',
-    z.strictObject({ text: z.string(), dry_run: z.boolean().default(false) }),
+    () => z.strictObject({ text: z.string(), dry_run: z.boolean().default(false) }),
     async (call, { text, dry_run }) => {
       const file = parseDefinitionFile(text);
       if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
@@ -50,7 +54,7 @@ export const appsMethods: readonly Method[] = [
   ),
   defineMethod(
     '/apps/overwritten/text',
-    z.strictObject({ app: paramNameSchema, name: z.string() }),
+    () => z.strictObject({ app: paramNameSchema, name: z.string() }),
     async (call, { app, name }) => {
       const text = await call.control.apps.overwrittenText(app, name);
       return text.ok ? { ok: true, value: { text: text.value } } : text;
@@ -74,17 +78,17 @@ export const appsMethods: readonly Method[] = [
   ),
   defineMethod(
     '/apps/params/set',
-    z.strictObject({ app: paramNameSchema, name: paramNameSchema, value: z.string() }),
+    () => z.strictObject({ app: paramNameSchema, name: paramNameSchema, value: z.string() }),
     async (call, { app, name, value }) => only(await ask(call, app, { what: 'set', name, value }), scheduled),
   ),
   defineMethod(
     '/apps/params/unset',
-    z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
+    () => z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
     async (call, { app, name }) => only(await ask(call, app, { what: 'unset', name }), scheduled),
   ),
   defineMethod(
     '/grove/map',
-    z.strictObject({ ...mappingParams.shape, grove_param: paramNameSchema }),
+    () => z.strictObject({ ...mappingParams.shape, grove_param: paramNameSchema }),
     async (call, { app, app_param: appParam, grove_param: groveParam }) =>
       only(await ask(call, app, { what: 'map', appParam, groveParam }), mapped),
   ),

@@ -62,12 +62,13 @@ const replaceSchema = z.boolean().optional();
 
 const inviteMethod = defineMethod(
   '/grove/invite',
-  z.strictObject({
-    fingerprint: nameSchema,
-    label: labelSchema.optional(),
-    replace: replaceSchema,
-    ...changeOptions,
-  }),
+  () =>
+    z.strictObject({
+      fingerprint: nameSchema,
+      label: labelSchema.optional(),
+      replace: replaceSchema,
+      ...changeOptions,
+    }),
   async (call, { fingerprint: name, label, replace, ...options }) => {
     const member = findMember(call.control, name);
     // i[impl grove.invite-again]
@@ -116,12 +117,13 @@ function replacing(replace: boolean | undefined): { readonly replace?: true } {
 /** Restores params only; the members stay. */
 const revertMethod = defineMethod(
   '/grove/revert',
-  z.strictObject({
-    seq: seqSchema,
-    names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
-    dry_run: z.boolean().optional(),
-    ...changeOptions,
-  }),
+  () =>
+    z.strictObject({
+      seq: seqSchema,
+      names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
+      dry_run: z.boolean().optional(),
+      ...changeOptions,
+    }),
   async (call, { seq, names, dry_run, ...options }) => {
     const then = payloadOf(call, seq);
     if (!then.ok) return then;
@@ -205,13 +207,15 @@ function missing(field: string): Refused {
 
 // i[impl grove.methods]
 export const groveMethods: readonly Method[] = [
-  defineMethod('/grove/init', z.strictObject({ label: labelSchema }), (call, { label }) =>
-    execute(call, { type: 'init', label }, membership),
+  defineMethod(
+    '/grove/init',
+    () => z.strictObject({ label: labelSchema }),
+    (call, { label }) => execute(call, { type: 'init', label }, membership),
   ),
   inviteMethod,
   defineMethod(
     '/grove/revoke',
-    z.strictObject({ fingerprint: nameSchema, ...changeOptions }),
+    () => z.strictObject({ fingerprint: nameSchema, ...changeOptions }),
     (call, { fingerprint, ...options }) => {
       const member = findMember(call.control, fingerprint);
       if (!member.ok) return member;
@@ -220,7 +224,13 @@ export const groveMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/rename',
-    z.strictObject({ fingerprint: nameSchema, label: labelSchema, replace: replaceSchema, ...changeOptions }),
+    () =>
+      z.strictObject({
+        fingerprint: nameSchema,
+        label: labelSchema,
+        replace: replaceSchema,
+        ...changeOptions,
+      }),
     (call, { fingerprint, label, replace, ...options }) => {
       const member = findMember(call.control, fingerprint);
       if (!member.ok) return member;
@@ -230,12 +240,13 @@ export const groveMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/params/set',
-    z.strictObject({
-      ...paramSchema.shape,
-      secret: z.boolean().optional(),
-      for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
-      ...changeOptions,
-    }),
+    () =>
+      z.strictObject({
+        ...paramSchema.shape,
+        secret: z.boolean().optional(),
+        for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
+        ...changeOptions,
+      }),
     (call, { name, kind, value, secret, for: readers, ...options }) => {
       if (isSecretKind(kind)) return setSecret(call, { name, kind, value, readers }, options);
       if (secret === true || readers !== undefined) return refuseSecret(name);
@@ -244,30 +255,37 @@ export const groveMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/params/unset',
-    z.strictObject({ name: paramNameSchema, ...changeOptions }),
+    () => z.strictObject({ name: paramNameSchema, ...changeOptions }),
     (call, { name, ...options }) =>
       change(call, { kind: 'params', set: [], unset: [name] }, options, numbered),
   ),
   defineMethod(
     '/grove/params/apply',
-    z.strictObject({
-      set: z.array(paramSchema).max(applyChangesMax).default([]),
-      unset: z.array(paramNameSchema).max(applyChangesMax).default([]),
-      ...changeOptions,
-    }),
+    () =>
+      z.strictObject({
+        set: z.array(paramSchema).max(applyChangesMax).default([]),
+        unset: z.array(paramNameSchema).max(applyChangesMax).default([]),
+        ...changeOptions,
+      }),
     (call, { set, unset, ...options }) => change(call, { kind: 'params', set, unset }, options, numbered),
   ),
   revertMethod,
   joinMethod,
-  defineMethod('/grove/leave', z.strictObject({ force: z.boolean().optional() }), (call, { force }) =>
-    execute(call, { type: 'leave', ...(force === true ? { force } : {}) }, []),
+  defineMethod(
+    '/grove/leave',
+    () => z.strictObject({ force: z.boolean().optional() }),
+    (call, { force }) => execute(call, { type: 'leave', ...(force === true ? { force } : {}) }, []),
   ),
   // i[impl grove.withdraw]
-  defineMethod('/grove/withdraw', z.strictObject({ request_id: requestIdSchema }), (call, { request_id }) =>
-    execute(call, { type: 'withdraw', requestId: request_id }, ['withdrawn']),
+  defineMethod(
+    '/grove/withdraw',
+    () => z.strictObject({ request_id: requestIdSchema }),
+    (call, { request_id }) => execute(call, { type: 'withdraw', requestId: request_id }, ['withdrawn']),
   ),
-  defineMethod('/grove/accept-jump', z.strictObject({ seq: seqSchema }), (call, { seq }) =>
-    execute(call, { type: 'accept-jump', seq }, numbered),
+  defineMethod(
+    '/grove/accept-jump',
+    () => z.strictObject({ seq: seqSchema }),
+    (call, { seq }) => execute(call, { type: 'accept-jump', seq }, numbered),
   ),
   defineMethod('/grove/status', noParams, (call) => ({
     ok: true,
@@ -278,7 +296,7 @@ export const groveMethods: readonly Method[] = [
   defineMethod('/grove/peers', noParams, (call) => withStanding(call, call.control.peers())),
   defineMethod(
     '/grove/peers/add',
-    z.strictObject({ fingerprint: nameSchema, address: peerAddressSchema }),
+    () => z.strictObject({ fingerprint: nameSchema, address: peerAddressSchema }),
     async (call, { fingerprint, address }) => {
       const member = findMember(call.control, fingerprint);
       if (!member.ok) return member;
@@ -289,15 +307,16 @@ export const groveMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/rollout',
-    z.strictObject({ time_zone: timeZoneSchema.optional() }),
+    () => z.strictObject({ time_zone: timeZoneSchema.optional() }),
     (call, { time_zone }) => ({ ok: true, value: call.control.rollout(time_zone) as unknown as Json }),
   ),
   defineMethod(
     '/grove/history',
-    z.strictObject({
-      limit: countSchema(1, historyEntriesMax).optional(),
-      before_seq: seqSchema.optional(),
-    }),
+    () =>
+      z.strictObject({
+        limit: countSchema(1, historyEntriesMax).optional(),
+        before_seq: seqSchema.optional(),
+      }),
     async (call, { limit, before_seq }) => {
       const history = await call.control.history({
         ...(limit === undefined ? {} : { limit }),
@@ -310,8 +329,10 @@ export const groveMethods: readonly Method[] = [
       });
     },
   ),
-  defineMethod('/grove/payload', z.strictObject({ seq: seqSchema.optional() }), (call, { seq }) =>
-    call.control.payload(seq),
+  defineMethod(
+    '/grove/payload',
+    () => z.strictObject({ seq: seqSchema.optional() }),
+    (call, { seq }) => call.control.payload(seq),
   ),
 ];
 

@@ -13,7 +13,7 @@ export const keysMethods: readonly Method[] = [
   // i[impl keys.authorise]
   defineMethod(
     '/keys/authorise',
-    z.strictObject({ fingerprint: fingerprintSchema, label: labelSchema }),
+    () => z.strictObject({ fingerprint: fingerprintSchema, label: labelSchema }),
     (call, { fingerprint, label }) => {
       const authorised = call.keys.authorise({ fingerprint, label });
       if (!authorised.ok) return authorised;
@@ -28,18 +28,22 @@ export const keysMethods: readonly Method[] = [
   ),
 
   // i[impl keys.revoke]
-  defineMethod('/keys/revoke', z.strictObject({ fingerprint: nameSchema }), (call, params) => {
-    const named = findNamed(params.fingerprint, call.keys.list(), '`keys list`');
-    if (!named.ok) return named;
-    const { fingerprint } = named.value;
-    const revoked = call.keys.revoke(fingerprint);
-    if (!revoked.ok) return revoked;
-    call.control.record({
-      method: '/keys/revoke',
-      summary: `revoked ${revoked.value.label} (${fingerprint})`,
-      actor: call.actor,
-    });
-    call.recheckTrust();
-    return { ok: true, value: {} };
-  }),
+  defineMethod(
+    '/keys/revoke',
+    () => z.strictObject({ fingerprint: nameSchema }),
+    (call, params) => {
+      const named = findNamed(params.fingerprint, call.keys.list(), '`keys list`');
+      if (!named.ok) return named;
+      const { fingerprint } = named.value;
+      const revoked = call.keys.revoke(fingerprint);
+      if (!revoked.ok) return revoked;
+      call.control.record({
+        method: '/keys/revoke',
+        summary: `revoked ${revoked.value.label} (${fingerprint})`,
+        actor: call.actor,
+      });
+      call.recheckTrust();
+      return { ok: true, value: {} };
+    },
+  ),
 ];

@@ -29,7 +29,7 @@ export const serverMethods: readonly Method[] = [
   // i[impl server.audit]
   defineMethod(
     '/server/audit',
-    z.strictObject({ limit: countSchema(1, auditLinesMax).optional() }),
+    () => z.strictObject({ limit: countSchema(1, auditLinesMax).optional() }),
     (call, { limit = auditLinesDefault }) => ({
       ok: true,
       value: call.control.audit(limit).map(({ at, actor, method, summary }) => {
@@ -41,7 +41,7 @@ export const serverMethods: readonly Method[] = [
   // i[impl server.debug]
   defineMethod(
     '/server/debug',
-    z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
+    () => z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
     async (call, { seconds }) => ({ ok: true, value: await call.debug(seconds) }),
   ),
 

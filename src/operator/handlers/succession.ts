@@ -29,8 +29,10 @@ export const successionMethods: readonly Method[] = [
   defineMethod('/grove/standby/remove', named, (call, { member, ...options }) =>
     aboutMember(call, member, options, (fp) => ({ kind: 'standby', add: false, fp })),
   ),
-  defineMethod('/grove/standby/none', z.strictObject({ ...changeOptions }), (call, options) =>
-    change(call, { kind: 'no-standby' }, options, numbered),
+  defineMethod(
+    '/grove/standby/none',
+    () => z.strictObject({ ...changeOptions }),
+    (call, options) => change(call, { kind: 'no-standby' }, options, numbered),
   ),
   defineMethod('/grove/standby/list', noParams, (call) => {
     const succession = successionOf(call);
@@ -56,7 +58,7 @@ export const successionMethods: readonly Method[] = [
   }),
   defineMethod(
     '/grove/hand-over',
-    z.strictObject({ member: nameSchema, recovery: recoverySchema.optional(), ...changeOptions }),
+    () => z.strictObject({ member: nameSchema, recovery: recoverySchema.optional(), ...changeOptions }),
     (call, { member, recovery, ...options }) =>
       aboutMember(call, member, options, (fp) => ({
         kind: 'hand-over',
@@ -66,7 +68,7 @@ export const successionMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/take-over',
-    z.strictObject({ recovery: recoverySchema.optional(), ...changeOptions }),
+    () => z.strictObject({ recovery: recoverySchema.optional(), ...changeOptions }),
     (call, { recovery, ...options }) => {
       const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
       if (outdated !== null) return outdated;
@@ -77,7 +79,7 @@ export const successionMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/recovery-key/create',
-    z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
+    () => z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
     (call, { recovery_key: key, ...options }) =>
       outdatedMembers(call, options.force === true, 'follow another leader') ??
       change(call, { kind: 'recovery-key', key }, options, numbered),

@@ -28,11 +28,12 @@ export const tokenMethods: readonly Method[] = [
   // i[impl token.create]
   defineMethod(
     '/grove/token/create',
-    z.strictObject({
-      uses: countSchema(1, usesMax).default(1),
-      expires_secs: countSchema(1, expiresSecondsMax).default(expiresSecondsDefault),
-      label_prefix: labelPrefixSchema.optional(),
-    }),
+    () =>
+      z.strictObject({
+        uses: countSchema(1, usesMax).default(1),
+        expires_secs: countSchema(1, expiresSecondsMax).default(expiresSecondsDefault),
+        label_prefix: labelPrefixSchema.optional(),
+      }),
     (call, { uses, expires_secs, label_prefix = null }) => {
       const { desk, server } = call.enrolment;
       const created = desk.create({ usesMax: uses, expiresSeconds: expires_secs, labelPrefix: label_prefix });
@@ -49,21 +50,25 @@ export const tokenMethods: readonly Method[] = [
   defineMethod('/grove/token/list', noParams, (call) => ({ ok: true, value: call.enrolment.desk.list() })),
 
   // i[impl token.withdraw]
-  defineMethod('/grove/token/withdraw', z.strictObject({ token: z.string().max(16_384) }), (call, params) => {
-    const { desk } = call.enrolment;
-    const whole = decodeEnrolmentToken(params.token);
-    const begun = whole.ok
-      ? enrolmentTokenId(hashOfSecret(whole.value.secret))
-      : params.token.trim().toLowerCase();
-    const [found, ...others] = begun.length < 4 ? [] : desk.ids().filter(({ id }) => id.startsWith(begun));
-    if (found === undefined || others.length > 0) {
-      const why =
-        found === undefined ? 'no enrolment token has this id' : 'several tokens have ids that begin so';
-      return refuse('not_found', `${why}: see \`grove token list\``);
-    }
-    desk.withdraw(found.hash);
-    const summary = `enrolment token ${found.id}`;
-    call.control.record({ method: '/grove/token/withdraw', summary, actor: call.actor });
-    return { ok: true, value: { id: found.id } };
-  }),
+  defineMethod(
+    '/grove/token/withdraw',
+    () => z.strictObject({ token: z.string().max(16_384) }),
+    (call, params) => {
+      const { desk } = call.enrolment;
+      const whole = decodeEnrolmentToken(params.token);
+      const begun = whole.ok
+        ? enrolmentTokenId(hashOfSecret(whole.value.secret))
+        : params.token.trim().toLowerCase();
+      const [found, ...others] = begun.length < 4 ? [] : desk.ids().filter(({ id }) => id.startsWith(begun));
+      if (found === undefined || others.length > 0) {
+        const why =
+          found === undefined ? 'no enrolment token has this id' : 'several tokens have ids that begin so';
+        return refuse('not_found', `${why}: see \`grove token list\``);
+      }
+      desk.withdraw(found.hash);
+      const summary = `enrolment token ${found.id}`;
+      call.control.record({ method: '/grove/token/withdraw', summary, actor: call.actor });
+      return { ok: true, value: { id: found.id } };
+    },
+  ),
 ];

@@ -3,12 +3,15 @@
  * names and ports. A completed TCP connection proves the client's address, so no retry is needed.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import type { Carrier, WireTarget } from '../carrier.ts';
 import type { EndpointCore } from '../endpoint-core.ts';
 import type { Gate } from '../gate.ts';
 import { hostOfSocketHost, type ListenAddress, listenAddress, listenError } from '../listen-address.ts';
 import { TlsWire } from './tls-wire.ts';
+
+// An import would also load all root certificates, which no link needs.
+const { connect, createSecureContext, TLSSocket } = process.getBuiltinModule('node:tls');
 
 export class TcpCarrier implements Carrier {
   readonly name = 'tcp';
