@@ -9,6 +9,7 @@ import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
 import { encodeReason, printableReason } from './close-reasons.ts';
 import { inboundKeepAliveFactor, type TransportLimits } from './limits.ts';
+import type { SharedTimer } from './shared-timer.ts';
 import { StreamTable } from './stream-table.ts';
 import type { TransportTimers } from './timers.ts';
 import type { TurnQueue } from './turn-queue.ts';
@@ -22,6 +23,8 @@ export interface ConnectionOptions {
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
   readonly queue: TurnQueue<CarriedConnection>;
+  /** Fires before any sent packet can be due for retransmission. */
+  readonly unacknowledged: SharedTimer;
   readonly handshakeTimeoutMs: number;
   /** The handshake is done and the peer's key is proved. Answers by `admit` or `closeNow`. */
   established(connection: CarriedConnection, alpn: string, fingerprint: string): void;
@@ -65,6 +68,7 @@ export class CarriedConnection implements Connection {
   #due: 'nothing' | 'sending' | 'everything' = 'nothing';
   #timer: unknown = null;
   #timerAt = 0;
+  readonly #setTimerLater = () => this.#setTimer();
 
   constructor(options: ConnectionOptions) {
     const { limits, timers, wire } = options;
@@ -81,6 +85,10 @@ export class CarriedConnection implements Connection {
         this.#askedForLife = false;
       },
       changed: (when) => (when === 'now' ? this.#wake() : this.#wakeAfterReads()),
+      messageArrived: () => {
+        this.#due = 'everything';
+        options.queue.atOnce(this);
+      },
     });
   }
 
@@ -177,6 +185,7 @@ export class CarriedConnection implements Connection {
     this.#wire = null;
     this.#options.timers.clearTimeout(this.#timer);
     this.#timer = null;
+    this.#options.unacknowledged.withdraw(this.#setTimerLater);
     this.#options.gone(this);
     if (!told) this.#tell(this.#end ?? end);
   }
@@ -200,7 +209,9 @@ export class CarriedConnection implements Connection {
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
-      this.#setTimer();
+      // The next link waits for the same payload, so the retransmission timer is set later.
+      if (this.#wire.carrier === 'quic') this.#options.unacknowledged.add(this.#setTimerLater);
+      else this.#setTimer();
       return;
     }
     if (this.#due === 'nothing') this.#due = 'sending';
@@ -326,6 +337,7 @@ export class CarriedConnection implements Connection {
   #setTimer(): void {
     const wire = this.#wire;
     if (wire === null) return;
+    this.#options.unacknowledged.withdraw(this.#setTimerLater);
     const now = this.#now();
     const timeout = wire.timeoutMs();
     let due = timeout === null ? Number.POSITIVE_INFINITY : now + timeout + 1;

@@ -6,8 +6,12 @@ import type { TransportLimits } from './limits.ts';
 import type { TransportLog } from './log.ts';
 import { ProtocolRegistry } from './protocol-registry.ts';
 import { RefusalLog } from './refusal-log.ts';
+import { SharedTimer } from './shared-timer.ts';
 import type { CountedTimers } from './timers.ts';
 import { TurnQueue } from './turn-queue.ts';
+
+/** QUIC's default `max_ack_delay`, which is part of every retransmission time-out (RFC 9002, section 6.2.1). */
+const acknowledgementDelayMsMax = 25;
 
 export interface CoreOptions {
   readonly identity: Identity;
@@ -33,6 +37,7 @@ export class EndpointCore {
   readonly refusals: RefusalLog;
   readonly handshakes: HandshakeLimits;
   readonly #queue: TurnQueue<CarriedConnection>;
+  readonly #unacknowledged: SharedTimer;
   readonly #refused = new Map<string, number>();
   readonly #connections = new Set<CarriedConnection>();
   readonly #lingering = new Set<CarriedConnection>();
@@ -51,6 +56,7 @@ export class EndpointCore {
       monotonicMs,
     });
     this.handshakes = new HandshakeLimits(limits);
+    this.#unacknowledged = new SharedTimer(timers, acknowledgementDelayMsMax);
     this.#queue = new TurnQueue((connection, error) => this.#attendFailed(connection, error));
   }
 
@@ -72,6 +78,7 @@ export class EndpointCore {
       limits: this.limits,
       timers: this.timers,
       queue: this.#queue,
+      unacknowledged: this.#unacknowledged,
       streamRefused: () => this.refuse('streams_max'),
       ended: (ended) => {
         this.protocols.remove(ended);

@@ -16,6 +16,15 @@ export class TurnQueue<Item extends Attended> {
     this.#failed = failed;
   }
 
+  /** Before the call returns. */
+  atOnce(item: Item): void {
+    try {
+      item.attend();
+    } catch (error) {
+      this.#failed(item, error);
+    }
+  }
+
   // t[impl flow.same-turn]
   /** Before the event loop goes on. */
   thisTurn(item: Item): void {
@@ -42,12 +51,6 @@ export class TurnQueue<Item extends Attended> {
   }
 
   #run(items: ReadonlySet<Item>): void {
-    for (const item of items) {
-      try {
-        item.attend();
-      } catch (error) {
-        this.#failed(item, error);
-      }
-    }
+    for (const item of items) this.atOnce(item);
   }
 }

@@ -11,6 +11,8 @@ export interface WireEvents {
   heard(): void;
   /** The connection has work to do: before the event loop continues, or after all waiting packets have been read. */
   changed(when: 'now' | 'after-reads'): void;
+  /** A single short packet brought data. The connection delivers the data within this call, which must come from the socket. */
+  messageArrived(): void;
 }
 
 /** The key that TLS proved. */

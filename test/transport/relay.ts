@@ -18,6 +18,8 @@ export interface Relay extends PlainRelay {
   rebind(): Promise<void>;
   /** Runs on every datagram from the client before it is passed on. */
   onClientDatagram: (datagram: Buffer) => void;
+  /** Whether this datagram from the client is lost. */
+  dropsClientDatagram: (datagram: Buffer) => boolean;
 }
 
 /** A relay for the carrier of this test. */
@@ -88,11 +90,12 @@ export async function startRelay(serverAddress: string): Promise<Relay> {
       listenBack(back);
     },
     onClientDatagram: () => {},
+    dropsClientDatagram: () => false,
   };
   front.on('message', (datagram, from) => {
     clientPort = from.port;
     relay.onClientDatagram(datagram);
-    if (swallowing) return;
+    if (swallowing || relay.dropsClientDatagram(datagram)) return;
     back.send(datagram, serverPort, '127.0.0.1');
     passed.put('to-server');
   });

@@ -32,7 +32,7 @@ export interface QuicWireOptions {
 }
 
 /** Shared by all connections: quiche writes each packet here, and a copy of its exact length is sent. */
-const packet = new Uint8Array(65_535);
+const packet = Buffer.alloc(65_535);
 
 export class QuicWire implements Wire {
   readonly carrier = 'quic';
@@ -41,6 +41,8 @@ export class QuicWire implements Wire {
   readonly #native: NativeConnection;
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
+  /** The part of `packet` that one datagram may fill. */
+  readonly #room: Uint8Array;
   #events: WireEvents | null = null;
   /** Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection. */
   #failure: { readonly error: unknown } | null = null;
@@ -51,6 +53,7 @@ export class QuicWire implements Wire {
     this.address = formatAddress({ family, ip: remote.host, port: remote.port });
     this.#options = options;
     this.#native = options.native;
+    this.#room = packet.subarray(0, options.limits.datagramBytesMax);
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
@@ -69,7 +72,7 @@ export class QuicWire implements Wire {
   }
 
   datagram(datagram: Buffer, socketHost: string, port: number): void {
-    const { remote } = this.#options;
+    const { remote, limits } = this.#options;
     // t[impl robust.moved-peer]
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
@@ -81,7 +84,11 @@ export class QuicWire implements Wire {
       this.#acknowledgement.hasWords();
     }
     this.#events.heard();
-    this.#events.changed('after-reads');
+    // t[impl flow.lone-datagram]
+    // More datagrams usually follow a full one, and are answered together.
+    if (this.#acknowledgement.mayWait && datagram.length < limits.datagramBytesMax)
+      this.#events.messageArrived();
+    else this.#events.changed('after-reads');
   }
 
   tidy(): void {
@@ -115,11 +122,11 @@ export class QuicWire implements Wire {
     const reporting = handshaking ? unreachable : undefined;
     if (socket.queued() > limits.datagramsQueuedMax) return true;
     this.#acknowledgement.sent();
-    const room = packet.subarray(0, limits.datagramBytesMax);
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
-      const made = this.#native.send(room);
+      const made = this.#native.send(this.#room);
       if (made === null) return false;
-      const datagram = room.slice(0, made[0]);
+      const datagram = Buffer.allocUnsafe(made[0]);
+      packet.copy(datagram, 0, 0, made[0]);
       if (reporting === undefined) socket.send(datagram, remote);
       else socket.sendReporting(datagram, remote, reporting);
     }
