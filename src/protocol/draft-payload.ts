@@ -3,7 +3,7 @@
  * used, with messages for operators.
  */
 import { assert } from './assert.ts';
-import { utf8Length } from './bytes.ts';
+import { exceedsBytes, utf8Length } from './bytes.ts';
 import { canonicalBytes, rememberCanonical } from './canonical.ts';
 import { withNewcomers } from './draft-enrolment.ts';
 import { draftSecret, draftSecrets, type NextReaders, type SecretSealer } from './draft-secrets.ts';
@@ -401,13 +401,13 @@ function memberProblem({ fp, label }: Member): RefusalVerdict | null {
 }
 
 function paramProblem({ name, kind, value }: Param): RefusalVerdict | null {
-  const shown = printable(name, 64);
-  if (!isName(name)) return refuse('requirements_invalid', `${shown} is not a name: ${nameRule}`);
-  if (!isParamKind(kind)) return refuse('requirements_invalid', `${shown} has an unknown kind`);
+  if (!isName(name))
+    return refuse('requirements_invalid', `${printable(name, 64)} is not a name: ${nameRule}`);
+  if (!isParamKind(kind)) return refuse('requirements_invalid', `${name} has an unknown kind`);
   if (isSecretKind(kind)) {
     return refuse(
       'requirements_invalid',
-      `${shown} would be readable for every member as plain text: set a secret by itself, with \`grove param set ${shown} --kind ${kind}\``,
+      `${name} would be readable for every member as plain text: set a secret by itself, with \`grove param set ${name} --kind ${kind}\``,
       {
         name,
         kind,
@@ -415,12 +415,12 @@ function paramProblem({ name, kind, value }: Param): RefusalVerdict | null {
     );
   }
   if (!isWellFormed(value))
-    return refuse('requirements_invalid', `the value of ${shown} is not valid Unicode`);
-  const bytes = utf8Length(value);
-  if (bytes > paramValueBytesMax) {
+    return refuse('requirements_invalid', `the value of ${name} is not valid Unicode`);
+  if (exceedsBytes(value, paramValueBytesMax)) {
+    const bytes = utf8Length(value);
     return refuse(
       'requirements_invalid',
-      `the value of ${shown} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`,
+      `the value of ${name} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`,
       { name, value_bytes: bytes, value_bytes_max: paramValueBytesMax },
     );
   }
