@@ -203,8 +203,11 @@ export const treeTimes = {
 
 /** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
 const fullRoundsAfter = { repair: 2, relink: 12 };
-/** How many links a round of a burst announces over, once the full rounds are done. */
-const steadyLinksMax = 2;
+/**
+ * How many links a round of a burst announces over, once the full rounds are done. With fewer, the members behind a crashed
+ * node get the payload later than log2(n) + 2 latencies.
+ */
+const steadyLinksMax = 4;
 /** Rounds without a repair after which each next wait is twice as long. */
 const quietRoundsMin = 12;
 /** Rounds without a repair after which announcements have their longest delay. */

@@ -17,7 +17,7 @@ import {
   walk,
 } from './tree-fixture.ts';
 
-const others = ['b', 'c', 'd', 'e'];
+const others = ['b', 'c', 'd', 'e', 'f', 'g'];
 
 /** Link `a` brings each of these payloads, and a round of announcements follows it. */
 function afterBurst(state: TreeState, ...names: readonly string[]): TreeState {
@@ -42,24 +42,24 @@ describe.each([
 ])('a burst of %s payloads over a settled tree', (_title, kind, state) => {
   const next = afterBurst(state, `${kind}4`);
 
-  it('is announced over two links in turn', () => {
-    expect([announced(state, `${kind}4`), announced(next, `${kind}5`)]).toEqual(['bc', 'de']);
+  it('is announced over four links in turn', () => {
+    expect([announced(state, `${kind}4`), announced(next, `${kind}5`)]).toEqual(['bcde', 'fgbc']);
   });
 
   it('ends with an announcement to the peers that the last round skipped', () => {
-    expect(lines(next, restIsDue)).toEqual([`d: hello ${kind}4 eager`, `e: hello ${kind}4 eager`]);
+    expect(lines(next, restIsDue)).toEqual([`f: hello ${kind}4 eager`, `g: hello ${kind}4 eager`]);
   });
 
   it('is over after a rest, and the next payload is announced over every link', () => {
-    expect(announced(walk(state, restIsDue), `${kind}4`)).toBe('bcde');
+    expect(announced(walk(state, restIsDue), `${kind}4`)).toBe('bcdefg');
   });
 
   it('is announced over a new link first, and over every link after a peer has linked again', () => {
     const linkedWith = (isKnown: boolean) =>
-      walk(state, opens('f', { isKnown }), greets('f', `${kind}3`, { push: 'hello' }));
+      walk(state, opens('h', { isKnown }), greets('h', `${kind}3`, { push: 'hello' }));
     expect([false, true].map((isKnown) => announced(linkedWith(isKnown), `${kind}4`))).toEqual([
-      'fb',
-      'bcdef',
+      'hbcd',
+      'bcdefgh',
     ]);
   });
 });
@@ -67,8 +67,8 @@ describe.each([
 // g[verify gossip.burst]
 it('in a burst, a hello that is two versions behind is answered with an announcement', () => {
   const state = afterBurst(short, 'p4');
-  expect(lines(state, prunes('d', 'p2'))).toEqual(['d: hello p4 eager']);
-  expect(lines(state, prunes('d', 'p3'))).toEqual([]);
+  expect(lines(state, prunes('f', 'p2'))).toEqual(['f: hello p4 eager']);
+  expect(lines(state, prunes('f', 'p3'))).toEqual([]);
 });
 
 // g[verify gossip.burst]
@@ -80,7 +80,7 @@ it('a node whose payloads stop after a round over every link repeats its hello t
 
 // g[verify gossip.announce-first]
 it('a peer that asks for an announced long payload gets the newest one, although that was not announced to it', () => {
-  expect(lines(afterBurst(long, 'l4', 'l5'), says('b', 'l3'))).toEqual(['b: l5']);
+  expect(lines(afterBurst(long, 'l4', 'l5'), says('d', 'l3'))).toEqual(['d: l5']);
 });
 
 describe('with long payloads, the link to a peer that depends on this node', () => {

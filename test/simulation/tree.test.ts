@@ -22,6 +22,16 @@ it.each(seeds)('a tree whose links keep breaking does not grow deeper with each 
   expect(summary.copies_per_node).toBeLessThanOrEqual(1.3);
 });
 
+// g[verify gossip.burst]
+it.each([3, 5])('members behind a crashed node get each payload of a burst in time (seed %i)', (seed) => {
+  const plan = standardPlan({ ...noFaults, seed, nodes: 100, publishes: 20, crashes: 5 });
+  const played = play({ seed, nodes: 100, warmUp: 1, conditions: { latencyMs }, plan });
+  const { summary, violations } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
+  played.world.close();
+  expect(violations).toEqual([]);
+  expect(summary.all_latencies_max).toBeLessThanOrEqual(summary.latencies_allowed);
+});
+
 // g[verify gossip.pull]
 it.each(seeds)('a long payload is asked of nobody while the tree is about to bring it (seed %i)', (seed) => {
   // Its list of members alone makes the payload a long one, and every link carries payloads, since none was pruned.
