@@ -166,9 +166,7 @@ export const relayTimes = {
   /** A burst of publishes is over after this time without a publish; in a large grove after `restPerMember` for each member. */
   pause: 500,
   /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
-  burstMax: 3_500,
-  /** The longest hold of a report in a grove where the leader links with every member, so that no report passes a neighbour. */
-  burstMaxDirect: 4_400,
+  burstMax: 3_300,
   /** The leader's report goes over every link of the grove, so it comes more seldom. */
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
@@ -318,9 +316,7 @@ class Turn {
       if (!isPaced || owes === 'publish' || restMs > this.#shortRest) return;
       this.state.burst = 'on';
       const waveMs = (ranksOf(members.length) - 1) * relayTimes.perRank;
-      const isDirect = waveMs === 0 && this.#direct?.isSilent === false;
-      const holdMs = isDirect ? relayTimes.burstMaxDirect : relayTimes.burstMax;
-      this.#wait('burst', holdMs - 2 * waveMs + this.#turnInWave());
+      this.#wait('burst', relayTimes.burstMax - 2 * waveMs + this.#turnInWave());
     }
     const pauseMs = Math.max(relayTimes.pause, members.length * relayTimes.restPerMember);
     this.#wait('pause', pauseMs + this.#turnInWave());
@@ -746,10 +742,14 @@ class Turn {
     this.state.isWatching = false;
     const { handed, outbox } = this.state;
     const isStuck = outbox.length > 0;
-    const due = handed.filter(({ age }) => age === 'due');
-    const older = { new: 'due', due: 'late', late: 'late' } as const;
-    this.state.handed = handed.map((batch) => ({ ...batch, age: older[batch.age] }));
-    for (const { linkId } of due) this.#change(linkId, { isSilent: true });
+    const silent = new Set(handed.filter(({ age }) => age === 'due').map(({ linkId }) => linkId));
+    // Younger batches on a silent link are due as well: their reports may have replaced those of the overdue batch.
+    const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
+    this.state.handed = handed.map((batch) => ({
+      ...batch,
+      age: batch.age === 'new' && !silent.has(batch.linkId) ? 'due' : 'late',
+    }));
+    for (const linkId of silent) this.#change(linkId, { isSilent: true });
     this.#handAgain(due);
     if (this.state.handed.some(({ age }) => age !== 'late')) this.#keepWatch();
     if ((isStuck || due.length > 0) && (this.#up() ?? this.#stepBack()) === undefined) this.#ask();

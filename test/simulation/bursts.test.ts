@@ -2,16 +2,17 @@
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 
+const burst: Plan = Array.from({ length: 40 }, (_, count) => ({
+  at: 3_000 + count * 300,
+  do: 'publish',
+  value: `${count}`,
+}));
+
 // g[verify report.burst]
 it.each([4, 40])(
   '%i nodes report a burst of publishes in few lines, each version within five seconds and the last one soon',
   (nodes) => {
-    const plan: Plan = Array.from({ length: 40 }, (_, count) => ({
-      at: 3_000 + count * 300,
-      do: 'publish',
-      value: `${count}`,
-    }));
-    const { world, violations, traffic } = play({ seed: 1, nodes, warmUp: 1, plan });
+    const { world, violations, traffic } = play({ seed: 1, nodes, warmUp: 1, plan: burst });
     world.close();
     const heardMs = world.spreads.all.slice(1).map(({ publishedAt, reportedAt }) => reportedAt - publishedAt);
     expect([violations, heardMs.length]).toEqual([[], 40]);
@@ -20,5 +21,22 @@ it.each([4, 40])(
     expect(heardMs.at(-1)).toBeLessThan(1_500);
     // A report and its confirmation every second would be 26 lines for each member.
     expect(traffic.reportLines / (nodes - 1)).toBeLessThan(15);
+  },
+);
+
+// g[verify report.burst]
+it.each([5_000, 6_200, 6_600, 7_800])(
+  'reports of a burst reach the leader within five seconds when a link of the leader goes silent at %i ms',
+  (at) => {
+    const plan: Plan = [
+      ...burst,
+      { at, do: 'cut-one-way', from: [1], to: [0] },
+      { at, do: 'cut-one-way', from: [0], to: [1] },
+    ];
+    const { world } = play({ seed: 1, nodes: 16, warmUp: 1, plan });
+    world.close();
+    const heardMs = world.spreads.all.slice(1).map(({ publishedAt, reportedAt }) => reportedAt - publishedAt);
+    expect(Math.min(...heardMs)).toBeGreaterThan(0);
+    expect(Math.max(...heardMs)).toBeLessThan(5_000);
   },
 );
