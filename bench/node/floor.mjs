@@ -2,9 +2,9 @@
  * The least that a durable publish costs: one Ed25519 signature, and one SQLite commit that is flushed, with the rows that a
  * publish needs. Runs in its own process, beside the leader's. The argument is the folder for the database.
  */
-import { generateKeyPairSync, sign } from 'node:crypto';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
+import { createEphemeralIdentity, createNodeSigner } from '../../dist/src/transport/index.js';
 import { createDocument } from '../group/node-under-test.mjs';
 import { serve } from '../lib/child.mjs';
 import { milliseconds, nowNs } from '../lib/time.mjs';
@@ -23,7 +23,8 @@ const store = database.transaction((seq, payload, signature) => {
   history.run(seq, payload, signature, Date.now());
   events.run('applied', JSON.stringify({ seq }));
 });
-const { privateKey } = generateKeyPairSync('ed25519');
+// The leader's own signer, so that the ratio does not compare two libraries.
+const signer = createNodeSigner(createEphemeralIdentity());
 
 serve({
   /** Signs and commits one payload and resolves with the total time in milliseconds. */
@@ -31,7 +32,7 @@ serve({
     const startNs = nowNs();
     const params = [{ name: 'document', value: createDocument(marker, documentBytes) }];
     const payload = JSON.stringify({ seq: marker, members, params });
-    store(marker, payload, sign(null, Buffer.from(payload), privateKey).toString('hex'));
+    store(marker, payload, signer.sign(Buffer.from(payload)));
     return milliseconds(startNs, nowNs());
   },
 });
