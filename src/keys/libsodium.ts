@@ -1,4 +1,4 @@
-/** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a signature on each hop. */
+/** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on each hop. */
 import { createRequire } from 'node:module';
 import { decodeHex } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
@@ -36,7 +36,7 @@ function libraryOf(sodium: Sodium): Ed25519Library {
       const secretKey = Buffer.alloc(secretKeyBytes);
       const seed = seedOf(privateKey);
       sodium.crypto_sign_seed_keypair(Buffer.alloc(publicKeyBytes), secretKey, seed);
-      // Short buffers share their memory with other buffers.
+      // Wipe the seed: it lies in Node's shared buffer pool.
       seed.fill(0);
       return (message) => {
         const signature = Buffer.allocUnsafe(signatureBytes);

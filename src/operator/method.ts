@@ -53,8 +53,8 @@ export interface Method {
 }
 
 /**
- * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. A function builds the schema at
- * the first call: schemas take memory, and a node is asked for few of its methods.
+ * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. If `schema` is a function, it runs at
+ * the first request: schemas take memory, and a node is asked for few of its methods.
  */
 export function defineMethod<Schema extends z.ZodType>(
   name: string,

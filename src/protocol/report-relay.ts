@@ -171,7 +171,7 @@ export const relayTimes = {
   leaderRest: 60_000,
   /** Reports wait this long for others to share a line with. */
   relay: 100,
-  /** A batch that stays unconfirmed for one to two of these periods goes to another neighbour. */
+  /** When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another neighbour. */
   watch: 600,
   /** The leader's reports that members ask for come no sooner after each other. */
   answerRest: 1_000,

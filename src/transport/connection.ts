@@ -209,7 +209,7 @@ export class CarriedConnection implements Connection {
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
-      // The next link waits for the same payload, so the retransmission timer is set later.
+      // Set the retransmission timer later, so that the other links send the payload sooner.
       if (this.#wire.carrier === 'quic') this.#options.unacknowledged.add(this.#setTimerLater);
       else this.#setTimer();
       return;

@@ -1,5 +1,5 @@
 /**
- * Schedules the work of connections: reading, writing, sending and timers. Packets that arrive together are answered
+ * Schedules the work of connections: reading, writing, sending and timers. Full packets that arrive together are answered
  * together, and written data leaves in the same turn of the event loop.
  */
 
@@ -16,13 +16,11 @@ export class TurnQueue<Item extends Attended> {
     this.#failed = failed;
   }
 
-  /** Before the call returns. */
+  // t[impl flow.lone-datagram]
+  /** Runs the item's round within this call, unless earlier datagrams wait: an announcement must not overtake its payload. */
   atOnce(item: Item): void {
-    try {
-      item.attend();
-    } catch (error) {
-      this.#failed(item, error);
-    }
+    if (this.#afterReads.size > 0) this.afterReads(item);
+    else this.#attend(item);
   }
 
   // t[impl flow.same-turn]
@@ -51,6 +49,14 @@ export class TurnQueue<Item extends Attended> {
   }
 
   #run(items: ReadonlySet<Item>): void {
-    for (const item of items) this.atOnce(item);
+    for (const item of items) this.#attend(item);
+  }
+
+  #attend(item: Item): void {
+    try {
+      item.attend();
+    } catch (error) {
+      this.#failed(item, error);
+    }
   }
 }

@@ -11,7 +11,7 @@ export interface WireEvents {
   heard(): void;
   /** The connection has work to do: before the event loop continues, or after all waiting packets have been read. */
   changed(when: 'now' | 'after-reads'): void;
-  /** A single short packet brought data. The connection delivers the data within this call, which must come from the socket. */
+  /** A single short packet brought data. Call this only from the socket's handler: it may run a round, and rounds are not re-entrant. */
   messageArrived(): void;
 }
 

@@ -29,7 +29,8 @@ async function quietStream() {
   await pieces.next();
   arrived.write(text('answer'));
   await answers.next();
-  await new Promise((resolve) => setImmediate(resolve));
+  // The last acknowledgement takes one turn of the event loop each at the client, the relay and the server.
+  for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
   return { relay, stream, pieces };
 }
 

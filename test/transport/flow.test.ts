@@ -108,6 +108,16 @@ describe('the turn queue', () => {
     await new Promise((resolve) => setImmediate(resolve));
     expect(order).toEqual(['read', 'attended']);
   });
+
+  // t[verify flow.lone-datagram]
+  it('does not let a short datagram overtake the waiting datagrams of another connection', async () => {
+    const order: string[] = [];
+    const queue = new TurnQueue<{ attend(): void }>(() => {});
+    queue.afterReads({ attend: () => void order.push('payload') });
+    queue.atOnce({ attend: () => void order.push('announcement') });
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(order).toEqual(['payload', 'announcement']);
+  });
 });
 
 onBothCarriers('a stream', () => {
