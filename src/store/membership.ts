@@ -76,7 +76,7 @@ export function membershipTable(
   const upsert = connection.prepare(
     `INSERT INTO grove_membership (id, grove_id, role, leader_fingerprint, current_seq, current_payload,
        current_signature, joined_at)
-     VALUES (1, ?, ?, ?, ?, ?, ?, ?)
+     VALUES (1, @groveId, @role, @leaderFingerprint, @seq, @payload, @signature, @joinedAt)
      ON CONFLICT (id) DO UPDATE SET role = excluded.role,
        leader_fingerprint = excluded.leader_fingerprint, current_seq = excluded.current_seq,
        current_payload = excluded.current_payload, current_signature = excluded.current_signature`,
@@ -122,17 +122,17 @@ export function membershipTable(
     },
     put: (commit, cell) => {
       if (grove?.id !== commit.groveId) grove = { id: commit.groveId, bytes: uuidToBytes(commit.groveId) };
-      const { groveId, role, leaderFingerprint, version, signature, receivedAt } = commit;
-      upsert.run(
-        grove.bytes,
-        role,
-        leaderFingerprint,
-        version.seq,
-        cell,
-        hexToBytes(signature, 64),
-        receivedAt,
-      );
+      upsert.run({
+        groveId: grove.bytes,
+        role: commit.role,
+        leaderFingerprint: commit.leaderFingerprint,
+        seq: commit.version.seq,
+        payload: cell,
+        signature: hexToBytes(commit.signature, 64),
+        joinedAt: commit.receivedAt,
+      });
       details.put(commit);
+      const { groveId, leaderFingerprint, version } = commit;
       current = { groveId, leaderFingerprint, ...version };
     },
     reread: () => {
