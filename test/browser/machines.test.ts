@@ -85,7 +85,7 @@ describe('the machines view', () => {
     for (const label of await page.locator('.event').evaluateAll(eventWords))
       expect(label).toMatch(/: version$/);
 
-    await page.getByRole('button', { name: 'Pause' }).click();
+    await page.getByRole('button', { name: 'Pause', exact: true }).click();
     const detail = page.getByLabel('The event looked at');
     await expect.poll(() => detail.textContent()).toContain('"type": "version"');
     const shown = await page.locator('.event').count();

@@ -128,7 +128,7 @@ describe('every control has a name', () => {
         await page.getByRole('button', { name: part, exact: true }).click();
         await namedAll(page);
       }
-      await page.getByRole('button', { name: 'Pause' }).click();
+      await page.getByRole('button', { name: 'Pause', exact: true }).click();
       const { named } = await namedAll(page);
       expect(named).toEqual(expect.arrayContaining(['slider Moment', 'searchbox Event type contains']));
     });
