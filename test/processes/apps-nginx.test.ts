@@ -4,9 +4,10 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
+import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type AppAnswer, type Member, publish, request, settled, show, startGrove } from './apps-support.ts';
 import { createPlace, type Place, within } from './support.ts';
@@ -32,7 +33,7 @@ it('nginx, as documented, answers as the leader says, and keeps to that while a 
   const [one, two] = [await startUpstream('one'), await startUpstream('two')];
   const nginx = await startNginx();
   const file = join(place.path, 'nginx.yaml');
-  writeFileSync(file, documentedExample(nginx));
+  writeFileSync(file, documentedExample(nginx, await startUpstream('default')));
   await member.daemon.ask('apps', 'create', '--from', file);
 
   await say('clinic-upstream', one);
@@ -82,7 +83,7 @@ it.runIf(process.getuid?.() === 0)(
     const nginx = await startNginx();
     const upstream = await startUpstream('one');
     const file = join(place.path, 'nginx.yaml');
-    writeFileSync(file, documentedExample(nginx));
+    writeFileSync(file, documentedExample(nginx, await startUpstream('default')));
     const identity = [`--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
     const through = ['setpriv', ...identity, `--inh-caps=${rights}`, `--ambient-caps=${rights}`, '--'];
     const daemon = await place.start('a', { through });
@@ -107,13 +108,14 @@ async function finished(member: Member, state: string): Promise<AppAnswer['opera
 }
 
 /** The page's own text, with what belongs to the machine replaced. */
-function documentedExample({ port, site, pidFile, words }: Nginx): string {
+function documentedExample({ port, site, pidFile, words }: Nginx, defaultUpstream: string): string {
   const page = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
   let text = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
     .map(([, example = '']) => example)
     .find((example) => example.includes('app: nginx-site'));
   for (const [documented, ours] of [
     ['/etc/nginx/conf.d/site.conf', site],
+    ['127.0.0.1:8080', defaultUpstream],
     ['listen 80;', `listen 127.0.0.1:${port};`],
     ['[/usr/sbin/nginx, -t]', JSON.stringify([nginxProgram, ...words, '-t'])],
     ['/run/nginx.pid', pidFile],
@@ -190,10 +192,9 @@ async function answersLike(port: number, wanted: object, said: () => string): Pr
   async function ask(): Promise<void> {
     while (!over) {
       try {
-        const answer = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
-        last = { body: await answer.text(), banner: answer.headers.get('x-banner') };
+        last = await askOnce(port);
       } catch (error) {
-        // Nothing listens there yet.
+        // nginx does not listen yet, or a reload closed the connection.
         last = error instanceof Error ? error.message : error;
       }
       if (JSON.stringify(last) === JSON.stringify(wanted)) return;
@@ -204,7 +205,18 @@ async function answersLike(port: number, wanted: object, said: () => string): Pr
   });
 }
 
-/** Somebody who answers with one word; its address. */
+/**
+ * Uses `node:http` because the first `fetch` of a Node 20 process never settles when the server closes the new
+ * connection at once. An nginx worker does so during a reload.
+ */
+async function askOnce(port: number): Promise<object> {
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    get({ host: '127.0.0.1', port, agent: false }, resolve).on('error', reject);
+  });
+  return { body: await readText(answer), banner: answer.headers['x-banner'] ?? null };
+}
+
+/** Starts a server that answers with one word, and returns its address. */
 async function startUpstream(word: string): Promise<string> {
   const server = await listening((_request, response) => response.end(word));
   endings.push(() => closed(server));
