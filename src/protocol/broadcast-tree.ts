@@ -593,25 +593,26 @@ class Turn {
     const { isRested } = this.state;
     const told = isRested ? this.#untold() : this.#due();
     for (const { linkId } of told) this.#announceOver(linkId);
-    if (!isRested && told.length === 0) this.#probe();
+    if (!isRested) this.#probe(told);
     if (this.#untold().length > 0) this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
     this.#change({ isRested: true });
   }
 
   // g[impl gossip.burst]
   /**
-   * Repeats the last announcement to a lazy peer that was silent during the burst. If the burst goes on and only this node's
-   * eager link has stopped, the peer answers with its newer version.
+   * Repeats the last announcement to one lazy peer, unless a lazy peer was just `told`. If the burst goes on and only this
+   * node's eager link has stopped, the peer answers with its newer version.
    */
-  #probe(): void {
+  #probe(told: readonly TreeLink[]): void {
     const { links, newest, isInBurst } = this.state;
-    const wasSilent = (link: TreeLink) =>
-      isStaying(link) &&
-      link.weWant === 'hello' &&
-      !this.#feeds(link) &&
-      link.theirs.seq < newest.version.seq - silentVersions;
-    const silent = isInBurst ? links.find(wasSilent) : undefined;
-    if (silent !== undefined) this.#sayHello(silent.linkId);
+    const hasOtherSource = (link: TreeLink) =>
+      isStaying(link) && link.weWant === 'hello' && !this.#feeds(link);
+    if (!isInBurst || told.some(hasOtherSource)) return;
+    const lazy = links.filter(hasOtherSource);
+    const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
+    // In a calm tree even a peer that announced recently may skip this node for many seconds.
+    const probed = silent ?? (isCalm(this.state) ? lazy[0] : undefined);
+    if (probed !== undefined) this.#sayHello(probed.linkId);
   }
 
   /** Untold links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */

@@ -1,4 +1,4 @@
-/** What the leader hears from its members while publishes follow each other closely. */
+/** Payloads and reports while publishes follow each other closely. */
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 
@@ -7,6 +7,15 @@ const burst: Plan = Array.from({ length: 40 }, (_, count) => ({
   do: 'publish',
   value: `${count}`,
 }));
+
+/** From `at` on, the link between the leader and node 1 carries nothing and stays open. */
+function burstWithSilentLink(at: number): Plan {
+  return [
+    ...burst,
+    { at, do: 'cut-one-way', from: [1], to: [0] },
+    { at, do: 'cut-one-way', from: [0], to: [1] },
+  ];
+}
 
 // g[verify report.burst]
 it.each([4, 40])(
@@ -28,15 +37,30 @@ it.each([4, 40])(
 it.each([5_000, 6_200, 6_600, 7_800])(
   'reports of a burst reach the leader within five seconds when a link of the leader goes silent at %i ms',
   (at) => {
-    const plan: Plan = [
-      ...burst,
-      { at, do: 'cut-one-way', from: [1], to: [0] },
-      { at, do: 'cut-one-way', from: [0], to: [1] },
-    ];
-    const { world } = play({ seed: 1, nodes: 16, warmUp: 1, plan });
+    const { world } = play({ seed: 1, nodes: 16, warmUp: 1, plan: burstWithSilentLink(at) });
     world.close();
     const heardMs = world.spreads.all.slice(1).map(({ publishedAt, reportedAt }) => reportedAt - publishedAt);
     expect(Math.min(...heardMs)).toBeGreaterThan(0);
     expect(Math.max(...heardMs)).toBeLessThan(5_000);
+  },
+);
+
+// g[verify gossip.burst]
+it.each([
+  { nodes: 3, seed: 2, at: 10_600 },
+  { nodes: 4, seed: 1, at: 9_400 },
+  { nodes: 4, seed: 2, at: 10_600 },
+])(
+  'a member whose eager link goes silent in a burst lags less than three seconds ($nodes nodes, seed $seed)',
+  ({ nodes, seed, at }) => {
+    const { world } = play({ seed, nodes, warmUp: 1, plan: burstWithSilentLink(at), keepsTrace: true });
+    world.close();
+    const storedAt = world.trace.records
+      .filter(({ node, event }) => node === 'n1' && event === 'stored')
+      .map((record) => record.at)
+      .slice(1);
+    const gapsMs = storedAt.map((moment, index) => moment - (storedAt[index - 1] ?? moment));
+    expect(Math.max(...gapsMs)).toBeLessThan(3_000);
+    expect(storedAt.at(-1)).toBeGreaterThan(world.spreads.all.at(-1)?.publishedAt ?? Infinity);
   },
 );
