@@ -81,7 +81,7 @@ function prepare(
     replacesSameSeq,
   };
   if (audit !== undefined) commit.audit = audit;
-  const params = diff.paramsSet.map(nameOf).concat(diff.paramsUnset.map(nameOf));
+  const params = [...diff.paramsSet, ...diff.paramsUnset].map(nameOf);
   const secrets = changedSecrets(before?.payload ?? null, payload);
   const committed: Writable<Committed> = {
     standing,

@@ -63,6 +63,7 @@ export function publishChange(parts: GroveParts) {
     const version = versionOf(payload, payload.seq, digest.hash);
     if (current !== null && !isLater(version, current))
       return { type: 'draft.refused', refusal: grantIsGone };
+    const patch = current === null ? null : shelf.patch(shelved, current);
     const audit = {
       at: formatTimestamp(now),
       actor: request.actor,
@@ -78,7 +79,6 @@ export function publishChange(parts: GroveParts) {
           replacesSameSeq: false,
           audit,
         });
-        const patch = current === null ? null : shelf.patch(shelved, current);
         return {
           type: 'publish.stored',
           patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },

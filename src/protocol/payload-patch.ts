@@ -30,7 +30,11 @@ export function diffCanonical(base: Uint8Array, next: Uint8Array): readonly Spli
     before.length === after.length &&
     before.every((field, index) => hasSameName(base, field, next, after[index]));
   if (!isAligned) return whole();
-  const splices = before.flatMap((field, index) => spliceOf(base, field, next, after[index] ?? field));
+  const splices: Splice[] = [];
+  before.forEach((field, index) => {
+    const [splice] = spliceOf(base, field, next, after[index] ?? field);
+    if (splice !== undefined) splices.push(splice);
+  });
   // Receivers refuse more.
   if (splices.length > payloadSplicesMax) return whole();
   return splices;

@@ -848,6 +848,9 @@ function saysTheSame(one: Report, other: Report): boolean {
 }
 
 function withMore(some: readonly string[], more: readonly string[]): readonly string[] {
+  const [only] = more;
+  // Most calls add one author, for which a set costs more than a search.
+  if (only !== undefined && more.length === 1) return some.includes(only) ? some : [...some, only];
   return [...new Set([...some, ...more])];
 }
 

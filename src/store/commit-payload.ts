@@ -4,7 +4,7 @@ import { assert, isLater, isSameLine } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
 import type { AuditTable } from './audit.ts';
 import type { Connection } from './database.ts';
-import type { PayloadCells } from './encoding.ts';
+import { hexToBytes, type PayloadCells } from './encoding.ts';
 import type { FloorsTable } from './floors.ts';
 import type { ForkEvidenceTable } from './fork-evidence.ts';
 import type { FormerMembersTable } from './former-members.ts';
@@ -45,14 +45,15 @@ export function writePayload(
 ): void {
   const { cell, hash } = tables.cells.put(commit.canonical);
   assert(commit.version.hash === hash, 'the hash is that of the payload');
+  const signature = hexToBytes(commit.signature, 64);
   const body = () => {
     const current = tables.membership.current();
     assertGoesForward(current, commit);
     // g[impl store.set-aside]
     if (current !== null && !isSameLine(current, commit.version))
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
-    tables.membership.put(commit, cell);
-    tables.history.keep(commit, cell);
+    tables.membership.put(commit, cell, signature);
+    tables.history.keep(commit, cell, signature);
     const changed = tables.params.project(commit.params, commit.version.seq);
     tables.mappings.markChanged(changed, commit.version.seq);
     followMembers(tables, commit);

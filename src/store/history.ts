@@ -15,8 +15,8 @@ interface VersionColumns {
 }
 
 export interface HistoryTable extends Pick<GroveStore, 'history' | 'payloadAt' | 'setAside'> {
-  /** `cell` holds the payload as the column takes it. */
-  keep(commit: PayloadCommit, cell: Uint8Array): void;
+  /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
+  keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
    * Called when another leader's terms begin with payload `untilSeq`. They build on payload `sharedUpTo`, and stored
    * payloads after it are set aside.
@@ -102,9 +102,9 @@ export function historyTable(
       pruner.recount();
     },
     // g[impl store.byte-exact] g[impl store.fork-replaces]
-    keep: (commit, cell) => {
+    keep: (commit, cell, signature) => {
       const statement = commit.replacesSameSeq ? replace : insert;
-      statement.run(commit.version.seq, cell, hexToBytes(commit.signature, 64), commit.receivedAt);
+      statement.run(commit.version.seq, cell, signature, commit.receivedAt);
       if (commit.replacesSameSeq) pruner.recount();
       pruner.added(commit.canonical.length);
     },

@@ -43,8 +43,8 @@ export interface MembershipTable {
   standing(): Pick<Membership, 'role' | 'revokedAtSeq'> | null;
   /** Makes the leader's key unknown, as in a database that is older than the storage of keys. */
   forgetKey(): void;
-  /** `cell` holds the payload as the column takes it. */
-  put(commit: PayloadCommit, cell: Uint8Array): void;
+  /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
+  put(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /** Called after a rollback, which makes the cached row stale. */
   reread(): void;
   clear(): void;
@@ -120,7 +120,7 @@ export function membershipTable(
       forgetKey.run();
       details.reread();
     },
-    put: (commit, cell) => {
+    put: (commit, cell, signature) => {
       if (grove?.id !== commit.groveId) grove = { id: commit.groveId, bytes: uuidToBytes(commit.groveId) };
       upsert.run({
         groveId: grove.bytes,
@@ -128,7 +128,7 @@ export function membershipTable(
         leaderFingerprint: commit.leaderFingerprint,
         seq: commit.version.seq,
         payload: cell,
-        signature: hexToBytes(commit.signature, 64),
+        signature,
         joinedAt: commit.receivedAt,
       });
       details.put(commit);

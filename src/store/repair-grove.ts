@@ -18,6 +18,7 @@ import {
 import type { Param, Payload, Version } from '../protocol/types.ts';
 import type { GroveTables } from './commit-payload.ts';
 import type { Connection } from './database.ts';
+import { hexToBytes } from './encoding.ts';
 import type { CurrentVersion } from './membership.ts';
 import { StoreError } from './store-error.ts';
 
@@ -56,7 +57,7 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
       const commit = commitOf({ ...base, version }, payload, tables);
       if (commit === null) throw nothingAuthentic(connection.path);
       const { cell } = tables.cells.put(commit.canonical);
-      if (!isHeldSound) tables.membership.put(commit, cell);
+      if (!isHeldSound) tables.membership.put(commit, cell, hexToBytes(commit.signature, 64));
       tables.history.replaceFrom(commit, cell);
     }
     if (lost !== null) keepLostNumber(tables, payload, lost);

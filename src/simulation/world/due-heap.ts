@@ -13,8 +13,9 @@ const below = 4;
 
 export class DueHeap {
   readonly #dues: Due[] = [];
-  /** The moments of `#dues`, apart from them: thousands lie all over the memory, and most comparisons need no more. */
+  /** The sort keys of `#dues` in arrays of their own, because reading each entry would miss the processor's cache. */
   readonly #ats: number[] = [];
+  readonly #orders: number[] = [];
 
   get size(): number {
     return this.#dues.length;
@@ -28,7 +29,7 @@ export class DueHeap {
     let index = this.#dues.length;
     while (index > 0) {
       const above = Math.floor((index - 1) / below);
-      if (!this.#isBefore(due, above)) break;
+      if (!this.#isBefore(due.at, due.order, above)) break;
       this.#move(above, index);
       index = above;
     }
@@ -39,11 +40,12 @@ export class DueHeap {
   pop(): void {
     const last = this.#dues.pop();
     this.#ats.pop();
+    this.#orders.pop();
     if (last === undefined || this.#dues.length === 0) return;
     let index = 0;
     for (;;) {
       const next = this.#firstBelow(index);
-      if (next === null || this.#isBefore(last, next)) break;
+      if (next === null || this.#isBefore(last.at, last.order, next)) break;
       this.#move(next, index);
       index = next;
     }
@@ -56,25 +58,27 @@ export class DueHeap {
     if (begin >= end) return null;
     let first = begin;
     for (let other = begin + 1; other < end; other += 1) {
-      if ((this.#ats[other] ?? 0) > (this.#ats[first] ?? 0)) continue;
-      const due = this.#dues[other];
-      if (due !== undefined && this.#isBefore(due, first)) first = other;
+      if (this.#isBefore(this.#ats[other] ?? 0, this.#orders[other] ?? 0, first)) first = other;
     }
     return first;
   }
 
-  #isBefore(due: Due, index: number): boolean {
-    const at = this.#ats[index] ?? 0;
-    return due.at < at || (due.at === at && due.order < (this.#dues[index]?.order ?? 0));
+  #isBefore(at: number, order: number, index: number): boolean {
+    const other = this.#ats[index] ?? 0;
+    return at < other || (at === other && order < (this.#orders[index] ?? 0));
   }
 
   #move(from: number, to: number): void {
     const due = this.#dues[from];
-    if (due !== undefined) this.#put(due, to);
+    if (due === undefined) return;
+    this.#dues[to] = due;
+    this.#ats[to] = this.#ats[from] ?? 0;
+    this.#orders[to] = this.#orders[from] ?? 0;
   }
 
   #put(due: Due, index: number): void {
     this.#dues[index] = due;
     this.#ats[index] = due.at;
+    this.#orders[index] = due.order;
   }
 }
