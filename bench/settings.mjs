@@ -41,6 +41,8 @@ export const full = {
     systems: ['gossipsub', 'iroh-gossip', 'iroh-docs', 'grove'],
     sizes: [3, 16, 50],
     rounds: 2,
+    /** Small groups take a few milliseconds, which drift by a tenth between rounds on a shared machine. */
+    smallGroups: { sizeMax: 3, rounds: 6 },
     warmUps: 5,
     publishes: 25,
     gapMs: { min: 100, max: 400 },
@@ -73,7 +75,15 @@ export const quick = {
   group: { ...full.group, settleMs: 3_000 },
   node: { publishes: 30, publishGapMs: 20, idleMs: 10_000 },
   apps: { ...full.apps, changes: 15, commits: 100, idleSettleMs: 10_000, idleMs: 20_000 },
-  convergence: { ...full.convergence, sizes: [3, 16], rounds: 1, warmUps: 2, publishes: 7, restarts: 1 },
+  convergence: {
+    ...full.convergence,
+    sizes: [3, 16],
+    rounds: 1,
+    smallGroups: { sizeMax: 3, rounds: 1 },
+    warmUps: 2,
+    publishes: 7,
+    restarts: 1,
+  },
   traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
   inspector: {
     idleRounds: 1,

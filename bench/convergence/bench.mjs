@@ -29,7 +29,7 @@ export async function benchConvergence(settings, log) {
     title: 'Convergence',
     tables: [groupsTable(results, { ratiosMax }), ...lossy.tables],
     notes: [
-      `From the publish call to the last node that holds the document of ${settings.documentBytes} bytes; ${settings.rounds} rounds of ${settings.publishes} publishes each, at random gaps of ${settings.gapMs.min}–${settings.gapMs.max} ms, the systems in turn; nodes over at most ${settings.processesMax} processes, loopback.`,
+      `From the publish call to the last node that holds the document of ${settings.documentBytes} bytes; ${settings.rounds} rounds of ${settings.publishes} publishes each (${settings.smallGroups.rounds} rounds with up to ${settings.smallGroups.sizeMax} nodes), at random gaps of ${settings.gapMs.min}–${settings.gapMs.max} ms, the systems in turn; nodes over at most ${settings.processesMax} processes, loopback.`,
       'gossipsub: TCP, noise, yamux, signed messages, nothing kept. iroh-gossip: QUIC, nothing signed, nothing kept. iroh-docs: QUIC, signed entries in a database. grove: QUIC, the whole signed payload (the document and the list of members) in a database, which the leader has flushed before the first byte leaves.',
       ...(noIroh === null ? [] : [`iroh is left out. ${noIroh}`]),
       restartNote(restarts, settings),
@@ -81,10 +81,11 @@ async function measureGroups(settings, link, log) {
         lost: 0,
         failures: [],
       }));
-      for (let round = 1; round <= settings.rounds; round += 1) {
+      const { rounds } = size <= settings.smallGroups.sizeMax ? settings.smallGroups : settings;
+      for (let round = 1; round <= rounds; round += 1) {
         for (const result of bySystem) {
           const over = link === null ? '' : ', lossy links';
-          log(`convergence, ${size} nodes${over}, round ${round} of ${settings.rounds}: ${result.system}`);
+          log(`convergence, ${size} nodes${over}, round ${round} of ${rounds}: ${result.system}`);
           await measurePublishes(result, { ...within, seed: settings.seed + round }).catch((error) => {
             result.failures.push(error.message.split('\n')[0]);
           });
