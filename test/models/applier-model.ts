@@ -90,7 +90,9 @@ function alphabet({
     // The store takes one payload at a time.
     const rises = seq > memory.held.seq && memory.current?.stage !== 'storing';
     if (rises) may.push(possible('published next', { type: 'standing.changed', standing }));
-    may.push(possible('late word', { type: 'standing.changed', standing: held }));
+    // Late word names a payload that was stored earlier, and no node changes to the larger payload of a fork.
+    if (memory.held.hash !== offerOf('larger').hash)
+      may.push(possible('late word', { type: 'standing.changed', standing: held }));
   }
   return [...may, ...answers(memory, surroundings, start.name)];
 }
