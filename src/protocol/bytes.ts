@@ -36,10 +36,10 @@ export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
 }
 
 export function utf8Bytes(text: string): Uint8Array {
-  if (text.length > sharedBytesMax || !isAscii(text)) return encoder.encode(text);
+  if (text.length > sharedBytesMax) return encoder.encode(text);
   const bytes = allocateBytes(text.length);
-  encoder.encodeInto(text, bytes);
-  return bytes;
+  // Only ASCII text fits into as many bytes as it has characters.
+  return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text);
 }
 
 export function utf8Length(text: string): number {

@@ -1,6 +1,6 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import { closeCodes, LineSplitter, linkBufferedBytesMax } from '../protocol/index.ts';
+import { closeCodes, joinBytes, LineSplitter, linkBufferedBytesMax } from '../protocol/index.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -20,7 +20,7 @@ export interface LinkSettings {
 /** The accepting side waits this much longer, so that normally the dialler renews, which then dials. */
 const inboundRenewalFactor = 1.125;
 const renewReason = 'renew';
-const newline = 0x0a;
+const newline = Uint8Array.of(0x0a);
 
 export class GroveLink implements Link {
   readonly id: string;
@@ -83,9 +83,7 @@ export class GroveLink implements Link {
   // t[impl link.send]
   send(line: Uint8Array): boolean {
     if (this.#closing || this.#end !== null) return false;
-    const bytes = new Uint8Array(line.length + 1);
-    bytes.set(line);
-    bytes[line.length] = newline;
+    const bytes = joinBytes([line, newline]);
     const fits = this.#stream.bufferedBytes + bytes.length <= linkBufferedBytesMax;
     // A flush to disk may follow in the same turn of the event loop.
     if (!fits || !this.#stream.writeNow(bytes)) {
