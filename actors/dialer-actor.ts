@@ -4,13 +4,10 @@ import type { AddressToAttempt, DialAddressInput } from '../machines/dial-events
 import { parseNamedAddress } from '../src/protocol/index.ts';
 import type { GroveParts } from './parts.ts';
 
-export function dialerActor({ ports, links, shortWay }: GroveParts) {
+export function dialerActor({ ports, links }: GroveParts) {
   return fromCallback<{ type: string }, DialAddressInput>(({ input, sendBack }) => {
     const { address, fingerprint } = input;
-    const tell = (event: AddressToAttempt) => {
-      shortWay.settle();
-      sendBack(event);
-    };
+    const tell = (event: AddressToAttempt) => sendBack(event);
     return ports.transport.dial(
       { address, fingerprint },
       {

@@ -74,6 +74,17 @@ export function createEventLog(parts: {
     timer = clock.setTimeout(flush, delayMs);
   }
 
+  /** A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the event. */
+  function offer(reader: EventReader, event: StoredEvent, before: string): void {
+    try {
+      reader.appended(event, before);
+    } catch (error) {
+      clock.setTimeout(() => {
+        throw error;
+      }, 0);
+    }
+  }
+
   return {
     append: (event) => {
       const { type, actor, ...fields } = event;
@@ -84,7 +95,7 @@ export function createEventLog(parts: {
         actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
       const before = kept.add(stored);
       schedule(actor === undefined ? batchMs : actorBatchMs);
-      for (const reader of readers) reader.appended(stored, before);
+      for (const reader of readers) offer(reader, stored, before);
       return stored;
     },
 

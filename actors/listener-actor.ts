@@ -10,13 +10,10 @@ import type { GroveParts } from './parts.ts';
 import { whenStoreFails } from './store-failure.ts';
 import { watchWorld } from './world-watch.ts';
 
-export function listenerActor({ ports, links, log, shortWay }: GroveParts) {
+export function listenerActor({ ports, links, log }: GroveParts) {
   return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack }) => {
     const { transport, store } = ports;
-    const tell = (event: LinkAccepted | WorldChanged) => {
-      shortWay.settle();
-      sendBack(event);
-    };
+    const tell = (event: LinkAccepted | WorldChanged) => sendBack(event);
 
     const stopListening = transport.listen((link) => {
       links.put(link);

@@ -51,10 +51,27 @@ export function actWithParts<Params>(make: (parts: GroveParts) => (params: Param
 export function actorWithParts<Event extends EventObject, Input extends NonReducibleUnknown>(
   make: (parts: GroveParts) => CallbackActorLogic<Event, Input>,
 ): CallbackActorLogic<Event, Input> {
-  const logicOf = onceForNode(make);
+  const logicOf = onceForNode((parts) => afterPostponed(parts, make(parts)));
   return {
     ...fromCallback<Event, Input>(() => {}),
     start: (state, scope) => logicOf(scope.system).start?.(state, scope),
     transition: (state, event, scope) => logicOf(scope.system).transition(state, event, scope),
   };
+}
+
+/** Makes the actor's events wait for the postponed event of a payload: see `short-way.ts`. */
+function afterPostponed<Event extends EventObject, Input extends NonReducibleUnknown>(
+  { shortWay }: GroveParts,
+  { config }: CallbackActorLogic<Event, Input>,
+): CallbackActorLogic<Event, Input> {
+  const run = config as Parameters<typeof fromCallback<Event, Input>>[0];
+  return fromCallback<Event, Input>((scope) =>
+    run({
+      ...scope,
+      sendBack: (event) => {
+        shortWay.settle();
+        scope.sendBack(event);
+      },
+    }),
+  );
 }

@@ -51,14 +51,15 @@ export function receivePayload(parts: GroveParts) {
     const verified = attempt(() => verify(verifyInput(candidate)));
     const judged = 'result' in verified ? judgedOrdinary(candidate, verified.result) : null;
     if (judged === null) {
-      shortWay.pass({ received: { message, verified, stored: null }, links: [] }, tell);
+      shortWay.pass({ received: { message, verified, stored: null } }, tell);
       return;
     }
     // g[impl gossip.relay-before-store]
     const offered = verifiedOf(judged);
     const links = forward(parts, running.tree, offered);
     const stored = attempt(() => store(storeInput(judged)));
-    const work = { received: { message, verified, stored: { hash: judged.hash, done: stored } }, links };
+    const { hash } = judged;
+    const work = { received: { message, verified, stored: { hash, done: stored } }, sent: { hash, links } };
     if ('error' in stored || stored.result.type === 'store.failed') {
       shortWay.pass(work, tell);
       return;
@@ -91,7 +92,7 @@ export function takeChange(parts: GroveParts) {
     const child: AnyActorRef | undefined = supervisor?.children.publisher;
     const publisher: SnapshotOf<typeof publisherMachine> = child?.getSnapshot();
     const isRunning = supervisor !== undefined && tree !== undefined && publisher !== undefined;
-    if (!isRunning || !publishesAtOnce(supervisor, publisher, request)) {
+    if (!isRunning || !shortWay.isOpen || !publishesAtOnce(supervisor, publisher, request)) {
       tell();
       return;
     }
@@ -103,7 +104,7 @@ export function takeChange(parts: GroveParts) {
       done.result.type !== 'publish.stored' ||
       isAnnouncedFirst(tree, done.result.standing)
     ) {
-      shortWay.pass({ published, links: [] }, tell);
+      shortWay.pass({ published }, tell);
       return;
     }
     const event = publishedOf(request, done.result);
@@ -112,7 +113,7 @@ export function takeChange(parts: GroveParts) {
     // Without `sentOver` the tree sends each wire an event for the payload, which inspectors show.
     const result = isInspected(system) ? done.result : { sentOver: links, ...done.result };
     shortWay.finish(
-      { published: { requestId, done: { result } }, links },
+      { published: { requestId, done: { result } }, sent: { hash: standing.version.hash, links } },
       { standing, news: newsOfPublished(supervisor, event), announceMs: nextAnnounceDelay(tree.context) },
       tell,
     );

@@ -3,8 +3,8 @@
  * ordinary payload `ordinary-payloads.ts` does this first. The machines get the event of the payload some milliseconds
  * later, and their actions take the results from here instead of repeating the work.
  *
- * No other event reaches the machines in between: each line, timer and request calls `settle` first, and so does each
- * reader of a machine's state.
+ * No other event reaches the machines in between: each line, timer, request and event of an IO actor calls `settle` first,
+ * and so does each reader of a machine's state.
  */
 import type { CandidateVerified, StoreDone } from '../machines/applier-actors.ts';
 import type { Standing } from '../machines/events.ts';
@@ -42,21 +42,20 @@ export interface DoneWork {
     readonly stored: { readonly hash: string; readonly done: Attempt<StoreDone> } | null;
   };
   readonly published?: { readonly requestId: string; readonly done: Attempt<PublishDone> };
-  /** The links that the payload was sent over. */
-  readonly links: readonly string[];
+  /** The payload that was forwarded, and the links that carried it. */
+  readonly sent?: { readonly hash: string; readonly links: readonly string[] };
 }
 
 /** A payload that was stored. */
 export interface InForce {
   readonly standing: Standing;
   /** The events that the machines will emit about the payload, in this order. */
-  readonly news: readonly SupervisorEmitted[];
+  readonly news: News;
   /** The tree announces it after this time. */
   readonly announceMs: number;
 }
 
-/** Types of events. */
-type News = readonly SupervisorEmitted['type'][];
+type News = readonly SupervisorEmitted[];
 
 export class ShortWay {
   readonly #clock: Clock;
@@ -73,10 +72,13 @@ export class ShortWay {
     readonly tell: () => void;
     readonly copies: (() => void)[];
   } | null = null;
-  /** For the payload whose event the machines are handling: the results, and the types of events operators have. */
+  /** Events about the stored payload that operators do not have yet. */
+  #unreported: SupervisorEmitted[] = [];
+  /** For the payload whose event the machines are handling: the results, and the events that operators have. */
   #told: { readonly work: DoneWork; readonly news: News } | null = null;
   /** How long the event that the machines are handling was postponed. */
   #lateMs = 0;
+  #isInStep = false;
 
   constructor(clock: Clock, report: (news: SupervisorEmitted) => void) {
     this.#clock = clock;
@@ -88,17 +90,15 @@ export class ShortWay {
    * payload. Until then the processor is free for other nodes and programs that wait for the payload.
    */
   finish(work: DoneWork, { standing, news, announceMs }: InForce, tell: () => void): void {
-    const reported = news.map(({ type }) => type);
     const sinceMs = this.#clock.monotonicMs();
-    this.#untold = { work, standing, news: reported, sinceMs, tell, copies: [] };
+    this.#untold = { work, standing, news, sinceMs, tell, copies: [] };
+    this.#unreported = [...news];
+    this.#reportNews();
+    // A subscriber may have looked at the machines, or published the next payload.
+    if (this.#untold?.work !== work) return;
     const delayMs = Math.min(announceMs, postponedMs + standing.members.length);
-    try {
-      for (const event of news) this.#report(event);
-      if (this.isFollowed || delayMs === 0) this.settle();
-    } finally {
-      // A reader of the news may have looked at the machines, or published the next payload.
-      if (this.#untold?.work === work) this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
-    }
+    if (this.isFollowed || delayMs === 0) this.settle();
+    else this.#timer = this.#clock.setTimeout(() => this.settle(), delayMs);
   }
 
   /** Sends the machines the event of a payload that is not ordinary, with the results that exist already. */
@@ -108,6 +108,8 @@ export class ShortWay {
 
   /** Sends the machines the postponed event of the payload in force. */
   settle(): void {
+    // A subscriber may call this in the middle of the news, which come before all later events.
+    this.#reportNews();
     if (this.#untold === null) return;
     const { work, news, sinceMs, tell, copies } = this.#untold;
     this.#untold = null;
@@ -156,9 +158,36 @@ export class ShortWay {
     };
   }
 
+  /** Whether the short way has sent this payload over the link. */
+  hasSent(hash: string, linkId: string): boolean {
+    const sent = this.#told?.work.sent;
+    return sent?.hash === hash && sent.links.includes(linkId);
+  }
+
   /** Whether operators were told of this event before the machines emitted it. */
   hasReported(event: SupervisorEmitted): boolean {
-    return this.#told?.news.includes(event.type) ?? false;
+    return this.#told?.news.some((known) => isSameNews(known, event)) ?? false;
+  }
+
+  /** Calls an observer from within a step of a machine. The observer may make requests. */
+  observe(observer: () => void): void {
+    const wasInStep = this.#isInStep;
+    this.#isInStep = true;
+    try {
+      observer();
+    } finally {
+      this.#isInStep = wasInStep;
+    }
+  }
+
+  /** False within a step of a machine: the machines' state is not final, and an event would wait in a mailbox. */
+  get isOpen(): boolean {
+    return !this.#isInStep;
+  }
+
+  #reportNews(): void {
+    for (let event = this.#unreported.shift(); event !== undefined; event = this.#unreported.shift())
+      this.#report(event);
   }
 
   #tell(work: DoneWork, news: News, tell: () => void): void {
@@ -169,6 +198,16 @@ export class ShortWay {
       this.#told = null;
     }
   }
+}
+
+/** The machines may handle a subscriber's request, and emit its events, before the postponed event is done. */
+function isSameNews(one: SupervisorEmitted, other: SupervisorEmitted): boolean {
+  return one.type === other.type && subjectOf(one) === subjectOf(other);
+}
+
+function subjectOf(event: SupervisorEmitted): unknown {
+  if ('requestId' in event) return event.requestId;
+  return 'seq' in event ? event.seq : null;
 }
 
 /** Returns the result of an earlier attempt, or throws its error in the actor whose action it is. */

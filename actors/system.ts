@@ -104,7 +104,7 @@ export interface GroveSystem {
 }
 
 export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
-  const { ports, log } = options;
+  const { ports, log, inspect } = options;
   const work = options.work ?? plainWork;
   const shelf = createPayloadShelf(ports.store, ports.signer, work);
   const links = createLinkTable();
@@ -132,11 +132,11 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     systemId: 'supervisor',
     clock: shortWay.machineClock,
     input,
-    ...(options.inspect === undefined ? {} : { inspect: options.inspect }),
+    ...(inspect === undefined ? {} : { inspect: (event) => shortWay.observe(() => inspect(event)) }),
   });
 
   supervisor.on('*', (event) => {
-    if (!shortWay.hasReported(event)) report(event);
+    if (!shortWay.hasReported(event)) shortWay.observe(() => report(event));
     if (event.type === 'request.settled' || event.type === 'node.failed') return;
     tellReports(reportNews(event, supervisor.getSnapshot().context));
   });
@@ -145,7 +145,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     const reports: AnyActorRef | undefined = supervisor.system.get(reportsName);
     if (news !== null && reports?.getSnapshot().status === 'active') reports.send(news);
   };
-  trackInspectors(supervisor.system, options.inspect !== undefined);
+  trackInspectors(supervisor.system, inspect !== undefined);
   useOwnScheduler(supervisor.system, ports.clock);
   bindParts(supervisor.system, parts);
   supervisor.start();

@@ -76,7 +76,6 @@ export function wireActor(parts: GroveParts) {
         else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
       },
       malformed: (detail) => {
-        shortWay.settle();
         counters.malformedLines += 1;
         tell({ type: 'wire.malformed', detail });
       },
@@ -99,7 +98,7 @@ export function wireActor(parts: GroveParts) {
         held = null;
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {
-        if (!shortWay.work?.links.includes(link.id)) sendOrHold(event, event.base);
+        if (!shortWay.hasSent(event.hash, link.id)) sendOrHold(event, event.base);
       } else {
         link.send(work.encodeMessage(event));
       }

@@ -113,6 +113,21 @@ describe('a reader', () => {
     expect(read(null).notes).toEqual(['up to date']);
   });
 
+  it('gets the events that it causes after it has returned, and all readers get one order', () => {
+    const notes: string[] = [];
+    log.subscribe(null, (delivery) => {
+      if (delivery.kind !== 'event') return true;
+      const seq = Number(delivery.event.data.seq);
+      if (seq < 3) append(seq + 1);
+      notes.push(`returns from ${seq}`);
+      return true;
+    });
+    const other = read(null);
+    append(1);
+    expect(notes).toEqual(['returns from 1', 'returns from 2', 'returns from 3']);
+    expect(other.notes).toEqual(['up to date', 1, 2, 3]);
+  });
+
   it('resumes over a restart', () => {
     const [, second = ''] = append(1, 3);
     log.close();
