@@ -9,12 +9,14 @@ import type { ReportsHeard, ToReports } from '../machines/report-events.ts';
 import type { Link, LinkClosed } from '../src/ports/index.ts';
 import { closeCodes, formatTimestamp } from '../src/protocol/index.ts';
 import type { PatchMessage, ReportsMessage, Version } from '../src/protocol/types.ts';
+import { helloLines } from './hello-lines.ts';
 import { receivePayload } from './ordinary-payloads.ts';
 import type { GroveParts } from './parts.ts';
 
 export function wireActor(parts: GroveParts) {
   const { links, wires, shelf, ports, work, counters, shortWay } = parts;
   const takePayload = receivePayload(parts);
+  const lineOfHello = helloLines(work);
   return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, system }) => {
     const link = links.get(input.linkId);
     const tell = (event: WireToPeer) => sendBack(event);
@@ -100,7 +102,7 @@ export function wireActor(parts: GroveParts) {
       } else if (event.type === 'version' && 'hash' in event) {
         if (!shortWay.hasSent(event.hash, link.id)) sendOrHold(event, event.base);
       } else {
-        link.send(work.encodeMessage(event));
+        link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
       }
     });
 

@@ -14,7 +14,6 @@ import type {
 import { assert, decodeHex, encodeHex } from '../../protocol/index.ts';
 import type {
   GroveMessage,
-  HelloMessage,
   Json,
   PatchMessage,
   Payload,
@@ -26,9 +25,6 @@ import type {
 import type { PayloadCells } from '../../store/index.ts';
 
 type JsonObject = { readonly [key: string]: Json };
-
-/** Hellos kept of one node. */
-const hellosMax = 4;
 
 interface Kept {
   readonly digest: PayloadDigest;
@@ -111,34 +107,6 @@ class PayloadLibrary {
   }
 }
 
-/** Caches the encoded hello of each node. All links with the same push mode get the same line. */
-class HelloLines {
-  readonly #byNode = new Map<string, { readonly hello: HelloMessage; readonly line: Uint8Array }[]>();
-
-  lineOf(hello: HelloMessage): Uint8Array {
-    const said = this.#byNode.get(hello.our_fingerprint) ?? [];
-    const known = said.find((earlier) => isSameHello(earlier.hello, hello));
-    if (known !== undefined) return known.line;
-    const line = plainWork.encodeMessage(hello);
-    const others = said.filter((earlier) => earlier.hello.our_payload_hash === hello.our_payload_hash);
-    this.#byNode.set(hello.our_fingerprint, [...others, { hello, line }].slice(-hellosMax));
-    return line;
-  }
-}
-
-function isSameHello(one: HelloMessage, other: HelloMessage): boolean {
-  return (
-    one.our_payload_hash === other.our_payload_hash &&
-    one.push === other.push &&
-    one.patches === other.patches &&
-    one.our_role === other.our_role &&
-    one.our_seq === other.our_seq &&
-    one.nonce === other.nonce &&
-    one.grove_id === other.grove_id &&
-    one.protocol_version === other.protocol_version
-  );
-}
-
 /** A report is parsed on its first link. The nodes that hand it on unchanged share that result. */
 class ReportLines {
   readonly #work: PayloadWork;
@@ -170,7 +138,6 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
   const told = new WeakMap<object, Uint8Array>();
   const signed = new WeakMap<Report, Uint8Array>();
   const reports = new ReportLines(work);
-  const hellos = new HelloLines();
   const lines = new WeakMap<Uint8Array, Map<string, Uint8Array>>();
   const diffs = new WeakMap<Payload, WeakMap<Payload, PayloadDiff>>();
   return {
@@ -199,7 +166,7 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
         parsed.set(line, reports.verdictOn(line, message));
         return line;
       }
-      return message.type === 'hello' ? hellos.lineOf(message) : plainWork.encodeMessage(message);
+      return plainWork.encodeMessage(message);
     },
     digestPayload: (payload, sha256) => library.digestOf(payload, sha256),
     encodeVersionLine: (canonical, signature, leaderKey) => {
