@@ -269,6 +269,7 @@ function supervisorInput(
     boot: bootNumber(random.bytes(7)),
     standing,
     revoked: isRevoked,
+    wasInterrupted: store.wasInterrupted,
     book: store.peers().flatMap(knownRow),
     reports: ByFingerprint.of(store.reports().map(knownReport)),
     refused: store.refused(at).map(({ hash, until }) => ({ hash, untilMs: parseTimestamp(until) ?? 0 })),

@@ -184,6 +184,8 @@ export type MemberHeard = {
   readonly seq: number;
   /** The terms that it belongs to, as in `Version`. */
   readonly line?: string;
+  /** The member may have lost a newer payload in a crash. */
+  readonly recovering?: boolean;
 };
 /** The operator cancels a request. The request is still answered: with a refusal, or with its result if it already succeeded. */
 export type RequestWithdraw = { readonly type: 'request.withdraw'; readonly requestId: string };

@@ -70,6 +70,8 @@ export type PeerGreeted = {
   readonly seq: number;
   /** The terms that it belongs to, as in `Version`. */
   readonly line?: string;
+  /** The peer may have lost a newer payload in a crash. */
+  readonly recovering?: boolean;
   /** RFC 3339 UTC. */
   readonly at: string;
 };

@@ -58,14 +58,14 @@ function refuseOurselves({ linkId, fingerprint, boot }: PeerContext, { nonce, at
 
 /** The first hello completes the greeting. */
 export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: HelloEvent): PeerStep {
-  const { nonce: boot, our_seq: seq, line } = hello;
-  const terms = line === undefined ? {} : { line };
+  const { nonce: boot, our_seq: seq, line, recovering } = hello;
+  const claimed = { seq, ...(line === undefined ? {} : { line }), ...(recovering ? { recovering } : {}) };
   return {
     changes: { hello },
     effects: [
       // A joining node has no use for addresses before the payload that makes it a member.
       { do: 'tree', event: { type: 'link.greeted', linkId, hello } },
-      { do: 'tell', event: { type: 'peer.greeted', linkId, fingerprint, boot, seq, ...terms, at } },
+      { do: 'tell', event: { type: 'peer.greeted', linkId, fingerprint, boot, ...claimed, at } },
     ],
   };
 }

@@ -62,6 +62,8 @@ export interface PublisherContext {
   settled: boolean;
   /** Members that reported since the start. */
   heard: readonly string[];
+  /** Members whose report may be too old, because they have just crashed. They count only if no member is missing. */
+  recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
   heardNewest: Claimed | null;
   queue: readonly PublishRequest[];
@@ -80,7 +82,8 @@ export const publisherMachine = setup({
     // g[impl leader.hold]
     heardEnough: ({ context }) => {
       const others = context.members.length - 1;
-      const enough = context.heard.length >= Math.min(publishHearingsMin, Math.max(others, 0));
+      const { heard, recovering } = context;
+      const enough = heard.length >= publishHearingsMin || heard.length + recovering.length >= others;
       return (context.settled || enough) && !isBehind(context);
     },
     isBehind: ({ context }) => isBehind(context),
@@ -140,13 +143,18 @@ export const publisherMachine = setup({
       if (event.type !== 'member.heard' || !isListed(context.members, event.fingerprint)) return {};
       // A member that is still joining has no payload to report.
       if (event.seq === 0) return {};
-      const others = context.heard.filter((fingerprint) => fingerprint !== event.fingerprint);
-      return {
-        heard: [...others, event.fingerprint].slice(-publishHearingsMin),
-        heardNewest: newerOf(context.heardNewest, event),
-      };
+      const { fingerprint } = event;
+      const heardNewest = newerOf(context.heardNewest, event);
+      const heard = context.heard.filter((known) => known !== fingerprint);
+      const recovering = context.recovering.filter((known) => known !== fingerprint);
+      // g[impl leader.hold-after-crash]
+      if (event.recovering !== true)
+        return { heard: [...heard, fingerprint].slice(-publishHearingsMin), recovering, heardNewest };
+      return context.settled
+        ? { heardNewest }
+        : { heard, recovering: [...recovering, fingerprint], heardNewest };
     }),
-    noteSettled: assign({ settled: true }),
+    noteSettled: assign({ settled: true, recovering: [] }),
     /** Stops waiting for the reported payload, which may never arrive. */
     giveUp: assign({ heardNewest: null }),
     // g[impl leader.one-at-a-time]
@@ -184,6 +192,7 @@ export const publisherMachine = setup({
     members: input.standing?.members ?? [input.ownFingerprint],
     settled: false,
     heard: [],
+    recovering: [],
     heardNewest: null,
     queue: [],
     request: null,

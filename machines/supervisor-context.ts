@@ -54,6 +54,8 @@ export interface SupervisorInput {
   readonly strictTimestampWindow: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
+  /** The process before this one crashed. */
+  readonly wasInterrupted?: boolean;
   /** Default: the protocol's. */
   readonly limits?: PayloadLimits;
 }

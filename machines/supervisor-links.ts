@@ -104,7 +104,7 @@ export function noteGreeted(context: SupervisorContext, { linkId, boot, at }: Pe
 
 /** What follows a greeting between members: others hear of it, the peer hears our addresses. */
 export function welcomePeer(context: SupervisorContext, event: PeerGreeted): SupervisorStep {
-  const { linkId, fingerprint, seq, line, at } = event;
+  const { linkId, fingerprint, seq, line, recovering, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
   const { standing } = context;
@@ -119,8 +119,10 @@ export function welcomePeer(context: SupervisorContext, event: PeerGreeted): Sup
   const claimed = line === undefined ? { seq } : { seq, line };
   const leads = context.standing?.role === 'leader';
   // A member that the grove was handed to waits for reports before it leads.
-  if (leads || context.publishes)
-    effects.push({ do: 'publisher', event: { type: 'member.heard', fingerprint, ...claimed } });
+  if (leads || context.publishes) {
+    const doubt = recovering ? { recovering } : {};
+    effects.push({ do: 'publisher', event: { type: 'member.heard', fingerprint, ...claimed, ...doubt } });
+  }
   if (leads) effects.push(...goOnAbove(context, claimed, at));
   if (context.peerEntries.length > 0 && !isCrossing(context, event)) {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });

@@ -48,8 +48,8 @@ export function applierInput({ input, standing }: SupervisorContext) {
 }
 
 export function treeInput({ input, standing }: SupervisorContext): TreeInput {
-  const { ownFingerprint, boot, announceFirstBytes } = input;
-  return { ownFingerprint, boot, announceFirstBytes, standing };
+  const { ownFingerprint, boot, announceFirstBytes, wasInterrupted } = input;
+  return { ownFingerprint, boot, announceFirstBytes, standing, wasInterrupted };
 }
 
 export function reportsInput({ input, standing, revoked }: SupervisorContext): ReportsInput {

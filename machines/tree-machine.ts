@@ -12,6 +12,7 @@ import {
   type TreeEvent,
   type TreeOutput,
   type TreeState,
+  treeTimes,
 } from '../src/protocol/index.ts';
 import { actorOfNode, peerName } from './actor-of-node.ts';
 import type { Standing } from './events.ts';
@@ -22,6 +23,8 @@ export interface TreeInput {
   readonly boot: string;
   readonly announceFirstBytes?: number | undefined;
   readonly standing: Standing | null;
+  /** The process before this one crashed. */
+  readonly wasInterrupted?: boolean | undefined;
 }
 
 /** A payload was refused for good or set aside; null: set aside, and so never asked for. */
@@ -85,6 +88,11 @@ const handle = base.enqueueActions(({ context, event, enqueue }) => {
   enqueue.raise({ type: 'refusal.forgotten', hash }, { id: refusalId(hash), delay: forMs });
 });
 
+const awaitRecovery = base.enqueueActions(({ context, enqueue }) => {
+  if (context.isRecovering)
+    enqueue.raise({ type: 'recovery.due' }, { id: 'recovery', delay: treeTimes.recovery });
+});
+
 const dueOf = {
   announcements: { type: 'announcements.due' },
   search: { type: 'search.due' },
@@ -108,17 +116,19 @@ function refusalId(hash: string): string {
   return `refusal.${hash}`;
 }
 
-export const treeMachine = base.extend({ actions: { handle } }).createMachine({
+export const treeMachine = base.extend({ actions: { handle, awaitRecovery } }).createMachine({
   id: 'tree',
   context: ({ input }) => {
-    const { ownFingerprint: fingerprint, boot, standing, announceFirstBytes } = input;
+    const { ownFingerprint: fingerprint, boot, standing, announceFirstBytes, wasInterrupted } = input;
     return initialTree({
       fingerprint,
       boot,
       announceFirstBytes: announceFirstBytes ?? announceFirstBytesMax,
       claim: standing,
       lineBytes: standing?.lineBytes ?? 0,
+      isRecovering: wasInterrupted,
     });
   },
+  entry: 'awaitRecovery',
   on: { '*': { actions: 'handle' } },
 });

@@ -241,6 +241,9 @@ export interface GroveStore {
   /** What `reports`, `parked`, `forkEvidence`, `eventsSince` and `audit` left out, because it cannot be read. */
   damaged(): readonly DamagedRows[];
 
+  /** The process before this one did not close the store: a power cut may have taken its unflushed commits. */
+  readonly wasInterrupted: boolean;
+
   readonly apps: AppStore;
 
   close(): void;

@@ -9,7 +9,7 @@
 
 import { type Claim, helloFrom } from './hello-from.ts';
 import { announcersMax, refusedPayloadsMax } from './limits.ts';
-import { isLater } from './payload-order.ts';
+import { isLater, isSameLine } from './payload-order.ts';
 import type { HelloMessage, PushMode, Version, Writable } from './types.ts';
 
 /** The newest payload that was verified here, stored or not. */
@@ -107,6 +107,8 @@ export interface TreeState {
   readonly isInBurst: boolean;
   /** No payload was stored for some time, and every peer has been told which payload this node holds. */
   readonly isRested: boolean;
+  /** The process has just started after a crash, which may have taken its newest payload. */
+  readonly isRecovering: boolean;
 }
 
 export type TreeEvent =
@@ -158,7 +160,8 @@ export type TreeEvent =
   | { readonly type: 'grove.left' }
   | { readonly type: 'announcements.due' }
   | { readonly type: 'search.due' }
-  | { readonly type: 'rest.due' };
+  | { readonly type: 'rest.due' }
+  | { readonly type: 'recovery.due' };
 
 export type TreeOutput =
   | { readonly do: 'say-hello'; readonly linkId: string; readonly hello: HelloMessage }
@@ -199,6 +202,8 @@ export const treeTimes = {
   search: 18,
   /** A link asked for a payload has this long before the next announcer is asked. */
   answer: 2_000,
+  /** By this time after a crash, a running peer has sent any payload that the crash took. */
+  recovery: 60_000,
 };
 
 /** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
@@ -225,8 +230,9 @@ export function initialTree(input: {
   readonly announceFirstBytes: number;
   readonly claim: Claim | null;
   readonly lineBytes: number;
+  readonly isRecovering?: boolean | undefined;
 }): TreeState {
-  const { fingerprint, boot, announceFirstBytes, claim, lineBytes } = input;
+  const { fingerprint, boot, announceFirstBytes, claim, lineBytes, isRecovering = false } = input;
   return {
     fingerprint,
     boot,
@@ -242,6 +248,7 @@ export function initialTree(input: {
     announcing: false,
     isInBurst: false,
     isRested: true,
+    isRecovering,
   };
 }
 
@@ -330,6 +337,9 @@ class Turn {
         break;
       case 'rest.due':
         this.#rest();
+        break;
+      case 'recovery.due':
+        this.#change({ isRecovering: false });
         break;
       case 'search.due':
         this.#askNext();
@@ -537,6 +547,7 @@ class Turn {
   }
 
   #isPushedOver(link: TreeLink, event: PayloadVerified): boolean {
+    if (isTakenBack(this.state, event)) return false;
     return this.#owes(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
   }
 
@@ -954,6 +965,13 @@ function isStaying({ boot, retiring }: TreeLink): boolean {
   return boot !== null && !retiring;
 }
 
+// g[impl leader.recovery]
+/** A member sent the leader its own payload. The leader stores it first, and the next round of announcements sends it. */
+function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
+  if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
+  return isSameLine(event.offer.version, claim.version);
+}
+
 /** The peer has greeted, and the payload does not remove it. */
 function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: PayloadVerified): boolean {
   return boot !== null && !membersRemoved.includes(fingerprint);
@@ -1005,6 +1023,7 @@ function copyOfState(state: TreeState): Writable<TreeState> {
     announcing: state.announcing,
     isInBurst: state.isInBurst,
     isRested: state.isRested,
+    isRecovering: state.isRecovering,
   };
 }
 

@@ -16,7 +16,12 @@ export interface Claim {
 // g[impl gossip.hello]
 /** Claims what is stored; a node without a grove claims nothing. */
 export function helloFrom(
-  self: { readonly fingerprint: string; readonly boot: string; readonly claim: Claim | null },
+  self: {
+    readonly fingerprint: string;
+    readonly boot: string;
+    readonly claim: Claim | null;
+    readonly isRecovering?: boolean;
+  },
   push: PushMode,
   patches: boolean,
 ): HelloMessage {
@@ -35,5 +40,7 @@ export function helloFrom(
   };
   if (claim?.version.line !== undefined) hello.line = claim.version.line;
   if (patches && claim?.leaderKey != null) hello.patches = true;
+  // g[impl gossip.recovering]
+  if (self.isRecovering === true && claim?.role === 'follower') hello.recovering = true;
   return hello;
 }

@@ -259,7 +259,8 @@ function helloText(message: HelloMessage): string {
   const patches = message.patches === undefined ? '' : `,"patches":${message.patches}`;
   const line = message.line === undefined ? '' : `,"line":"${message.line}"`;
   const reports = message.reports === undefined ? '' : `,"reports":${message.reports}`;
-  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}}`;
+  const recovering = message.recovering === true ? ',"recovering":true' : '';
+  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}}`;
 }
 
 function isNonce(digits: string): boolean {
@@ -305,6 +306,7 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
   if (value.patches === true) hello.patches = true;
   if (line !== undefined) hello.line = line;
   if (value.reports === true) hello.reports = true;
+  if (value.recovering === true) hello.recovering = true;
   return { ok: true, value: hello };
 }
 

@@ -145,6 +145,8 @@ export interface HelloMessage {
   readonly line?: string;
   /** The sender reads `reports`. Absent from implementations that lack it, which are sent none. */
   readonly reports?: boolean;
+  /** The sender has just started after a crash, and may have lost a newer payload than the one it claims. */
+  readonly recovering?: boolean;
 }
 
 export interface VersionMessage {

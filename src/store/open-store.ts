@@ -1,5 +1,5 @@
 /** Opens a node's database: takes the directory, checks and migrates the schema, and hands out the store port. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnrolmentStore } from '../ports/enrolment-store.ts';
 import type { GroveRepair, GroveStore } from '../ports/store.ts';
@@ -79,6 +79,7 @@ export function openStore(options: OpenStoreOptions): NodeStore {
     lock?.release();
   };
   try {
+    const wasInterrupted = hasLog(options.directory);
     connections = connect(options);
     const { path } = connections.durable;
     const { clock, flushFile, warn } = options;
@@ -87,6 +88,8 @@ export function openStore(options: OpenStoreOptions): NodeStore {
         warn?.('the disk did not take what was stored last: it is written again', { detail: message });
       flush = new LogFlush({ databasePath: path, clock, failed, flushFile });
       repairBeforeWrites(connections.durable, flush);
+      // A killed process may have left commits that it had not flushed.
+      if (wasInterrupted) flush.soon();
     }
     connections.durable.whenRewindFails((error) => {
       if (error.code === 'io' && flush !== null) flush.fail(error);
@@ -97,11 +100,17 @@ export function openStore(options: OpenStoreOptions): NodeStore {
     const cells = options.payloadCells ?? plainCells;
     const tables = createTables(connections, { cells, isAuthentic, damage });
     const repaired = options.verify === undefined ? null : repairGrove(connections.durable, tables);
-    return assemble(connections, { tables, flush, damage, repaired }, close);
+    return assemble(connections, { tables, flush, damage, repaired, wasInterrupted }, close);
   } catch (error) {
     close();
     throw error;
   }
+}
+
+// g[impl store.interrupted]
+/** SQLite removes its write-ahead log when the last connection closes. */
+function hasLog(directory: string): boolean {
+  return directory !== inMemory && existsSync(join(directory, 'grove.db-wal'));
 }
 
 // g[impl store.flush-failed]
@@ -171,11 +180,13 @@ function assemble(
     flush,
     damage,
     repaired,
+    wasInterrupted,
   }: {
     readonly tables: GroveTables;
     readonly flush: LogFlush | null;
     readonly damage: DamageReport;
     readonly repaired: GroveRepair | null;
+    readonly wasInterrupted: boolean;
   },
   close: () => void,
 ): NodeStore {
@@ -217,6 +228,7 @@ function assemble(
     enrolments: enrolmentTables(durable),
     image: () => durable.image(),
     repaired,
+    wasInterrupted,
     close,
   };
 }

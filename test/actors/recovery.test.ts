@@ -27,6 +27,52 @@ async function withBackup(seq: number) {
   return { backup, one, two };
 }
 
+/**
+ * Four nodes hold version 5. Then the leader and two members lose power, and only `keeper` has that version: the others'
+ * directories are copies from before it, the members' taken while they ran.
+ */
+async function afterPowerCut() {
+  const running = [grove.directory(), grove.directory(), grove.directory(), grove.directory()];
+  const nodes = await grove.formed(4, (number) => ({ directory: running[number - 1] ?? '' }));
+  const [leader, one, two, keeper] = nodes as [TestNode, TestNode, TestNode, TestNode];
+  const copies = running.map((directory) => {
+    const copy = grove.directory();
+    cpSync(directory, copy, { recursive: true });
+    return copy;
+  });
+  await leader.set('greeting', 'lost by two members');
+  grove.advance(500);
+  for (const node of [leader, one, two]) await node.crash();
+  const start = (number: number) => grove.node(number, { directory: copies[number - 1] ?? '' });
+  return { keeper, start };
+}
+
+describe('a restored leader whose members lost power with it', () => {
+  // g[verify leader.hold-after-crash]
+  it('waits for the member that kept the newest version, and goes on above that version', async () => {
+    const { keeper, start } = await afterPowerCut();
+    const restarted = [start(1), start(2), start(3)] as const;
+    const [leader] = restarted;
+    for (const { transport } of restarted) grove.network.cut(transport, keeper.transport);
+    grove.manual.setTimeout(() => grove.network.mend(leader.transport, keeper.transport), 3_000);
+    expect(await leader.set('greeting', 'back')).toMatchObject({ ok: true, value: { seq: 6 } });
+    expect(leader.told('grove.leader-state-recovered')).toEqual([{ seq: 5 }]);
+  });
+
+  // g[verify gossip.recovering]
+  it('does not wait for a third member once the two have run for a minute', async () => {
+    const { keeper, start } = await afterPowerCut();
+    start(2);
+    start(3);
+    grove.advance(60_000);
+    await keeper.stop();
+    const leader = start(1);
+    const started = grove.manual.now();
+    expect(await leader.set('greeting', 'back')).toMatchObject({ ok: true, value: { seq: 6 } });
+    expect(grove.manual.now() - started).toBeLessThan(2_000);
+  });
+});
+
 describe('a leader restored from a backup', () => {
   // g[verify leader.recovery]
   it('takes back the payloads that it signed after the backup, reports it and continues above them', async () => {

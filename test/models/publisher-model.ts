@@ -72,6 +72,10 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
       may.push(possible(`${fingerprint} holds ${said}`, { type: 'member.heard', fingerprint, seq: said }));
     }
   }
+  for (const fingerprint of memory.settled ? ['a'] : ['a', 'b', 'c']) {
+    const event = { type: 'member.heard', fingerprint, seq, recovering: true } as const;
+    may.push(possible(`${fingerprint} holds ${seq} after a crash`, event));
+  }
   if (held !== null) {
     may.push(possible('word of what is held', { type: 'standing.changed', standing: standing(held) }));
     const late = standing({ seq: seq - 1, hash: 'late' });
@@ -138,6 +142,7 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
     held: context.current,
     members: context.members,
     heard: context.heard.toSorted(),
+    recovering: context.recovering.toSorted(),
     spoken: context.heardNewest?.seq ?? 0,
     queue: context.queue.map(({ requestId, force }) => ({ id: requestId, forced: force })),
   }),
@@ -145,7 +150,14 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
   oracle: {
     begin: ({ input }, { after }) => beginPublisher(input.standing, input.ownFingerprint, after),
     judge: judgePublisher,
-    view: ({ held, members, heard, spoken, queue }) => ({ held, members, heard, spoken, queue }),
+    view: ({ held, members, heard, recovering, spoken, queue }) => ({
+      held,
+      members,
+      heard,
+      recovering,
+      spoken,
+      queue,
+    }),
   },
   statesMax: 5_000,
   unreachable: {},

@@ -24,6 +24,8 @@ export interface PublisherMemory {
   readonly settled: boolean;
   /** Fingerprints of members that reported, ascending. The publisher needs two at most. */
   readonly heard: readonly string[];
+  /** Members that reported after a crash during the wait after the start, ascending. */
+  readonly recovering: readonly string[];
   /** The highest number a member spoke of. */
   readonly spoken: number;
   readonly queue: readonly Waiting[];
@@ -42,6 +44,7 @@ export function beginPublisher(standing: Standing | null, own: string, after: Ha
     members: standing?.members ?? [own],
     settled: false,
     heard: [],
+    recovering: [],
     spoken: 0,
     queue: [],
     current: null,
@@ -74,8 +77,20 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
     case 'member.heard': {
       // Reports of non-members and of members without a payload do not count.
       if (!members.includes(event.fingerprint) || event.seq === 0) return memory;
-      const known = [...new Set([...heard, event.fingerprint])].toSorted();
-      return { ...memory, heard: known, spoken: Math.max(memory.spoken, event.seq) };
+      const spoken = Math.max(memory.spoken, event.seq);
+      if (event.recovering && memory.settled) return { ...memory, spoken };
+      const listed = (list: readonly string[], isIn: boolean) =>
+        [
+          ...list.filter((known) => known !== event.fingerprint),
+          ...(isIn ? [event.fingerprint] : []),
+        ].toSorted();
+      const isRecovering = event.recovering === true;
+      return {
+        ...memory,
+        heard: listed(heard, !isRecovering),
+        recovering: listed(memory.recovering, isRecovering),
+        spoken,
+      };
     }
     case 'standing.changed':
       return event.standing.version.seq < seqOf(held) ? memory : take(memory, event.standing);
@@ -97,10 +112,11 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
 function settle(memory: PublisherMemory, waited: boolean): PublisherMemory {
   if (memory.current !== null) return memory;
   const others = Math.max(memory.members.length - 1, 0);
-  const enough = memory.settled || memory.heard.length >= Math.min(hearingsMin, others);
-  if (enough && !isBehind(memory)) return { ...memory, settled: true };
+  const hasAll = memory.heard.length + memory.recovering.length >= others;
+  const enough = memory.settled || memory.heard.length >= hearingsMin || hasAll;
+  if (enough && !isBehind(memory)) return { ...memory, settled: true, recovering: [] };
   const over = waited || memory.queue.some(({ forced }) => forced);
-  return over ? { ...memory, settled: true, spoken: 0 } : memory;
+  return over ? { ...memory, settled: true, recovering: [], spoken: 0 } : memory;
 }
 
 function takeNext(memory: PublisherMemory, rows: readonly Row[]): PublisherMemory {

@@ -39,3 +39,12 @@ it('takes more when the process of the member died before it could flush', () =>
   ];
   expect(leftAfter(0, ...plan)).toEqual({ leader: 3, member: 1 });
 });
+
+it('takes nothing a second after the killed member has started again', () => {
+  const plan: Plan = [
+    { do: 'publish', value: 'old', at: 0 },
+    { do: 'crash', node: 1, at: 500 },
+    { do: 'start', node: 1, at: 1_000 },
+  ];
+  expect(leftAfter(0, ...plan)).toEqual({ leader: 3, member: 2 });
+});

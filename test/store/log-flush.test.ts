@@ -1,7 +1,7 @@
 /** Commits that do not wait for the disk: when their log is flushed, and how a failed flush is made good. */
-import { statSync } from 'node:fs';
+import { cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type FlushFile, type NodeStore, openStore } from '../../src/store/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { groveId, leaderFingerprint, payloadCommit, text } from './payload-fixture.ts';
@@ -127,6 +127,28 @@ describe('a flush that failed', () => {
     write();
     // The log began anew: it holds this write, and not the commits that came before it.
     expect(logBytes()).toBeLessThan(before);
+  });
+});
+
+// g[verify store.interrupted]
+describe('a store that is opened again', () => {
+  it('is interrupted and flushed within a second if its process was killed', () => {
+    commit(1);
+    const killed = temporaryDirectory();
+    onTestFinished(() => killed.remove());
+    cpSync(directory.path, killed.path, { recursive: true });
+    store.close();
+    store = openStore({ directory: killed.path, clock, flushFile });
+    clock.advance(1_000);
+    expect([store.wasInterrupted, store.membership()?.current.seq, flushes.length]).toEqual([true, 1, 1]);
+  });
+
+  it('is not interrupted if it was new or closed', () => {
+    expect(store.wasInterrupted).toBe(false);
+    commit(1);
+    store.close();
+    store = opened();
+    expect(store.wasInterrupted).toBe(false);
   });
 });
 

@@ -31,6 +31,7 @@ const hello = plain(
   'push',
   'patches',
   'reports',
+  'recovering',
 );
 const lostMember = fields(plain('fp', 'since'));
 const reportOfMember = fields({
@@ -146,7 +147,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   tree: {
     ...plain('fingerprint', 'boot', 'announceFirstBytes', 'source'),
-    ...plain('quietRounds', 'fullRounds', 'announcing', 'isInBurst', 'isRested'),
+    ...plain('quietRounds', 'fullRounds', 'announcing', 'isInBurst', 'isRested', 'isRecovering'),
     claim: standing,
     newest: offer,
     links: each(treeLink),
@@ -195,6 +196,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     current: version,
     members: each('plain'),
     heard: each('plain'),
+    recovering: each('plain'),
     queue: each(publishRequest),
     request: publishRequest,
   },

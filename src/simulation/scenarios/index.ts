@@ -22,7 +22,7 @@ import {
   revokeAndInviteUnheard,
   revokeDuringPartition,
 } from './partitions.ts';
-import { powerCut, powerCutBeforeBackup, powerCutOfTheLeader } from './power-cuts.ts';
+import { powerCut, powerCutAndCommonStart, powerCutBeforeBackup, powerCutOfTheLeader } from './power-cuts.ts';
 import { publishStorm, starvedLinks } from './publishing.ts';
 import { relaysDie } from './relays.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
@@ -40,6 +40,7 @@ export const scenarios: readonly Scenario[] = [
   powerCut,
   powerCutOfTheLeader,
   powerCutBeforeBackup,
+  powerCutAndCommonStart,
   leaderAwayForAWeek,
   relaysDie,
   sixMinutesOffline,

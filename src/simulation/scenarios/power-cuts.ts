@@ -72,3 +72,24 @@ export const powerCutBeforeBackup: Scenario = {
     ],
   }),
 };
+
+export const powerCutAndCommonStart: Scenario = {
+  name: 'power-cut-common-start',
+  about:
+    'The leader and all members but one lose power just after a publish, and start together. The leader starts from a backup and is asked to publish at once.',
+  nodes: 9,
+  nodesMin: 4,
+  write: (random, nodes) => {
+    const off = [0, ...random.sample(followers(nodes), nodes - 2)];
+    return {
+      plan: [
+        ...at(3 * second, { do: 'backup', node: 0 }),
+        ...publishes(5 * second, 1, second, 'not in the backup'),
+        ...at(5 * second + random.between(600, 900), { do: 'power-cut', nodes: off }),
+        ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
+        ...off.flatMap((node) => at(9 * second, { do: 'start', node })),
+        ...publishes(9 * second + 10, 3, second, 'after'),
+      ],
+    };
+  },
+};

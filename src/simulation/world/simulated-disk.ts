@@ -31,6 +31,7 @@ export interface DiskCircumstances {
   readonly left: () => void;
   /** Keeps what a power cut would leave; null for a node that never loses power. */
   readonly unflushed: UnflushedWrites | null;
+  readonly wasInterrupted: boolean;
 }
 
 /** The store as one process of the node uses it. A dead process cannot write any more. */
@@ -68,6 +69,7 @@ export function diskOf(store: NodeStore, around: DiskCircumstances): GroveStore 
   };
   return {
     ...store,
+    wasInterrupted: around.wasInterrupted,
     commitPayload: (commit) => commitPayload(commit, true),
     commitPayloadUnflushed: (commit) => commitPayload(commit, false),
     leave: writing((floor) => {

@@ -122,6 +122,8 @@ export class SimulatedNode {
   #seenSupervisor: unknown = null;
   #seenTrustChanges = 0;
   #hasReported = false;
+  /** The last process crashed, and left its database open. */
+  #wasInterrupted = false;
 
   constructor(
     world: NodeWorld,
@@ -186,6 +188,8 @@ export class SimulatedNode {
       ...(world.mistakes.supervisor === undefined ? {} : { supervisor: world.mistakes.supervisor }),
       failed: (detail) => world.failed(this, detail),
     });
+    this.#wasInterrupted = false;
+    this.#unflushed?.processStarted();
     const machines = system.supervisor;
     this.process = { system, machines, clock, transport, hooks };
     system.events.subscribe(null, (delivery) => {
@@ -210,6 +214,7 @@ export class SimulatedNode {
     process.clock.stop();
     process.machines.stop();
     this.#unflushed?.processDied();
+    this.#wasInterrupted = true;
     this.#world.noted(this, 'crashed', '');
   }
 
@@ -251,6 +256,7 @@ export class SimulatedNode {
     if (image === undefined || this.process !== null) return;
     this.#unflushed?.flushed();
     this.#replaceDisk(image);
+    this.#wasInterrupted = false;
     this.restores += 1;
     // The machine was off meanwhile.
     this.programs.stopAll();
@@ -452,6 +458,7 @@ export class SimulatedNode {
           this.onDisk = null;
         },
         unflushed: this.#unflushed,
+        wasInterrupted: this.#wasInterrupted,
       }),
     };
   }

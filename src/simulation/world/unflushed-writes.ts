@@ -29,7 +29,12 @@ export class UnflushedWrites {
   writing(image: () => Uint8Array, isPayload: boolean): void {
     this.#image ??= image();
     this.#writeBack ??= this.#timers.schedule(writeBackMs, () => this.flushed());
-    if (isPayload) this.#flush ??= this.#timers.schedule(flushDelayMs, () => this.flushed());
+    if (isPayload) this.#flushSoon();
+  }
+
+  /** A new process flushes what a killed one left. */
+  processStarted(): void {
+    if (this.#image !== null) this.#flushSoon();
   }
 
   /** A flush: every write is on the disk now. */
@@ -51,5 +56,9 @@ export class UnflushedWrites {
     const image = this.#image;
     this.flushed();
     return image;
+  }
+
+  #flushSoon(): void {
+    this.#flush ??= this.#timers.schedule(flushDelayMs, () => this.flushed());
   }
 }
