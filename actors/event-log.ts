@@ -11,10 +11,8 @@ import { EventReader, type EventSource } from './event-reader.ts';
 import type { GroveLog } from './ports.ts';
 import { whenStoreFails } from './store-failure.ts';
 
-/** Events wait this long at most, so that several are written in one batch. The store flushes a payload after the same time. */
-const batchMs = 950;
-/** The same for events caused by an operator, because the log is the only record of the operator. */
-const actorBatchMs = 50;
+/** Events wait this long at most, so that several are written in one batch. A killed process loses that batch. */
+const batchMs = 50;
 /** After a failed write the next one waits this long: a full disk does not empty by asking often. */
 const retryMs = 10_000;
 /** Events that wait to be written while the disk refuses; the oldest go. */
@@ -94,7 +92,7 @@ export function createEventLog(parts: {
       const stored: StoredEvent =
         actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
       const before = kept.add(stored);
-      schedule(actor === undefined ? batchMs : actorBatchMs);
+      schedule(batchMs);
       for (const reader of readers) offer(reader, stored, before);
       return stored;
     },

@@ -101,6 +101,14 @@ describe('the ids of events', () => {
   });
 });
 
+it('writes events together 50 ms after the first, so that a killed process loses no older event', () => {
+  append(1);
+  clock.advance(40);
+  append(2);
+  clock.advance(10);
+  expect([writes, store.eventsSince(null, 10).map(({ data }) => data.seq)]).toEqual([1, [1, 2]]);
+});
+
 describe('a reader', () => {
   it('a subscriber receives the events that follow its last known event, stored or unwritten, and then new events', () => {
     const [first = ''] = append(1, 2);
