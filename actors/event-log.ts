@@ -73,13 +73,14 @@ export function createEventLog(parts: {
   }
 
   /** A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the event. */
-  function offer(reader: EventReader, event: StoredEvent, before: string): void {
+  function offer(deliver: (delivery: EventDelivery) => boolean, delivery: EventDelivery): boolean {
     try {
-      reader.appended(event, before);
+      return deliver(delivery);
     } catch (error) {
       clock.setTimeout(() => {
         throw error;
       }, 0);
+      return true;
     }
   }
 
@@ -93,13 +94,13 @@ export function createEventLog(parts: {
         actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
       const before = kept.add(stored);
       schedule(batchMs);
-      for (const reader of readers) offer(reader, stored, before);
+      for (const reader of readers) reader.appended(stored, before);
       return stored;
     },
 
     // i[impl events.resume]
     subscribe: (since, deliver) => {
-      const reader = new EventReader(kept, since, deliver);
+      const reader = new EventReader(kept, since, (delivery) => offer(deliver, delivery));
       readers.add(reader);
       reader.advance();
       return {

@@ -40,14 +40,6 @@ export class EventReader {
   advance(): void {
     if (this.#full || this.#advancing || this.#closed) return;
     this.#advancing = true;
-    try {
-      this.#catchUp();
-    } finally {
-      this.#advancing = false;
-    }
-  }
-
-  #catchUp(): void {
     this.#tellGap();
     while (this.#takes() && this.#cursor < this.#source.newest) {
       const events = this.#source.after(this.#cursor);
@@ -62,6 +54,7 @@ export class EventReader {
       this.#caughtUp = true;
       this.#offer({ kind: 'caught-up' });
     }
+    this.#advancing = false;
   }
 
   /** A new event. A reader that is up to date receives it directly; a slower one reads it from the store later. */
@@ -69,11 +62,8 @@ export class EventReader {
     if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
       // Events that the subscriber causes are delivered when it has returned.
       this.#advancing = true;
-      try {
-        this.#pass(event);
-      } finally {
-        this.#advancing = false;
-      }
+      this.#pass(event);
+      this.#advancing = false;
       if (this.#cursor === this.#source.newest) return;
     }
     this.advance();

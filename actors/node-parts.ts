@@ -59,7 +59,7 @@ export function actorWithParts<Event extends EventObject, Input extends NonReduc
   };
 }
 
-/** Makes the actor's events wait for the postponed event of a payload: see `short-way.ts`. */
+/** Sends the postponed event of a payload before each event of the actor: see `short-way.ts`. */
 function afterPostponed<Event extends EventObject, Input extends NonReducibleUnknown>(
   { shortWay }: GroveParts,
   { config }: CallbackActorLogic<Event, Input>,

@@ -169,7 +169,7 @@ export class ShortWay {
     return this.#told?.news.some((known) => isSameNews(known, event)) ?? false;
   }
 
-  /** Calls an observer from within a step of a machine. The observer may make requests. */
+  /** Calls subscribers from within a step of a machine. They may make requests. */
   observe(observer: () => void): void {
     const wasInStep = this.#isInStep;
     this.#isInStep = true;

@@ -54,7 +54,7 @@ export interface GroveSystemOptions {
   readonly announceFirstBytes?: number;
   /** Default: `plainWork`. */
   readonly work?: PayloadWork;
-  /** Sees every event and every snapshot of every actor. */
+  /** Sees every event and every snapshot of every actor. It runs in the middle of a step, and must make no request. */
   readonly inspect?: (event: InspectionEvent) => void;
   /** Default: the one of `provide.ts`. A simulation that tries its own checks hands one with a mistake in it. */
   readonly supervisor?: typeof providedSupervisor;
@@ -132,7 +132,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     systemId: 'supervisor',
     clock: shortWay.machineClock,
     input,
-    ...(inspect === undefined ? {} : { inspect: (event) => shortWay.observe(() => inspect(event)) }),
+    ...(inspect === undefined ? {} : { inspect }),
   });
 
   supervisor.on('*', (event) => {

@@ -81,9 +81,7 @@ export const publisherMachine = setup({
   guards: {
     // g[impl leader.hold]
     heardEnough: ({ context }) => {
-      const others = context.members.length - 1;
-      const { heard, recovering } = context;
-      const enough = heard.length >= publishHearingsMin || heard.length + recovering.length >= others;
+      const enough = context.heard.length >= publishHearingsMin || hasHeardAll(context);
       return (context.settled || enough) && !isBehind(context);
     },
     isBehind: ({ context }) => isBehind(context),
@@ -257,6 +255,12 @@ export function publishedOf(
 
 export function requestIn({ requestId, change, expectSeq, force, actor }: Publish): PublishRequest {
   return { requestId, change, expectSeq, force, actor };
+}
+
+/** A payload that the leader took back may have removed a member that reported. */
+function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
+  const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
+  return reported.length >= members.length - 1;
 }
 
 /** Publishing before the newer payload is taken would sign its number a second time. */

@@ -71,6 +71,8 @@ export interface LinkRecord {
   readonly boot: string | null;
   /** When it said hello, RFC 3339 UTC. */
   readonly greetedAt: string | null;
+  /** Its greeting said that it may have lost a payload in a crash. */
+  readonly recovering?: boolean;
   /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */
   readonly retiring: boolean;
 }

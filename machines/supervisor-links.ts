@@ -93,18 +93,24 @@ export function turnAway(
   };
 }
 
-export function noteGreeted(context: SupervisorContext, { linkId, boot, at }: PeerGreeted): SupervisorStep {
+export function noteGreeted(context: SupervisorContext, event: PeerGreeted): SupervisorStep {
+  const { linkId, boot, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
   return {
-    changes: { links: { ...context.links, [linkId]: { ...record, boot, greetedAt: at } } },
+    changes: { links: { ...context.links, [linkId]: { ...record, boot, greetedAt: at, ...doubtOf(event) } } },
     effects: [],
   };
 }
 
+/** The field that marks a greeting after a crash; no field for other greetings. */
+export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<LinkRecord, 'recovering'> {
+  return recovering ? { recovering } : {};
+}
+
 /** What follows a greeting between members: others hear of it, the peer hears our addresses. */
 export function welcomePeer(context: SupervisorContext, event: PeerGreeted): SupervisorStep {
-  const { linkId, fingerprint, seq, line, recovering, at } = event;
+  const { linkId, fingerprint, seq, line, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
   const { standing } = context;
@@ -119,10 +125,11 @@ export function welcomePeer(context: SupervisorContext, event: PeerGreeted): Sup
   const claimed = line === undefined ? { seq } : { seq, line };
   const leads = context.standing?.role === 'leader';
   // A member that the grove was handed to waits for reports before it leads.
-  if (leads || context.publishes) {
-    const doubt = recovering ? { recovering } : {};
-    effects.push({ do: 'publisher', event: { type: 'member.heard', fingerprint, ...claimed, ...doubt } });
-  }
+  if (leads || context.publishes)
+    effects.push({
+      do: 'publisher',
+      event: { type: 'member.heard', fingerprint, ...claimed, ...doubtOf(event) },
+    });
   if (leads) effects.push(...goOnAbove(context, claimed, at));
   if (context.peerEntries.length > 0 && !isCrossing(context, event)) {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });

@@ -14,7 +14,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { isSuspected, membersToDial, suspect, trustCompanions } from './supervisor-links.ts';
+import { doubtOf, isSuspected, membersToDial, suspect, trustCompanions } from './supervisor-links.ts';
 import { trustOf } from './supervisor-payloads.ts';
 import type { TreeInput } from './tree-machine.ts';
 
@@ -234,9 +234,11 @@ function unanswered(requestIds: readonly string[], reason: Refusal): SupervisorE
 /** Members whose greeting a new publisher need not wait for. */
 function heard({ links, standing }: SupervisorContext): SupervisorEffect[] {
   const seq = standing?.version.seq ?? 0;
-  return Object.values(links).flatMap(({ fingerprint, greetedAt }): SupervisorEffect[] =>
-    greetedAt === null ? [] : [{ do: 'publisher', event: { type: 'member.heard', fingerprint, seq } }],
-  );
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return greeted.map((link) => ({
+    do: 'publisher',
+    event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...doubtOf(link) },
+  }));
 }
 
 const stoppedLeading: Refusal = {

@@ -76,6 +76,7 @@ export interface NodeOptions {
   readonly reload?: (node: ReloadableNode) => Promise<MethodOutcome>;
   readonly log?: NodeLog;
   readonly limits?: Partial<TransportLimits>;
+  /** Sees every event of every actor. It runs in the middle of a step, and must make no request. */
   readonly inspect?: (event: InspectionEvent) => void;
   /** Serve the inspector's page. */
   readonly inspector?: InspectorSettings;

@@ -136,6 +136,23 @@ describe('a reader', () => {
     expect(other.notes).toEqual(['up to date', 1, 2, 3]);
   });
 
+  it('gets the next events after it has thrown, and its errors are thrown from timers', () => {
+    append(1);
+    const seen: number[] = [];
+    log.subscribe('', (delivery) => {
+      if (delivery.kind !== 'event') return true;
+      const seq = Number(delivery.event.data.seq);
+      seen.push(seq);
+      if (seq === 2) append(3);
+      if (seq < 3) throw new Error(`a mistake at ${seq}`);
+      return true;
+    });
+    append(2);
+    expect(seen).toEqual([1, 2, 3]);
+    expect(() => clock.advance(1)).toThrow('a mistake at 1');
+    expect(() => clock.advance(1)).toThrow('a mistake at 2');
+  });
+
   it('resumes over a restart', () => {
     const [, second = ''] = append(1, 3);
     log.close();

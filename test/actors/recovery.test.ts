@@ -59,6 +59,17 @@ describe('a restored leader whose members lost power with it', () => {
     expect(leader.told('grove.leader-state-recovered')).toEqual([{ seq: 5 }]);
   });
 
+  // g[verify leader.hold-after-crash]
+  it('waits as well if it lost its disk and joined through one of these members', async () => {
+    const { keeper, start } = await afterPowerCut();
+    const restarted = [start(2), start(3), grove.node(1)] as const;
+    const [member, , leader] = restarted;
+    for (const { transport } of restarted) grove.network.cut(transport, keeper.transport);
+    await leader.join(member);
+    grove.manual.setTimeout(() => grove.network.mend(member.transport, keeper.transport), 3_000);
+    expect(await leader.set('greeting', 'back')).toMatchObject({ ok: true, value: { seq: 6 } });
+  });
+
   // g[verify gossip.recovering]
   it('does not wait for a third member once the two have run for a minute', async () => {
     const { keeper, start } = await afterPowerCut();

@@ -1,6 +1,6 @@
 /** One link as an actor, over real QUIC on loopback: the test holds the other end and writes lines by hand. */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { type AnyEventObject, createActor, sendTo, setup } from 'xstate';
 import { createLinkTable } from '../../actors/link-table.ts';
 import type { GroveParts } from '../../actors/parts.ts';
@@ -51,7 +51,8 @@ async function startWire() {
   links.put(ours);
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const shelf = createPayloadShelf(store, { fingerprint: '', publicKey: '' }, plainWork);
-  const parts = { ...emptyParts(), links, shelf, counters, work: plainWork } as unknown as GroveParts;
+  const work = { ...plainWork, encodeMessage: vi.fn(plainWork.encodeMessage) };
+  const parts = { ...emptyParts(), links, shelf, counters, work } as unknown as GroveParts;
   const events = new Inbox<AnyEventObject>();
   const peer = setup({
     types: { events: {} as AnyEventObject },
@@ -88,7 +89,7 @@ async function startWire() {
   });
   const first = await lines.next();
   const leave = () => actor.send({ type: 'leave' });
-  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, shelf };
+  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, shelf, work };
 }
 
 describe('a wire', () => {
@@ -99,6 +100,13 @@ describe('a wire', () => {
     expect(await lines.next()).toBe('{"type":"abort","reason":{"other":"created_in_future"}}');
     say({ type: 'peers', entries: [] });
     expect(await lines.next()).toBe('{"type":"peers","entries":[]}');
+  });
+
+  it('sends a repeated hello without encoding it again', async () => {
+    const { first, say, lines, work } = await startWire();
+    say(exampleHello());
+    expect(await lines.next()).toBe(first);
+    expect(work.encodeMessage).toHaveBeenCalledOnce();
   });
 
   it('turns lines into events, in order, and a hello gets the time it came', async () => {

@@ -93,6 +93,18 @@ describe('a publisher that starts', () => {
     expect(published(snapshot, ...one, heard(second))).toEqual(['a']);
   });
 
+  // g[verify leader.hold-after-crash]
+  it('counts members that have just crashed only when every present member has reported', () => {
+    const members = [leader.fingerprint, own, second, third].toSorted();
+    const { snapshot } = started({ ...standing, members });
+    const crashed = (fingerprint: string) => ({ ...heard(fingerprint), recovering: true });
+    const two = [publish('a'), crashed(own), crashed(second)];
+    const withoutOwn = { ...standingOf({ seq: 43 }), members: members.filter((member) => member !== own) };
+    expect(published(snapshot, ...two)).toEqual([]);
+    expect(published(snapshot, ...two, { type: 'standing.changed', standing: withoutOwn })).toEqual([]);
+    expect(published(snapshot, ...two, crashed(third))).toEqual(['a']);
+  });
+
   // g[verify leader.hold]
   it('waits for the only other member, and publishes at once in a grove without other members', () => {
     const members = [

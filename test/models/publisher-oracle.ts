@@ -112,7 +112,10 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
 function settle(memory: PublisherMemory, waited: boolean): PublisherMemory {
   if (memory.current !== null) return memory;
   const others = Math.max(memory.members.length - 1, 0);
-  const hasAll = memory.heard.length + memory.recovering.length >= others;
+  const reported = memory.members.filter((member) =>
+    [...memory.heard, ...memory.recovering].includes(member),
+  );
+  const hasAll = reported.length >= others;
   const enough = memory.settled || memory.heard.length >= hearingsMin || hasAll;
   if (enough && !isBehind(memory)) return { ...memory, settled: true, recovering: [] };
   const over = waited || memory.queue.some(({ forced }) => forced);

@@ -168,6 +168,14 @@ describe('a verified payload', () => {
     expect(lines(stored, ...longRest)).toEqual(['a: hello p6 eager']);
   });
 
+  // g[verify leader.recovery]
+  it('is stored before it is forwarded if the leader takes it back from a member', () => {
+    const leading: TreeState = { ...one, claim: one.claim && { ...one.claim, role: 'leader' } };
+    expect(outputs(leading, brings('a', 'p6'))).toEqual([]);
+    const stored = walk(leading, brings('a', 'p6'), stores('p6'));
+    expect(lines(stored, announcementsAreDue)).toEqual(['b: p6 as patch of p5']);
+  });
+
   // g[verify gossip.once] g[verify gossip.prune]
   check([
     ['goes to nobody who announced it', walk(one, says('b', 'p6')), brings('a', 'p6'), [found]],

@@ -115,7 +115,17 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     standing,
     links: each(
       fields(
-        plain('linkId', 'fingerprint', 'direction', 'address', 'order', 'boot', 'greetedAt', 'retiring'),
+        plain(
+          'linkId',
+          'fingerprint',
+          'direction',
+          'address',
+          'order',
+          'boot',
+          'greetedAt',
+          'recovering',
+          'retiring',
+        ),
       ),
     ),
     boots: each(each('plain')),
