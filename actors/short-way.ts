@@ -108,7 +108,7 @@ export class ShortWay {
 
   /** Sends the machines the postponed event of the payload in force. */
   settle(): void {
-    // A subscriber may call this in the middle of the news, which come before all later events.
+    // A subscriber may call `settle` between two events of a payload. Those events come before the machines' events.
     this.#reportNews();
     if (this.#untold === null) return;
     const { work, news, sinceMs, tell, copies } = this.#untold;

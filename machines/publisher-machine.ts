@@ -62,7 +62,7 @@ export interface PublisherContext {
   settled: boolean;
   /** Members that reported since the start. */
   heard: readonly string[];
-  /** Members whose report may be too old, because they have just crashed. They count only if no member is missing. */
+  /** Members that reported after a crash, which may have taken a payload. Their reports count only if no member is missing. */
   recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
   heardNewest: Claimed | null;

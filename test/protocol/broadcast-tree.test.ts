@@ -169,7 +169,7 @@ describe('a verified payload', () => {
   });
 
   // g[verify leader.recovery]
-  it('is stored before it is forwarded if the leader takes it back from a member', () => {
+  it('a leader stores its own payload from a member before forwarding that payload', () => {
     const leading: TreeState = { ...one, claim: one.claim && { ...one.claim, role: 'leader' } };
     expect(outputs(leading, brings('a', 'p6'))).toEqual([]);
     const stored = walk(leading, brings('a', 'p6'), stores('p6'));

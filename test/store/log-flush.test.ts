@@ -143,7 +143,7 @@ describe('a store that is opened again', () => {
     expect([store.wasInterrupted, store.membership()?.current.seq, flushes.length]).toEqual([true, 1, 1]);
   });
 
-  it('is not interrupted if it was new or closed', () => {
+  it('a new store and a closed store are not interrupted', () => {
     expect(store.wasInterrupted).toBe(false);
     commit(1);
     store.close();
