@@ -2,7 +2,7 @@
 import type { HelloMessage } from '../src/protocol/types.ts';
 import type { PayloadWork } from './payload-work.ts';
 
-/** Hellos about one payload differ in the push mode and in `patches`. */
+/** Hellos about one payload differ mostly in the push mode. */
 const linesMax = 4;
 
 export function helloLines(work: PayloadWork): (hello: HelloMessage) => Uint8Array {
@@ -17,7 +17,12 @@ export function helloLines(work: PayloadWork): (hello: HelloMessage) => Uint8Arr
   };
 }
 
+/** The other fields follow from the payload's hash, or are the same as long as the process runs. */
 function isSameHello(one: HelloMessage, other: HelloMessage): boolean {
-  const names = Object.keys(one) as (keyof HelloMessage)[];
-  return names.every((name) => one[name] === other[name]) && names.length === Object.keys(other).length;
+  return (
+    one.our_payload_hash === other.our_payload_hash &&
+    one.push === other.push &&
+    one.patches === other.patches &&
+    one.recovering === other.recovering
+  );
 }

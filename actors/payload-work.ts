@@ -17,6 +17,7 @@ import {
   patchedVersion,
   payloadLimits,
   reportSignedBytes,
+  spkiOfKey,
 } from '../src/protocol/index.ts';
 import type {
   GroveMessage,
@@ -43,6 +44,8 @@ export interface PayloadWork {
   /** The message that a patch stands for; null when it does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
   reportSignedBytes(report: Report): Uint8Array;
+  /** The fingerprint of a report's key. */
+  authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
 }
 
 /** A payload that is at hand. */
@@ -62,9 +65,23 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
     encodeVersionLine,
     diffPayloads,
     reportSignedBytes,
+    authorOf: cachedAuthors(2 * limits.membersMax),
     encodePatch: (base, next, signature) =>
       encodePatchLine(base.hash, diffCanonical(base.canonical, next), signature),
     applyPatch: (patch, base) => patchedVersion(patch, base, limits),
+  };
+}
+
+/** Hashing a key costs more than comparing a known report. The cache starts anew when strangers' keys fill it. */
+function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
+  const authors = new Map<string, string>();
+  return (key, sha256) => {
+    const known = authors.get(key);
+    if (known !== undefined) return known;
+    if (authors.size >= keysMax) authors.clear();
+    const author = sha256(spkiOfKey(key));
+    authors.set(key, author);
+    return author;
   };
 }
 

@@ -7,7 +7,6 @@ import {
   type RelayOutput,
   type RelayState,
   signReport,
-  spkiOfKey,
 } from '../src/protocol/index.ts';
 import type { Report, ReportFacts } from '../src/protocol/types.ts';
 import type { GroveParts } from './parts.ts';
@@ -21,25 +20,17 @@ type Made = Extract<RelayEvent, { type: 'report.made' }>;
 /** Reports of members that are newer than what is known of them, and genuine. */
 export function verifyReports({ ports, work, counters }: GroveParts) {
   const { signer, clock } = ports;
-  const authors = new Map<string, string>();
-
-  /** Fingerprints are cached: hashing a key costs more than comparing a known report. */
-  function authorOf(key: string): string {
-    const author = authors.get(key) ?? signer.sha256(spkiOfKey(key));
-    authors.set(key, author);
-    return author;
-  }
+  const sha256 = (bytes: Uint8Array) => signer.sha256(bytes);
 
   return ({ heard: { linkId, message }, relay: { standing, known, links } }: VerifyReports): Verified => {
     const members = standing?.members ?? [];
-    if (authors.size > 2 * members.length + message.entries.length) authors.clear();
     let leaderCount: number | null = null;
     const reports: { fingerprint: string; report: Report }[] = [];
     const repeated: string[] = [];
     const recounting = new Set<string>();
     const peer = links.find((link) => link.linkId === linkId)?.fingerprint;
     for (const report of message.entries) {
-      const fingerprint = authorOf(report.key);
+      const fingerprint = work.authorOf(report.key, sha256);
       if (!isListed(members, fingerprint) || report.grove_id !== standing?.groveId) continue;
       const newest = known.get(fingerprint)?.report;
       const isKnown = newest?.signature === report.signature && newest.count === report.count;

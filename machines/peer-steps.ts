@@ -71,7 +71,7 @@ export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: He
 }
 
 /** A later hello: the payload that the peer holds now, and the push mode it wants. */
-export function hearAnnouncement({ linkId }: PeerContext, { at: _at, ...hello }: HelloEvent): PeerStep {
+export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): PeerStep {
   return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
 }
 

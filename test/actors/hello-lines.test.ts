@@ -18,6 +18,6 @@ it('a hello with another payload or wish has its own line', () => {
   const lineOf = helloLines(plainWork);
   const { patches: _, ...whole } = eager;
   const newer = { ...eager, our_seq: eager.our_seq + 1, our_payload_hash: 'ef'.repeat(32) };
-  for (const hello of [eager, lazy, whole, newer, eager])
+  for (const hello of [eager, lazy, whole, { ...eager, recovering: true }, newer, eager])
     expect(lineOf(hello)).toEqual(plainWork.encodeMessage(hello));
 });

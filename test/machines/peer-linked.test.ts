@@ -16,7 +16,6 @@ import {
   linked,
   linkId,
   other,
-  passesOn,
   payload,
   peerInput,
   sends,
@@ -41,7 +40,7 @@ const hellos: readonly Case[] = [
     title: 'passes a later hello on to the tree',
     from: linked,
     event: hello(6, { push: 'hello', patches: true }),
-    says: [passesOn('link.heard', hello(6, { push: 'hello', patches: true }))],
+    says: [tells({ type: 'link.heard', linkId, hello: hello(6, { push: 'hello', patches: true }) })],
   },
   // g[verify message.seq-regression]
   {
@@ -156,7 +155,7 @@ const others: readonly Case[] = [
     title: 'tells a new tree what the peer said last',
     from: walk(peerMachine, linked, hello(6)),
     event: { type: 'peer.introduce' },
-    says: [passesOn('link.greeted', hello(6))],
+    says: [tells({ type: 'link.greeted', linkId, hello: hello(6) })],
   },
   {
     title: 'ends on a malformed line',

@@ -20,12 +20,16 @@ export function withBatchedWrites(store: NodeStore): NodeStore {
   let hasNoApps = false;
   let hasNothingParked = false;
 
+  function writeCommits(): void {
+    for (const commit of commits.splice(0)) store.commitPayload(commit);
+  }
+
   function catchUp(): void {
     hasNoApps = false;
     hasNothingParked = false;
     if (writes === 0) return;
     writes = 0;
-    for (const commit of commits.splice(0)) store.commitPayload(commit);
+    writeCommits();
     if (events.length > 0) store.appendEvents(events.splice(0));
     if (peers.length > 0) store.savePeers(peers.splice(0));
     const newest = [...reports.values()];
@@ -44,6 +48,10 @@ export function withBatchedWrites(store: NodeStore): NodeStore {
   const current = afterCalling(catchUp, store);
   return {
     ...current,
+    membership: () => {
+      writeCommits();
+      return store.membership();
+    },
     commitPayload: batched((commit) => {
       // The removal of a member deletes the reports that were written before.
       if (commit.removedFingerprints.length > 0) catchUp();

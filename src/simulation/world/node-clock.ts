@@ -15,7 +15,7 @@ export class NodeClock implements Clock {
   readonly #time: VirtualTime;
   readonly #node: number;
   #busyUntil = 0;
-  readonly #timers = new Set<Due>();
+  #pending = 0;
   #isStopped = false;
 
   constructor(time: VirtualTime, node: number) {
@@ -25,7 +25,7 @@ export class NodeClock implements Clock {
 
   /** Timers that are set. */
   get pending(): number {
-    return this.#timers.size;
+    return this.#pending;
   }
 
   now(): number {
@@ -38,17 +38,17 @@ export class NodeClock implements Clock {
 
   setTimeout(callback: (...args: unknown[]) => void, delayMs: number): unknown {
     if (this.#isStopped) return null;
-    const due: Due = this.#time.schedule(delayMs, this.#node, () => {
-      this.#timers.delete(due);
+    this.#pending += 1;
+    return this.#time.schedule(delayMs, this.#node, () => {
+      this.#pending -= 1;
       this.whenFree(callback);
     });
-    this.#timers.add(due);
-    return due;
   }
 
   clearTimeout(handle: unknown): void {
     const due = handle as Due | null | undefined;
-    if (due === null || due === undefined || !this.#timers.delete(due)) return;
+    if (due === null || due === undefined || due.run === null) return;
+    this.#pending -= 1;
     this.#time.cancel(due);
   }
 
@@ -64,11 +64,9 @@ export class NodeClock implements Clock {
     this.#busyUntil = Math.max(this.#busyUntil, this.#time.now) + durationMs;
   }
 
-  /** The node is gone: no timer fires any more. */
+  /** The node is gone: no callback of a timer runs any more. */
   stop(): void {
     this.#isStopped = true;
-    for (const due of this.#timers) this.#time.cancel(due);
-    this.#timers.clear();
   }
 
   /** Runs the action now, or when the node stops being busy. A stopped node never runs it. */

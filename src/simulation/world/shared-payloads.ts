@@ -142,6 +142,7 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
   const diffs = new WeakMap<Payload, WeakMap<Payload, PayloadDiff>>();
   return {
     limits: work.limits,
+    authorOf: work.authorOf,
     reportSignedBytes: (report) => {
       const bytes = signed.get(report) ?? work.reportSignedBytes(report);
       signed.set(report, bytes);
