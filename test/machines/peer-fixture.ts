@@ -132,8 +132,8 @@ export function tells(event: object): Row {
 }
 
 /** The event that carries a hello to the tree. */
-export function passesOn(type: 'link.greeted' | 'link.heard', { at: _at, ...message }: HelloEvent): Row {
-  return tells({ type, linkId, hello: message });
+export function passesOn({ at: _at, ...message }: HelloEvent): Row {
+  return tells({ type: 'link.greeted', linkId, hello: message });
 }
 
 export function closes(code: number, reason: string): Row {

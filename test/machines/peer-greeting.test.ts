@@ -47,19 +47,19 @@ const hellos: readonly Case[] = [
     title: 'tells the tree of the hello, which answers with the payload, and then the supervisor',
     from: greeting,
     event: hello(5),
-    says: [passesOn('link.greeted', hello(5)), greets(5)],
+    says: [passesOn(hello(5)), greets(5)],
   },
   {
     title: 'takes the hello of a joining node, which names no grove',
     from: greeting,
     event: hello(0, { grove_id: nilUuid }),
-    says: [passesOn('link.greeted', hello(0, { grove_id: nilUuid })), greets(0)],
+    says: [passesOn(hello(0, { grove_id: nilUuid })), greets(0)],
   },
   {
     title: 'takes the hello of any grove while joining one whose id is not known',
     from: joining,
     event: hello(5, { grove_id: otherGroveId }),
-    says: [passesOn('link.greeted', hello(5, { grove_id: otherGroveId })), greets(5)],
+    says: [passesOn(hello(5, { grove_id: otherGroveId })), greets(5)],
   },
   // g[verify gossip.abort]
   {
@@ -184,6 +184,6 @@ describe('a link to the leader', () => {
   it('takes its hello', () => {
     const toLeader = begin(peerMachine, peerInput({ fingerprint: leader.fingerprint })).snapshot;
     const theirs = hello(5, { our_role: 'leader', our_fingerprint: leader.fingerprint });
-    expect(step(peerMachine, toLeader, theirs).rows).toContainEqual(passesOn('link.greeted', theirs));
+    expect(step(peerMachine, toLeader, theirs).rows).toContainEqual(passesOn(theirs));
   });
 });
