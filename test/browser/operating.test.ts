@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { userInfo } from 'node:os';
 import { gunzipSync } from 'node:zlib';
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import { pageAddress } from './browser.ts';
 import { growGrove, startInspected } from './nodes.ts';
@@ -47,6 +47,39 @@ describe('a page whose node is gone', () => {
     await page.locator('.feed.live').waitFor();
   });
 });
+
+describe('a page that stood still itself', () => {
+  // w[verify view.silent]
+  it('takes the answer that came meanwhile, and does not blame the node', async ({ clinics, browser }) => {
+    const page = await browser.open(clinics.leader);
+    await page.clock.install();
+    await page.reload();
+    await page.locator('.feed.live').waitFor();
+    const held = await holdStatusRequest(page);
+    const ending = Promise.race([
+      page.waitForEvent('requestfinished', (request) => request === held.request()).then(() => 'answered'),
+      page.waitForEvent('requestfailed', (request) => request === held.request()).then(() => 'given up'),
+    ]);
+    // Like a laptop that was closed for a minute: every timer that was due fires once.
+    await page.clock.fastForward(60_000);
+    await held.continue();
+    expect(await ending).toBe('answered');
+    expect(await page.locator('.silence').textContent()).toBe('');
+  });
+});
+
+/** Keeps the page's next request for the node's status from leaving. */
+function holdStatusRequest(page: Page): Promise<Route> {
+  return new Promise((resolve, reject) => {
+    let isHeld = false;
+    const hold = (route: Route) => {
+      if (isHeld || route.request().postDataJSON().method !== '/server/status') return route.continue();
+      isHeld = true;
+      return resolve(route);
+    };
+    page.route('**/api/request', hold).catch(reject);
+  });
+}
 
 describe('the grove view', () => {
   // w[verify view.standing]

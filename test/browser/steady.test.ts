@@ -83,13 +83,13 @@ async function openEverywhere(browser: Browser, leader: Daemon): Promise<Readonl
     page.locator('#activity').evaluate((section) => section.scrollIntoView());
   for (const [size, options] of Object.entries({ laptop, phone })) {
     for (const part of ['head', 'foot'] as const) {
-      const page = await browser.open(leader, options);
+      const page = await openPatient(browser, leader, options);
       await page.locator('[data-member="clinic-3"] .link.up').waitFor();
       await page.locator('[data-event]').first().waitFor();
       if (part === 'foot') await toActivity(page);
       pages.set(`the ${part} of the grove on a ${size}`, page);
     }
-    const convergence = await browser.open(leader, { ...options, view: 'convergence' });
+    const convergence = await openPatient(browser, leader, { ...options, view: 'convergence' });
     await leader.ask('grove', 'param', 'set', 'greeting', `on a ${size}`);
     await convergence.locator('[data-publish]').first().waitFor();
     pages.set(`convergence on a ${size}`, convergence);
@@ -100,7 +100,7 @@ async function openEverywhere(browser: Browser, leader: Daemon): Promise<Readonl
     ['details', phone],
     ['events', phone],
   ] as const) {
-    const page = await browser.open(leader, { ...options, view: 'machines' });
+    const page = await openPatient(browser, leader, { ...options, view: 'machines' });
     if (part !== 'machines') await page.getByRole('button', { name: 'Actors' }).tap();
     await page.locator('[data-actor="supervisor"]').click();
     const shown = part.replace(/^./, (letter) => letter.toUpperCase());
@@ -109,6 +109,19 @@ async function openEverywhere(browser: Browser, leader: Daemon): Promise<Readonl
     pages.set(part === 'machines' ? part : `${part} on a phone`, page);
   }
   return pages;
+}
+
+/**
+ * Opens a page whose requests have no time-out. On a busy machine a node can answer seconds late, and the notice that says so
+ * rightly moves the page.
+ */
+async function openPatient(browser: Browser, leader: Daemon, options: PageOptions): Promise<Page> {
+  const page = await browser.open(leader, options);
+  await page.evaluate(() => {
+    const send = window.fetch;
+    window.fetch = (address, init) => send(address, { ...init, signal: null });
+  });
+  return page;
 }
 
 /** Values that are longer and shorter, each short enough for a line of a phone, an app that runs each time, and a member that is stopped and comes back. */

@@ -1,5 +1,6 @@
 /** Sends requests to the node. A refusal is returned as an answer, not thrown. */
 import type { About, HttpRefusal, Json, OperatorAnswer, OperatorRefusal } from '../../contract.ts';
+import { withPatience } from './patience.ts';
 
 export type Answer<Result> =
   | { readonly ok: true; readonly value: Result }
@@ -11,12 +12,14 @@ export async function request<Result = Json>(
   /** After which the node counts as unreachable. Without it the answer is waited for: a change may wait inside the node. */
   timeoutMs: number | null = null,
 ): Promise<Answer<Result>> {
-  const answer = await fetchJson<OperatorAnswer>('/api/request', {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ method, params }),
-    ...(timeoutMs === null ? {} : { signal: AbortSignal.timeout(timeoutMs) }),
-  });
+  const post = (signal: AbortSignal | null) =>
+    fetchJson<OperatorAnswer>('/api/request', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ method, params }),
+      signal,
+    });
+  const answer = await (timeoutMs === null ? post(null) : withPatience(timeoutMs, post));
   if (!answer.ok) return answer;
   return 'error' in answer.value
     ? { ok: false, refusal: answer.value.error }
