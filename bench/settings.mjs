@@ -26,7 +26,8 @@ export const full = {
     applyLimitMs: 10_000,
     restartLimitMs: 8_000,
   },
-  node: { publishes: 200, publishGapMs: 20, idleMs: 60_000 },
+  /** The time of a publish differs by up to a tenth between processes of one build, so each round has new ones. */
+  node: { rounds: 5, publishes: 200, publishGapMs: 20, idleMs: 60_000 },
   apps: {
     changes: 60,
     gapMs: 200,
@@ -73,7 +74,7 @@ export const quick = {
     },
   },
   group: { ...full.group, settleMs: 3_000 },
-  node: { publishes: 30, publishGapMs: 20, idleMs: 10_000 },
+  node: { rounds: 1, publishes: 30, publishGapMs: 20, idleMs: 10_000 },
   apps: { ...full.apps, changes: 15, commits: 100, idleSettleMs: 10_000, idleMs: 20_000 },
   convergence: {
     ...full.convergence,

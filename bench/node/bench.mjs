@@ -17,27 +17,36 @@ const warmUps = 20;
 /** `settings` are those of the group and of this bench. Returns a section of the report. */
 export async function benchNode(settings, log) {
   const idle = {};
-  let durable = { groveMs: [], floorMs: [] };
+  const durable = { groveMs: [], floorMs: [] };
   const failures = [];
+  const inGroup = async (system, measure) => {
+    let cluster = null;
+    try {
+      cluster = await startCluster(system, size, settings);
+      await measure(cluster);
+    } catch (error) {
+      failures.push(`${system}: ${error.message.split('\n')[0]}`);
+    } finally {
+      if (cluster !== null) await stopCluster(cluster);
+    }
+  };
+  const publish = async (cluster) => {
+    const { groveMs, floorMs } = await publishBesideFloor(cluster, settings, log);
+    durable.groveMs.push(...groveMs);
+    durable.floorMs.push(...floorMs);
+  };
+  // The last round of publishes runs in the group that is then measured idle.
+  for (let round = 1; round < settings.rounds; round += 1) await inGroup('grove', publish);
   for (const system of settings.systems) {
     log(`node: ${system}, idle for ${settings.idleMs / 1_000} s`);
-    const cluster = await startCluster(system, size, settings).catch((error) => {
-      failures.push(`${system}: ${error.message.split('\n')[0]}`);
-      return null;
-    });
-    if (cluster === null) continue;
-    try {
-      if (system === 'grove') durable = await publishBesideFloor(cluster, settings, log);
+    await inGroup(system, async (cluster) => {
+      if (system === 'grove') await publish(cluster);
       await sleep(settings.settleMs);
       const costs = await Promise.all(
         cluster.workers.map(({ child }) => child.call('idleCost', { forMs: settings.idleMs })),
       );
       idle[system] = worstOf(costs);
-    } catch (error) {
-      failures.push(`${system}: ${error.message.split('\n')[0]}`);
-    } finally {
-      await stopCluster(cluster);
-    }
+    });
   }
   return section({ durable, idle, failures }, settings);
 }
@@ -83,7 +92,7 @@ function section({ durable, idle, failures }, settings) {
     tables: [durableTable(durable), idleTable(idle)],
     notes: [
       `A group of ${size} linked nodes, each in a process of its own.`,
-      `Durable: ${settings.publishes} publishes of a document of ${settings.documentBytes} bytes, each from the call until it returns. The floor is one Ed25519 signature and one SQLite commit (WAL, synchronous=FULL) of such a payload, in turn with the publishes, on the same file system.`,
+      `Durable: ${settings.rounds} × ${settings.publishes} publishes, each round in new processes, of a document of ${settings.documentBytes} bytes, each from the call until it returns. The floor is one Ed25519 signature and one SQLite commit (WAL, synchronous=FULL) of such a payload, in turn with the publishes, on the same file system.`,
       `Idle: over ${settings.idleMs / 1_000} s in which nothing is published; the dearest of the ${size} nodes. Wake-ups are voluntary context switches of the main thread; the share counts all threads.`,
       ...failures.map((failure) => `Failed: ${failure}`),
     ],
