@@ -85,6 +85,7 @@ export function receivePayload(parts: GroveParts) {
 /** Takes an operator's change of the grove. `tell` sends it to the machines. */
 export function takeChange(parts: GroveParts) {
   const { shortWay } = parts;
+  const { afterAnswers = (work) => work() } = parts.ports;
   const publish = publishChange(parts);
   return (system: System, request: Publish, tell: () => void): void => {
     const supervisor: SnapshotOf<typeof supervisorMachine> = system.get('supervisor')?.getSnapshot();
@@ -108,7 +109,10 @@ export function takeChange(parts: GroveParts) {
       return;
     }
     const event = publishedOf(request, done.result);
-    const links = forward(parts, tree, verifiedOfPublished(supervisor.context, event));
+    // Filled before the machines read it, because `settle` sends the payload first.
+    const links: string[] = [];
+    shortWay.hold(() => links.push(...forward(parts, tree, verifiedOfPublished(supervisor.context, event))));
+    afterAnswers(() => shortWay.sendHeld());
     const { standing } = done.result;
     // Without `sentOver` the tree sends each wire an event for the payload, which inspectors show.
     const result = isInspected(system) ? done.result : { sentOver: links, ...done.result };

@@ -23,6 +23,11 @@ export interface GrovePorts {
   readonly runner: HookRunner;
   readonly actions: AppActions;
   readonly secrets: SecretBox;
+  /**
+   * Calls `work` once the code that awaits an answer has run, before any timer or input. Default: at once, for worlds in which work
+   * takes no time.
+   */
+  readonly afterAnswers?: (work: () => void) => void;
 }
 
 /** Counts events that are too frequent to be reported one by one. */

@@ -72,6 +72,8 @@ export class ShortWay {
     readonly tell: () => void;
     readonly copies: (() => void)[];
   } | null = null;
+  /** Sends the leader's stored payload, which has not left yet. */
+  #unsent: (() => void) | null = null;
   /** Events about the stored payload that operators do not have yet. */
   #unreported: SupervisorEmitted[] = [];
   /** For the payload whose event the machines are handling: the results, and the events that operators have. */
@@ -83,6 +85,18 @@ export class ShortWay {
   constructor(clock: Clock, report: (news: SupervisorEmitted) => void) {
     this.#clock = clock;
     this.#report = report;
+  }
+
+  // g[impl leader.answer-first]
+  /** Keeps the sending of the leader's stored payload until `sendHeld` or `settle` is called. */
+  hold(send: () => void): void {
+    this.#unsent = send;
+  }
+
+  sendHeld(): void {
+    const send = this.#unsent;
+    this.#unsent = null;
+    send?.();
   }
 
   /**
@@ -106,8 +120,9 @@ export class ShortWay {
     this.#tell(work, [], tell);
   }
 
-  /** Sends the machines the postponed event of the payload in force. */
+  /** Sends a held payload to peers, and then the machines the postponed event of the payload in force. */
   settle(): void {
+    this.sendHeld();
     // A subscriber may call `settle` between two events of a payload. Those events come before the machines' events.
     this.#reportNews();
     if (this.#untold === null) return;

@@ -44,7 +44,7 @@ import { networkDiskProblems } from './network-disk.ts';
 import { createNodeControl } from './node-control.ts';
 import { type InspectorInstruments, type InspectorSettings, loadInspector } from './node-inspector.ts';
 import { shareKeys } from './share-keys.ts';
-import { systemClock, systemHost, systemRandom } from './system-ports.ts';
+import { afterAnswers, systemClock, systemHost, systemRandom } from './system-ports.ts';
 
 export const listenDefault = '127.0.0.1:7891';
 
@@ -200,7 +200,7 @@ function assemble(
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(
     options,
-    { ...systemPorts, transport, store, signer, ...apps.ports },
+    { ...systemPorts, afterAnswers, transport, store, signer, ...apps.ports },
     onLoopback,
   );
   const definitions = new DefinitionsDirectory(signer.fingerprint, log);

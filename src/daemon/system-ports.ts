@@ -1,4 +1,4 @@
-/** The daemon's side of the ports: the system's clock, generator and network interfaces. */
+/** The daemon's side of the ports: the system's clock, generator, network interfaces and event loop. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import type { Clock, Host, Random } from '../ports/index.ts';
@@ -27,3 +27,8 @@ export const systemHost: Host = {
     return addresses.sort().join('\n');
   },
 };
+
+/** Node runs a tick that a promise job queued when no promise job is left, and before the event loop goes on. */
+export function afterAnswers(work: () => void): void {
+  queueMicrotask(() => process.nextTick(work));
+}

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { SettledRequest } from '../../actors/index.ts';
 import { ShortWay } from '../../actors/short-way.ts';
+import { afterAnswers } from '../../src/daemon/system-ports.ts';
 import type { Change, VersionMessage } from '../../src/protocol/types.ts';
 import { appOf, create, map } from './app-fixture.ts';
 import { operator, TestGrove, type TestNode, until } from './test-grove.ts';
@@ -80,6 +81,63 @@ describe('an ordinary payload', () => {
     }
     expect([versionsOf(member).stored, machines()]).toEqual([seq + 3, seq + 2]);
     expect(member.param('greeting')).toBe('three');
+  });
+});
+
+// g[verify leader.answer-first]
+describe('a leader that answers before it sends', () => {
+  let leader: TestNode;
+  let member: TestNode;
+  /** The numbers that the leader had stored when it sent a `version` line. */
+  let sent: (number | undefined)[];
+  let seq: number;
+  const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
+
+  beforeEach(async () => {
+    [leader, member] = (await grove.formed(2, () => ({ afterAnswers }))) as [TestNode, TestNode];
+    seq = leader.seq;
+    sent = [];
+    leader.transport.onSend = (line) => {
+      if (Buffer.from(line).includes('"type":"version"')) sent.push(versionsOf(leader).stored);
+    };
+  });
+
+  function set(value: string): Promise<SettledRequest> {
+    const change: Change = { kind: 'params', set: [{ name: 'greeting', kind: 'text', value }], unset: [] };
+    const wanted = { change, expectSeq: null, force: false, actor: operator };
+    return leader.system.request({ type: 'publish', requestId: value, ...wanted });
+  }
+
+  it('has stored the payload at its answer, and sends it once, without waiting for a timer', async () => {
+    await set('one');
+    expect([versionsOf(leader).stored, sent]).toEqual([seq + 1, []]);
+    await nextTurn();
+    expect(sent).toEqual([seq + 1]);
+    grove.advance(5_000);
+    expect([sent, member.param('greeting')]).toEqual([[seq + 1], 'one']);
+  });
+
+  it('sends the payload once when a program reads its machines right after the answer', async () => {
+    await set('one');
+    expect([leader.seq, sent]).toEqual([seq + 1, [seq + 1]]);
+    await nextTurn();
+    grove.advance(5_000);
+    expect(sent).toEqual([seq + 1]);
+  });
+
+  it('sends each payload before it stores the next one', async () => {
+    await Promise.all([set('one'), set('two')]);
+    await set('three');
+    await nextTurn();
+    grove.advance(5_000);
+    expect([sent, member.param('greeting')]).toEqual([[seq + 1, seq + 2, seq + 3], 'three']);
+  });
+
+  it('sends the payload before it stops', async () => {
+    await set('one');
+    await leader.stop();
+    grove.advance(5_000);
+    expect([sent, member.param('greeting')]).toEqual([[seq + 1], 'one']);
   });
 });
 

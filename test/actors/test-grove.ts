@@ -69,6 +69,7 @@ export interface NodeOptions {
   readonly wrapStore?: (store: GroveStore) => GroveStore;
   readonly wrapSigner?: (signer: Signer) => Signer;
   readonly wrapTransport?: (transport: LinkTransport) => LinkTransport;
+  readonly afterAnswers?: (work: () => void) => void;
   /** Before anything runs. */
   readonly prepare?: (hooks: SimulatedHooks) => void;
 }
@@ -183,6 +184,7 @@ export class TestNode {
         runner: this.hooks,
         actions: this.hooks,
         secrets: this.secrets,
+        ...(options.afterAnswers === undefined ? {} : { afterAnswers: options.afterAnswers }),
       },
       log: { warn: (message) => this.warnings.push(message) },
       listensOnLoopback: false,
