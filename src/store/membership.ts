@@ -73,20 +73,20 @@ export function membershipTable(
     'SELECT role, revoked_at_seq FROM grove_membership JOIN grove_membership_details USING (id)',
   );
   const forgetKey = connection.prepare("UPDATE grove_membership_details SET leader_key = x''");
-  const insert = connection.prepare(
-    `INSERT INTO grove_membership (role, leader_fingerprint, current_seq, current_payload, current_signature,
-       grove_id, joined_at, id)
-     VALUES (?, ?, ?, ?, ?, ?, ?, 1)`,
-  );
-  const update = connection.prepare(
-    `UPDATE grove_membership SET role = ?, leader_fingerprint = ?, current_seq = ?, current_payload = ?,
-       current_signature = ?
-     WHERE id = 1`,
+  const upsert = connection.prepare(
+    `INSERT INTO grove_membership (id, grove_id, role, leader_fingerprint, current_seq, current_payload,
+       current_signature, joined_at)
+     VALUES (1, @groveId, @role, @leaderFingerprint, @seq, @payload, @signature, @joinedAt)
+     ON CONFLICT (id) DO UPDATE SET role = excluded.role,
+       leader_fingerprint = excluded.leader_fingerprint, current_seq = excluded.current_seq,
+       current_payload = excluded.current_payload, current_signature = excluded.current_signature`,
   );
   const remove = connection.prepare('DELETE FROM grove_membership');
   const details = membershipDetails(connection);
   /** What the row says; undefined when not known. */
   let current: CurrentVersion | null | undefined;
+  /** Caches the bytes of the grove's id, which every commit writes. */
+  let grove: { readonly id: string; readonly bytes: Uint8Array } | null = null;
 
   return {
     membership: () => {
@@ -121,10 +121,18 @@ export function membershipTable(
       details.reread();
     },
     put: (commit, cell, signature) => {
-      const { role, groveId, leaderFingerprint, version, receivedAt } = commit;
-      const columns = [role, leaderFingerprint, version.seq, cell, signature];
-      if (update.run(...columns) === 0) insert.run(...columns, uuidToBytes(groveId), receivedAt);
+      if (grove?.id !== commit.groveId) grove = { id: commit.groveId, bytes: uuidToBytes(commit.groveId) };
+      upsert.run({
+        groveId: grove.bytes,
+        role: commit.role,
+        leaderFingerprint: commit.leaderFingerprint,
+        seq: commit.version.seq,
+        payload: cell,
+        signature,
+        joinedAt: commit.receivedAt,
+      });
       details.put(commit);
+      const { groveId, leaderFingerprint, version } = commit;
       current = { groveId, leaderFingerprint, ...version };
     },
     reread: () => {
