@@ -1,6 +1,6 @@
 /**
  * A time-out that counts only the time in which the page ran. A page that stood still, on a sleeping laptop or in a busy browser,
- * could not have read an answer meanwhile.
+ * could not have read an answer meanwhile. A hidden tab waits longer too, because browsers slow its timers.
  */
 
 /** A pause of the page costs one step, however long it was. */
