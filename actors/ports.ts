@@ -24,8 +24,8 @@ export interface GrovePorts {
   readonly actions: AppActions;
   readonly secrets: SecretBox;
   /**
-   * Calls `work` once the code that awaits an answer has run, before any timer or input. Default: at once, for worlds in which work
-   * takes no time.
+   * Calls `work` once the code that awaits an answer has run, before any timer or input. Default: at once, so that a leader
+   * sends a payload before it answers.
    */
   readonly afterAnswers?: (work: () => void) => void;
 }

@@ -66,6 +66,11 @@ export interface NodeOptions {
   readonly strictTimestampWindow?: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
+  /**
+   * A leader answers a change of params before it sends the payload. Only for a program that neither blocks nor ends in a subscriber or
+   * after an answer, because the payload waits for that code.
+   */
+  readonly answersFirst?: boolean;
   /** Definitions of apps, applied at the start. */
   readonly appsDir?: string;
   /** An enrolment token, or the full path of a file with one: makes a node that is in no grove a member. */
@@ -200,7 +205,7 @@ function assemble(
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(
     options,
-    { ...systemPorts, afterAnswers, transport, store, signer, ...apps.ports },
+    { ...systemPorts, ...orderPorts(options), transport, store, signer, ...apps.ports },
     onLoopback,
   );
   const definitions = new DefinitionsDirectory(signer.fingerprint, log);
@@ -335,6 +340,11 @@ function reachOf(listening: readonly string[], advertise: readonly string[]) {
 }
 
 const systemPorts = { clock: systemClock, random: systemRandom, host: systemHost };
+
+// g[impl leader.answer-first]
+function orderPorts({ answersFirst = false }: NodeOptions): Pick<GrovePorts, 'afterAnswers'> {
+  return answersFirst ? { afterAnswers } : {};
+}
 
 function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKeys {
   return openAuthorisedKeys({

@@ -3,27 +3,59 @@ import { Socket } from 'node:dgram';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
-import { type GroveNode, startNode } from '../../src/daemon/node.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import type { GroveCommand } from '../../src/operator/control.ts';
 
 const actor = { kind: 'test', id: 'test', display: 'test' };
 
+const set = [{ name: 'greeting', kind: 'text' as const, value: 'kia ora' }];
+const greet: GroveCommand = { type: 'change', change: { kind: 'params', set, unset: [] } };
+
 // g[verify leader.answer-first]
-it('a leader answers a change of params before a datagram leaves, and sends it within the same turn', async () => {
-  const { leader, member } = await linkedPair();
-  const send = vi.spyOn(Socket.prototype, 'send');
-  onTestFinished(() => send.mockRestore());
-  const set = [{ name: 'greeting', kind: 'text' as const, value: 'kia ora' }];
-  await execute(leader, { type: 'change', change: { kind: 'params', set, unset: [] } });
-  expect(send).not.toHaveBeenCalled();
-  await new Promise((resolve) => process.nextTick(resolve));
-  expect(send).toHaveBeenCalled();
-  await expect.poll(() => member.control.params()).toMatchObject({ value: [{ value: 'kia ora' }] });
+describe('a leader that changes params', () => {
+  it('has sent the payload when the program gets the answer, so the program may block or end', async () => {
+    const { leader } = await linkedPair();
+    const send = watchDatagrams();
+    await execute(leader, greet);
+    expect(send).toHaveBeenCalled();
+  });
+
+  it('has sent the payload when it calls a subscriber, so a slow one delays no member', async () => {
+    const { leader } = await linkedPair();
+    const send = watchDatagrams();
+    const hadSent = new Promise((resolve) => {
+      leader.control.subscribe(null, (delivery) => {
+        if (delivery.kind === 'event' && delivery.event.type === 'grove.payload-applied')
+          resolve(send.mock.calls.length > 0);
+        return true;
+      });
+    });
+    await execute(leader, greet);
+    expect(await hadSent).toBe(true);
+  });
+
+  it('with `answersFirst` answers before a datagram leaves, and sends within the same turn', async () => {
+    const { leader, member } = await linkedPair({ answersFirst: true });
+    const send = watchDatagrams();
+    await execute(leader, greet);
+    expect(send).not.toHaveBeenCalled();
+    await new Promise((resolve) => process.nextTick(resolve));
+    expect(send).toHaveBeenCalled();
+    await expect.poll(() => member.control.params()).toMatchObject({ value: [{ value: 'kia ora' }] });
+  });
 });
 
-async function linkedPair(): Promise<{ readonly leader: GroveNode; readonly member: GroveNode }> {
-  const leader = await start();
+function watchDatagrams() {
+  const send = vi.spyOn(Socket.prototype, 'send');
+  onTestFinished(() => send.mockRestore());
+  return send;
+}
+
+async function linkedPair(
+  leaderOptions: Partial<NodeOptions> = {},
+): Promise<{ readonly leader: GroveNode; readonly member: GroveNode }> {
+  const leader = await start(leaderOptions);
   const member = await start();
   const { grove_id } = await execute(leader, { type: 'init', label: 'leader' });
   const invited = { fp: member.endpoint.fingerprint, label: 'member' };
@@ -36,9 +68,9 @@ async function linkedPair(): Promise<{ readonly leader: GroveNode; readonly memb
   return { leader, member };
 }
 
-async function start(): Promise<GroveNode> {
+async function start(options: Partial<NodeOptions> = {}): Promise<GroveNode> {
   const dataDir = mkdtempSync(join(tmpdir(), 'answer-first-'));
-  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
+  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...options });
   onTestFinished(async () => {
     await node.close();
     rmSync(dataDir, { recursive: true, force: true });

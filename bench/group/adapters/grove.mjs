@@ -29,7 +29,8 @@ export async function createNode({ index, directory, settings }) {
 
   return {
     async start() {
-      node = await startNode({ dataDir: directory, listen: [`${settings.address ?? '127.0.0.1'}:0`] });
+      const listen = [`${settings.address ?? '127.0.0.1'}:0`];
+      node = await startNode({ dataDir: directory, listen, answersFirst: true });
       compileAtFirstRun();
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
