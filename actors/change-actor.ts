@@ -4,7 +4,7 @@
  */
 
 import { fromCallback } from 'xstate';
-import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../machines/app-context.ts';
+import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../machines/apps/app-context.ts';
 import type { GroveEvent } from '../machines/grove-events.ts';
 import type { AppRow, NewOperation } from '../src/ports/index.ts';
 import type { AppAsk } from '../src/protocol/app-types.ts';

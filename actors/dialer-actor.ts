@@ -1,6 +1,6 @@
 /** One dial of one address as an actor. Stopping it cancels the dial. */
 import { fromCallback } from 'xstate';
-import type { AddressToAttempt, DialAddressInput } from '../machines/dial-events.ts';
+import type { AddressToAttempt, DialAddressInput } from '../machines/dial/dial-events.ts';
 import { parseNamedAddress } from '../src/protocol/index.ts';
 import type { GroveParts } from './parts.ts';
 

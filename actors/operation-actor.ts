@@ -8,7 +8,7 @@ import type {
   RecordDone,
   RunDone,
   RunInput,
-} from '../machines/app-context.ts';
+} from '../machines/apps/app-context.ts';
 import type { GroveEvent } from '../machines/grove-events.ts';
 import type { AppFileRow, AppRow, HookEnd, OperationRow, UnitStanding } from '../src/ports/index.ts';
 import type { AppCommand, AppRender, HookReason } from '../src/protocol/app-types.ts';

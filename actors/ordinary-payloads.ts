@@ -24,7 +24,7 @@ import {
   verifiedOfPublished,
   verifyInput,
 } from '../machines/index.ts';
-import type { VersionEvent } from '../machines/peer-events.ts';
+import type { VersionEvent } from '../machines/peer/peer-events.ts';
 import { nextAnnounceDelay, type PayloadVerified, pushesOf } from '../src/protocol/index.ts';
 import { isInspected } from './inspected.ts';
 import type { GroveParts } from './parts.ts';

@@ -10,7 +10,7 @@ import type {
   AppSeed,
   RegistryToActuator,
   WaitingParam,
-} from '../machines/app-events.ts';
+} from '../machines/apps/app-events.ts';
 import type { GroveEvent } from '../machines/grove-events.ts';
 import { appDelays } from '../machines/index.ts';
 import type { AppRow, NewAppRow, OperationRow, PendingNotice } from '../src/ports/index.ts';

@@ -6,10 +6,10 @@
  * No other event reaches the machines in between: each line, timer, request and event of an IO actor calls `settle` first,
  * and so does each reader of a machine's state.
  */
-import type { CandidateVerified, StoreDone } from '../machines/applier-actors.ts';
+import type { CandidateVerified, StoreDone } from '../machines/applier/applier-actors.ts';
 import type { Standing } from '../machines/events.ts';
 import type { PublishDone } from '../machines/publisher-machine.ts';
-import type { SupervisorEmitted } from '../machines/supervisor-context.ts';
+import type { SupervisorEmitted } from '../machines/supervisor/supervisor-context.ts';
 import type { Clock } from '../src/ports/index.ts';
 import type { VersionMessage } from '../src/protocol/types.ts';
 

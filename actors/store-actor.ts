@@ -7,8 +7,8 @@ import type {
   QueuedCandidate,
   StoreDone,
   StoreInput,
-} from '../machines/applier-actors.ts';
-import type { BookSave } from '../machines/dial-events.ts';
+} from '../machines/applier/applier-actors.ts';
+import type { BookSave } from '../machines/dial/dial-events.ts';
 import type { DepartDone } from '../machines/events.ts';
 import {
   abortReasonText,

@@ -4,12 +4,12 @@
  */
 
 import { type ActorRefFrom, type AnyActorRef, createActor, type InspectionEvent } from 'xstate';
-import type { AppRequest } from '../machines/app-events.ts';
+import type { AppRequest } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
 import { reportsName } from '../machines/index.ts';
 import type { ToReports } from '../machines/report-events.ts';
-import type { SupervisorEmitted, SupervisorInput } from '../machines/supervisor-context.ts';
-import type { supervisorMachine } from '../machines/supervisor-machine.ts';
+import type { SupervisorEmitted, SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
+import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { GroveStore, PeerRow, ReportRow } from '../src/ports/index.ts';
 import type { AppAsk } from '../src/protocol/app-types.ts';
 import {

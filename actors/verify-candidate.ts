@@ -1,5 +1,5 @@
 /** Hashes a received payload and verifies its signature. The applier's machine decides about the result. */
-import type { CandidateVerified, VerifyInput } from '../machines/applier-actors.ts';
+import type { CandidateVerified, VerifyInput } from '../machines/applier/applier-actors.ts';
 import type { GroveFloor } from '../src/ports/index.ts';
 import {
   beginnersOf,

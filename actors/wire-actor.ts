@@ -4,7 +4,7 @@
  */
 import { type AnyActorRef, fromCallback } from 'xstate';
 import { reportsName } from '../machines/index.ts';
-import type { PeerToWire, VersionEvent, WireToPeer } from '../machines/peer-events.ts';
+import type { PeerToWire, VersionEvent, WireToPeer } from '../machines/peer/peer-events.ts';
 import type { ReportsHeard, ToReports } from '../machines/report-events.ts';
 import type { Link, LinkClosed } from '../src/ports/index.ts';
 import { closeCodes, formatTimestamp } from '../src/protocol/index.ts';

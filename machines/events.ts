@@ -17,7 +17,7 @@ import type {
   Verdict,
   Version,
 } from '../src/protocol/types.ts';
-import type { Candidate, CandidateJudged } from './peer-events.ts';
+import type { Candidate, CandidateJudged } from './peer/peer-events.ts';
 
 /** What a node is in its grove: the newest payload it has stored, and the part it plays. */
 export interface Standing {

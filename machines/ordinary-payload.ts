@@ -4,17 +4,17 @@
  */
 import type { SnapshotFrom } from 'xstate';
 import { memberFingerprints } from '../src/protocol/index.ts';
-import type { CandidateVerified } from './applier-actors.ts';
-import { type ApplierContext, isKnownRefusal, judge, membersRemoved } from './applier-context.ts';
-import { screen } from './applier-judgement.ts';
-import type { applierMachine } from './applier-machine.ts';
+import type { CandidateVerified } from './applier/applier-actors.ts';
+import { type ApplierContext, isKnownRefusal, judge, membersRemoved } from './applier/applier-context.ts';
+import { screen } from './applier/applier-judgement.ts';
+import type { applierMachine } from './applier/applier-machine.ts';
 import type { PayloadApplied, PayloadPublished, Publish } from './events.ts';
-import type { VersionEvent } from './peer-events.ts';
-import type { peerMachine } from './peer-machine.ts';
+import type { VersionEvent } from './peer/peer-events.ts';
+import type { peerMachine } from './peer/peer-machine.ts';
 import type { publisherMachine } from './publisher-machine.ts';
-import type { SupervisorEffect, SupervisorEmitted } from './supervisor-context.ts';
-import type { supervisorMachine } from './supervisor-machine.ts';
-import { reportApplied, reportTaken, settlePublished } from './supervisor-payloads.ts';
+import type { SupervisorEffect, SupervisorEmitted } from './supervisor/supervisor-context.ts';
+import type { supervisorMachine } from './supervisor/supervisor-machine.ts';
+import { reportApplied, reportTaken, settlePublished } from './supervisor/supervisor-payloads.ts';
 import type { treeMachine } from './tree-machine.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;

@@ -16,7 +16,7 @@ import {
 } from '../src/protocol/index.ts';
 import { actorOfNode, peerName } from './actor-of-node.ts';
 import type { Standing } from './events.ts';
-import type { PeerClose, PeerSay } from './peer-events.ts';
+import type { PeerClose, PeerSay } from './peer/peer-events.ts';
 
 export interface TreeInput {
   readonly ownFingerprint: string;

@@ -10,16 +10,16 @@ import { diagramOf, statesOf } from './machine-diagram.mjs';
 
 /** Every machine, in the order of the page. */
 const machines = [
-  { title: 'Supervisor', file: 'supervisor-machine', exported: 'supervisorMachine' },
-  { title: 'Peer', file: 'peer-machine', exported: 'peerMachine' },
-  { title: 'Dial loop', file: 'dial-machine', exported: 'dialMachine' },
-  { title: 'Dial attempt', file: 'dial-attempt-machine', exported: 'dialAttemptMachine' },
+  { title: 'Supervisor', file: 'supervisor/supervisor-machine', exported: 'supervisorMachine' },
+  { title: 'Peer', file: 'peer/peer-machine', exported: 'peerMachine' },
+  { title: 'Dial loop', file: 'dial/dial-machine', exported: 'dialMachine' },
+  { title: 'Dial attempt', file: 'dial/dial-attempt-machine', exported: 'dialAttemptMachine' },
   { title: 'Publisher', file: 'publisher-machine', exported: 'publisherMachine' },
-  { title: 'Applier', file: 'applier-machine', exported: 'applierMachine' },
+  { title: 'Applier', file: 'applier/applier-machine', exported: 'applierMachine' },
   { title: 'Broadcast tree', file: 'tree-machine', exported: 'treeMachine' },
   { title: 'Reports', file: 'reports-machine', exported: 'reportsMachine' },
-  { title: 'Param actuator', file: 'actuator-machine', exported: 'actuatorMachine' },
-  { title: 'App', file: 'app-machine', exported: 'appMachine' },
+  { title: 'Param actuator', file: 'apps/actuator-machine', exported: 'actuatorMachine' },
+  { title: 'App', file: 'apps/app-machine', exported: 'appMachine' },
 ];
 
 const opening = `# The machines
@@ -58,7 +58,7 @@ export async function drawMachines(root, load) {
  */
 export async function readMachines(root, load) {
   const { peerDelays, applierDelays, publisherDelays, supervisorDelays, appDelays } = await load('delays');
-  const { dialDelays } = await load('dial-delays');
+  const { dialDelays } = await load('dial/dial-delays');
   const delays = {
     ...peerDelays,
     ...applierDelays,

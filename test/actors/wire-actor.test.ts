@@ -9,7 +9,7 @@ import { plainWork } from '../../actors/payload-work.ts';
 import type { GroveCounters } from '../../actors/ports.ts';
 import { ShortWay } from '../../actors/short-way.ts';
 import { wireActor } from '../../actors/wire-actor.ts';
-import type { PeerToWire } from '../../machines/peer-events.ts';
+import type { PeerToWire } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import { closeCodes, digestPayload, parseMessage } from '../../src/protocol/index.ts';
 import { openStore } from '../../src/store/index.ts';

@@ -1,7 +1,7 @@
 /** The example grove as machines see it: the state of a node, and messages from other nodes. */
-import type { CandidateVerified } from '../../machines/applier-actors.ts';
+import type { CandidateVerified } from '../../machines/applier/applier-actors.ts';
 import type { JoinPin, Standing } from '../../machines/events.ts';
-import type { Candidate } from '../../machines/peer-events.ts';
+import type { Candidate } from '../../machines/peer/peer-events.ts';
 import type { Json, Payload, RequestActor } from '../../src/protocol/types.ts';
 import {
   example,

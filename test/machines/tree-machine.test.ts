@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { peerName, treeName } from '../../machines/actor-of-node.ts';
-import type { TreeToPeer } from '../../machines/peer-events.ts';
+import type { TreeToPeer } from '../../machines/peer/peer-events.ts';
 import { type SupervisorToTree, treeMachine } from '../../machines/tree-machine.ts';
 import { type TreeEvent, treeTimes } from '../../src/protocol/broadcast-tree.ts';
 import { closeCodes } from '../../src/protocol/index.ts';

@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest';
 import { type AnyActorLogic, type AnyStateMachine, createActor, StateMachine } from 'xstate';
 import { providedSupervisor } from '../../actors/provide.ts';
-import { applierMachine } from '../../machines/applier-machine.ts';
+import { applierMachine } from '../../machines/applier/applier-machine.ts';
 import { publisherMachine } from '../../machines/publisher-machine.ts';
-import { supervisorMachine } from '../../machines/supervisor-machine.ts';
+import { supervisorMachine } from '../../machines/supervisor/supervisor-machine.ts';
 
 /** Every source below a machine by its path, machines themselves left out. */
 function sourcesOf(machine: AnyStateMachine, path = ''): [string, AnyActorLogic][] {

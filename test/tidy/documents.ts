@@ -6,7 +6,7 @@ const operatorEvents = 'machines/grove-events.ts';
 /** machines/README.md lists every event of the machines and every wire message, and nothing else. */
 export function checkMachineEvents(tree: Tree): readonly Finding[] {
   const files = [...tree.keys()].filter(
-    (path) => /^machines\/([a-z-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
+    (path) => /^machines\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
   );
   const protocol = ['types', 'broadcast-tree', 'report-relay'].map((name) => `src/protocol/${name}.ts`);
   const declared = [...protocol, ...files].flatMap((path) => eventTypes(tree, path));

@@ -2,7 +2,7 @@
  * Checks that a node at rest has exactly the actors, timers and links that its current peers need, so that no fault
  * leaks any.
  */
-import type { DialContext } from '../../../machines/dial-context.ts';
+import type { DialContext } from '../../../machines/dial/dial-context.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { VirtualTransport } from '../world/virtual-network.ts';
 import type { Check, World } from '../world/world.ts';

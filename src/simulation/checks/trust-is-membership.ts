@@ -1,5 +1,5 @@
 /** A node trusts, for gossip, exactly the members of the payload in force. */
-import type { SupervisorContext as Context } from '../../../machines/supervisor-context.ts';
+import type { SupervisorContext as Context } from '../../../machines/supervisor/supervisor-context.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 

@@ -1,0 +1,89 @@
+/** The input and output types of the applier's actors. */
+
+import type { Offer } from '../../src/protocol/broadcast-tree.ts';
+import type { PayloadLimits } from '../../src/protocol/limits.ts';
+import type { TermsPins } from '../../src/protocol/terms.ts';
+import type { AbortReason, Version, VersionMessage } from '../../src/protocol/types.ts';
+import type { RefusedHash, Standing } from '../events.ts';
+
+/** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
+export interface QueuedCandidate {
+  readonly linkId: string | null;
+  readonly fingerprint: string;
+  readonly boot: string | null;
+  readonly message: VersionMessage;
+  /** Id of the operator's request that accepts this payload with any number. */
+  readonly acceptedBy?: string;
+  /** The payload could not be stored at first, and operators already received the event about its arrival. */
+  readonly receiptTold?: boolean;
+}
+
+export interface VerifyInput {
+  readonly message: VersionMessage;
+  /** The key to check the signature with, 64 hex digits. */
+  readonly leaderKey: string;
+  /** The keys from which a valid chain of leaders may start. */
+  readonly pins: TermsPins;
+  /** The payload in force, which peers hold too: this one can be sent as a patch of it. Null while joining. */
+  readonly previous: Version | null;
+}
+
+/** What the verifier found out about a candidate, and the circumstances of the moment. */
+export interface CandidateVerified {
+  readonly type: 'candidate.verified';
+  readonly hash: string;
+  readonly canonicalBytes: number;
+  /** Bytes of the line it is handed on in. */
+  readonly lineBytes: number;
+  readonly patch: Offer['patch'];
+  readonly signatureValid: boolean;
+  /** Wall clock, milliseconds since the epoch. */
+  readonly now: number;
+  /** The highest seq this node held in that grove before it left; 0 when it never did. */
+  readonly floorSeq: number;
+  /** The terms that it belongs to. */
+  readonly floorLine?: string;
+}
+
+export interface StoreInput {
+  /** What was in force before; null when nothing was. */
+  readonly previous: Version | null;
+  readonly version: Version;
+  readonly revokesUs: boolean;
+  readonly replacesSameSeq: boolean;
+}
+
+export interface PayloadStored {
+  readonly type: 'payload.stored';
+  readonly standing: Standing;
+  readonly membersAdded: readonly string[];
+  readonly membersRemoved: readonly string[];
+  readonly paramsChanged: readonly string[];
+  readonly setAside?: number;
+}
+
+export type StoreDone = PayloadStored | { readonly type: 'store.failed'; readonly detail: string };
+
+/** What the applier stores besides the current payload: parked and refused payloads, and evidence of forks. */
+export type KeepInput =
+  | {
+      readonly kind: 'park';
+      readonly version: Version;
+      readonly why: 'created_in_future' | 'seq_jump';
+      readonly fingerprint: string;
+    }
+  | { readonly kind: 'refuse'; readonly hash: string; readonly reason: AbortReason }
+  | { readonly kind: 'evidence'; readonly versions: readonly Version[]; readonly fingerprint: string };
+export type KeepDone = { readonly type: 'kept' } | { readonly type: 'keep.failed'; readonly detail: string };
+
+/** Parked payloads, read back to be judged again. */
+export type ParkedRead = { readonly type: 'parked.read'; readonly candidates: readonly QueuedCandidate[] };
+
+export interface ApplierInput {
+  readonly ownFingerprint: string;
+  readonly standing: Standing | null;
+  readonly refused: readonly RefusedHash[];
+  readonly strictTimestampWindow: boolean;
+  /** Default: the protocol's. */
+  readonly limits?: PayloadLimits | undefined;
+}

@@ -1,0 +1,271 @@
+/** The applier's context, which is plain JSON, and the functions that read it. */
+
+import {
+  type CandidateVerdict,
+  candidateQueueMax,
+  isLater,
+  judgeVerified,
+  memberFingerprints,
+  missingFrom,
+  type Offer,
+  type PayloadVerified,
+  pinsOfHolding,
+  readSuccession,
+  refusedPayloadMs,
+  refusedPayloadsMax,
+  type VerifiedVerdict,
+  versionOf,
+} from '../../src/protocol/index.ts';
+import type { PayloadLimits } from '../../src/protocol/limits.ts';
+import type { ApplierToSupervisor, JoinPin, PayloadApplied, RefusedHash, Standing } from '../events.ts';
+import type { CandidateOutcome } from '../peer/peer-events.ts';
+import type {
+  ApplierInput,
+  CandidateVerified,
+  KeepInput,
+  PayloadStored,
+  QueuedCandidate,
+  StoreInput,
+  VerifyInput,
+} from './applier-actors.ts';
+import { holdingOf, jumpRefusal, jumpSettled, rejectionOf } from './applier-judgement.ts';
+
+export interface ApplierContext {
+  ownFingerprint: string;
+  strictTimestampWindow: boolean;
+  /** Undefined: the protocol's. */
+  limits: PayloadLimits | undefined;
+  standing: Standing | null;
+  pin: JoinPin | null;
+  queue: readonly QueuedCandidate[];
+  candidate: QueuedCandidate | null;
+  /** The verdict on the candidate before it was hashed. */
+  screened: CandidateVerdict | null;
+  hash: string;
+  lineBytes: number;
+  patch: Offer['patch'];
+  verdict: VerifiedVerdict | null;
+  /** When the candidate was verified, milliseconds since the epoch. */
+  now: number;
+  /** Payloads the leader signed and we refused. */
+  refused: readonly RefusedHash[];
+  /** Payloads set aside and why (`parkedKey`), so that a sender is told once. */
+  parked: readonly string[];
+  /** The operator's wish to take a parked payload, until that is read back. */
+  accepting: { readonly requestId: string; readonly seq: number } | null;
+  forks: readonly string[];
+  degraded: boolean;
+}
+
+export function initialApplierContext(input: ApplierInput): ApplierContext {
+  return {
+    ownFingerprint: input.ownFingerprint,
+    strictTimestampWindow: input.strictTimestampWindow,
+    limits: input.limits,
+    standing: input.standing,
+    pin: null,
+    queue: [],
+    candidate: null,
+    screened: null,
+    hash: '',
+    lineBytes: 0,
+    patch: null,
+    now: 0,
+    verdict: null,
+    refused: input.refused,
+    parked: [],
+    accepting: null,
+    forks: [],
+    degraded: false,
+  };
+}
+
+/** Nothing is being judged. */
+export const noCandidate = { candidate: null, screened: null, verdict: null, hash: '' };
+
+export function candidateOf(context: ApplierContext): QueuedCandidate {
+  if (context.candidate === null) throw new Error('no candidate is being judged');
+  return context.candidate;
+}
+
+/** A peer brought the payload, and operators have not heard of it. */
+export function isUntoldReceipt({ linkId, receiptTold = false }: QueuedCandidate): boolean {
+  return linkId !== null && !receiptTold;
+}
+
+/** The verdict, in the states that follow one on a genuine payload. */
+export function judgedOf(context: ApplierContext) {
+  const { verdict } = context;
+  if (verdict === null || !('version' in verdict)) throw new Error('the verdict is on no genuine payload');
+  return verdict;
+}
+
+/** Whether a newer payload waits behind the candidate that cannot be stored. */
+export function hasNewer(context: ApplierContext): boolean {
+  const { version } = judgedOf(context);
+  return context.queue.some(({ message: { payload } }) => {
+    const succession = readSuccession(payload);
+    return succession.ok && isLater(versionOf(succession.value, Number(payload.seq), ''), version);
+  });
+}
+
+/** Members of the payload in force that the one being applied does not list. */
+export function membersRemoved(context: ApplierContext): readonly string[] {
+  return missingFrom(context.standing?.members ?? [], memberFingerprints(judgedOf(context).payload));
+}
+
+/** The key that the candidate's signature is checked with. */
+export function keyOf({ screened }: ApplierContext): string {
+  if (screened?.kind !== 'verify') throw new Error('the candidate is not one to be verified');
+  return screened.leaderKey;
+}
+
+/** The candidate's message and the keys for its signature. */
+export function verifyInput(context: ApplierContext): VerifyInput {
+  return {
+    message: candidateOf(context).message,
+    leaderKey: keyOf(context),
+    pins: pinsOfHolding(holdingOf(context)),
+    previous: context.standing?.version ?? null,
+  };
+}
+
+/** A guard and an action ask for the same judgement one after the other. */
+const judgements = new WeakMap<
+  CandidateVerified,
+  { readonly context: ApplierContext; readonly judged: Partial<ApplierContext> }
+>();
+
+export function judgement(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
+  const known = judgements.get(verified);
+  if (known?.context === context) return known.judged;
+  const judged = judge(context, verified);
+  judgements.set(verified, { context, judged });
+  return judged;
+}
+
+export function judge(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
+  const { hash, canonicalBytes, signatureValid, lineBytes, patch, now, floorSeq, floorLine } = verified;
+  const { payload } = candidateOf(context).message;
+  const verdict = judgeVerified(
+    holdingOf(context),
+    { payload, hash, canonicalBytes, signatureValid },
+    {
+      now,
+      floorSeq,
+      floorLine,
+      strictTimestampWindow: context.strictTimestampWindow,
+      limits: context.limits,
+      acceptRollback: context.pin?.acceptRollback ?? false,
+      acceptJump: candidateOf(context).acceptedBy !== undefined,
+    },
+  );
+  return { hash, lineBytes, patch, now, verdict };
+}
+
+/** What the tree hears of a genuine payload. */
+export function verifiedOf(context: ApplierContext): PayloadVerified {
+  const { linkId, fingerprint, boot } = candidateOf(context);
+  const { version } = judgedOf(context);
+  const { lineBytes, patch } = context;
+  return {
+    type: 'payload.verified',
+    linkId,
+    fingerprint,
+    boot,
+    offer: { version, lineBytes, patch },
+    membersRemoved: membersRemoved(context),
+  };
+}
+
+/** What the supervisor hears of a stored payload. */
+export function appliedOf(context: ApplierContext, stored: PayloadStored): PayloadApplied {
+  const { standing, membersAdded, membersRemoved, paramsChanged, setAside } = stored;
+  return {
+    type: 'payload.applied',
+    isReceipt: isUntoldReceipt(candidateOf(context)),
+    fingerprint: candidateOf(context).fingerprint,
+    standing,
+    membersAdded,
+    membersRemoved,
+    paramsChanged,
+    revokesUs: judgedOf(context).revokesUs,
+    ...(setAside === undefined ? {} : { setAside }),
+  };
+}
+
+export function storeInput(context: ApplierContext): StoreInput {
+  const { version, revokesUs, kind } = judgedOf(context);
+  const previous = context.standing?.version ?? null;
+  return { version, previous, revokesUs, replacesSameSeq: kind === 'fork' };
+}
+
+export function evidenceInput(context: ApplierContext): KeepInput {
+  const ours = context.standing?.version;
+  const { version } = judgedOf(context);
+  const { fingerprint } = candidateOf(context);
+  return { kind: 'evidence', versions: ours === undefined ? [version] : [ours, version], fingerprint };
+}
+
+export function parkInput(context: ApplierContext): KeepInput {
+  const verdict = judgedOf(context);
+  if (verdict.kind !== 'park') throw new Error('only a parked payload is set aside');
+  return {
+    kind: 'park',
+    version: verdict.version,
+    why: verdict.why,
+    fingerprint: candidateOf(context).fingerprint,
+  };
+}
+
+export function refuseInput(context: ApplierContext): KeepInput {
+  if (context.verdict?.kind !== 'refuse') throw new Error('only a refused payload is remembered as such');
+  return { kind: 'refuse', hash: context.hash, reason: context.verdict.reason };
+}
+
+/** A payload may wait for its time first, and for the operator then. */
+export function parkedKey(why: string, hash: string): string {
+  return `${why} ${hash}`;
+}
+
+/** The leader signed this payload, and it was refused before. */
+export function isKnownRefusal({ refused }: ApplierContext, { hash, now }: CandidateVerified): boolean {
+  return refused.some((known) => known.hash === hash && known.untilMs > now);
+}
+
+/** The refused hashes with one more. Each is remembered for an hour, as in the store. */
+export function withRefused({ refused, hash, now }: ApplierContext): readonly RefusedHash[] {
+  const others = refused.filter((known) => known.hash !== hash && known.untilMs > now);
+  return [...others, { hash, untilMs: now + refusedPayloadMs }].slice(-refusedPayloadsMax);
+}
+
+// g[impl membership.accept-jump]
+/**
+ * Adds the parked payloads to the queue. Those accepted by the operator come first, so that the queue's limit never
+ * drops them.
+ */
+export function queueWithParked(
+  { queue, accepting }: ApplierContext,
+  candidates: readonly QueuedCandidate[],
+): readonly QueuedCandidate[] {
+  const isAccepted = ({ message }: QueuedCandidate) => message.payload.seq === accepting?.seq;
+  const accepted = candidates
+    .filter(isAccepted)
+    .map((candidate) => (accepting === null ? candidate : { ...candidate, acceptedBy: accepting.requestId }));
+  const others = [...queue, ...candidates.filter((candidate) => !isAccepted(candidate))];
+  return [...accepted, ...others.slice(-(candidateQueueMax - accepted.length))];
+}
+
+/**
+ * Reports a rejected payload to the supervisor and the candidate's outcome to its link. `null`: the payload is in
+ * force.
+ */
+export function answers(context: ApplierContext, outcome: CandidateOutcome | null): ApplierToSupervisor[] {
+  const { linkId, fingerprint, acceptedBy } = candidateOf(context);
+  if (acceptedBy !== undefined) return [jumpSettled(acceptedBy, jumpRefusal(outcome, context.verdict))];
+  // A parked payload that is judged again has no waiting link and was reported before.
+  if (linkId === null || outcome === null) return [];
+  const rejection = rejectionOf(outcome, fingerprint, context.hash);
+  const judged = { type: 'candidate.judged' as const, linkId, outcome };
+  return rejection === null ? [judged] : [rejection, judged];
+}

@@ -1,0 +1,32 @@
+/**
+ * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor. `roundInterval`,
+ * `restBase` and `restMax` are means and bounds that random jitter varies.
+ */
+import type { DialTimings } from '../../src/protocol/index.ts';
+
+export const dialDelays = {
+  /** Between two rounds, a fifth shorter or longer. */
+  roundInterval: 30_000,
+  /** Between two addresses of one peer, unless the earlier one fails sooner. */
+  raceStagger: 250,
+  /** An attempt without a link after this time has failed. */
+  attemptTimeout: 15_000,
+  /** A peer that completed the handshake has this long to accept the link by its first message. */
+  acceptanceTimeout: 10_000,
+  /** Longest rest after one failure; doubles with each further one. */
+  restBase: 1_000,
+  /** Longest rest after any number of failures. */
+  restMax: 300_000,
+  /** Between two rounds while we seem to be revoked. */
+  suspectedInterval: 600_000,
+  /** Changes of the address book are saved together, this long after the first. */
+  saveBookDelay: 60_000,
+  /** Address changes within this time are sent to linked peers together. */
+  tellPeersDelay: 2_000,
+};
+
+export const dialTimings: DialTimings = {
+  roundMs: dialDelays.roundInterval,
+  restBaseMs: dialDelays.restBase,
+  restMaxMs: dialDelays.restMax,
+};

@@ -1,0 +1,120 @@
+/** The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each. */
+
+import type { SavedRow } from '../../src/protocol/dialling/book.ts';
+import type { DialTarget } from '../../src/protocol/dialling/plan-round.ts';
+import type { PeerEntry } from '../../src/protocol/types.ts';
+
+/** How the dial of one address failed. */
+export interface AddressFailure {
+  readonly address: string;
+  /** As the transport names it: `unreachable`, `timeout`, `wrong_fingerprint`, … */
+  readonly kind: string;
+  /** The application close code the peer gave, when it gave one. */
+  readonly code: number | null;
+  /** A printable error message with the operator's next step. */
+  readonly detail: string;
+}
+
+// Supervisor → dial loop.
+/**
+ * Whom the newest payload lists. `leads`: it makes this node the leader; may be omitted otherwise. `rows`: what is
+ * already known about reaching newcomers.
+ */
+export type MembershipChanged = {
+  readonly type: 'membership.changed';
+  readonly members: readonly string[];
+  readonly leads?: boolean;
+  readonly rows?: readonly SavedRow[];
+};
+/** A peer accepted a link: its first message is here. One for each link. */
+export type LinkUp = {
+  readonly type: 'link.up';
+  readonly fingerprint: string;
+  readonly address: string;
+  readonly direction: 'inbound' | 'outbound';
+  /** RFC 3339 UTC. */
+  readonly at: string;
+};
+/**
+ * A link closed, or a dialled link was never accepted. One event for each link. `error`: the link did not close in
+ * an orderly way.
+ */
+export type LinkDown = {
+  readonly type: 'link.down';
+  readonly fingerprint: string;
+  readonly error: boolean;
+  readonly reason: string;
+  /** False when the peer never accepted the link; may be omitted otherwise. */
+  readonly greeted?: boolean;
+  /** RFC 3339 UTC. */
+  readonly at?: string;
+};
+/** Addresses heard from a peer. */
+export type HintsHeard = {
+  readonly type: 'hints';
+  readonly from: string;
+  readonly entries: readonly PeerEntry[];
+};
+/** New addresses of members from an operator or an invite. */
+export type AddressesTold = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
+/** The addresses this node can be dialled at changed. */
+export type AddressesChanged = {
+  readonly type: 'addresses.changed';
+  readonly ownAddresses: readonly string[];
+  readonly listensOnLoopback: boolean;
+};
+/** The machine slept, or its network changed: what failed before may work now. */
+export type Wake = { readonly type: 'wake' };
+/** Peers report that this node was removed. The loop dials rarely until a peer accepts the node again. */
+export type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
+/** Save what is unsaved now: the node stops. */
+export type BookFlush = { readonly type: 'book.flush' };
+export type SupervisorToDialLoop =
+  | MembershipChanged
+  | LinkUp
+  | LinkDown
+  | HintsHeard
+  | AddressesTold
+  | AddressesChanged
+  | Wake
+  | RevocationSuspected
+  | BookFlush;
+
+// Dial loop → supervisor.
+/** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */
+export type LinkDialled = {
+  readonly type: 'link.dialled';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly address: string;
+};
+/** Close the links to this peer in an orderly way, because the node has more links than it needs. */
+export type LinkRetire = { readonly type: 'link.retire'; readonly fingerprint: string };
+/** Rows of the address book that changed. */
+export type BookSave = { readonly type: 'book.save'; readonly rows: readonly SavedRow[] };
+/** The addresses to send to peers: `entries` to each newly linked peer, `news` to those already linked. */
+export type PeersChanged = {
+  readonly type: 'peers.changed';
+  readonly entries: readonly PeerEntry[];
+  readonly news: readonly PeerEntry[];
+};
+export type DialLoopToSupervisor = LinkDialled | LinkRetire | BookSave | PeersChanged;
+
+// Address → attempt.
+/** The handshake is done and showed the right fingerprint. The link belongs to whoever takes the attempt's output. */
+export type AddressConnected = {
+  readonly type: 'address.connected';
+  readonly linkId: string;
+  readonly address: string;
+  /** The IP address and port that answered, when `address` is a name. */
+  readonly reached?: string;
+};
+/** This address gave no link. */
+export type AddressFailed = { readonly type: 'address.failed' } & AddressFailure;
+export type AddressToAttempt = AddressConnected | AddressFailed;
+
+/** The input of the actor that dials one address. Stopping the actor cancels the dial. */
+export interface DialAddressInput extends DialTarget {
+  /** Id of the attempt it belongs to. */
+  readonly attempt: string;
+}

@@ -1,0 +1,46 @@
+/** The context of a peer actor, and the type of its steps. */
+
+import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+import type { LinkEnd, PeerToApplier, PeerToSupervisor, PeerToTree, PeerToWire } from './peer-events.ts';
+
+export interface PeerInput {
+  readonly linkId: string;
+  readonly direction: 'inbound' | 'outbound';
+  readonly fingerprint: string;
+  readonly address: string;
+  readonly ownFingerprint: string;
+  /** The process's boot number, decimal digits. */
+  readonly boot: string;
+  /** Null while joining a grove whose id is not known yet. */
+  readonly groveId: string | null;
+  readonly leaderFingerprint: string;
+  /** The link is to bring the payload that makes this node a member. */
+  readonly joins: boolean;
+}
+
+export interface PeerContext extends PeerInput {
+  /** The peer's last hello; null before the greeting. */
+  readonly hello: HelloMessage | null;
+  readonly aborted: AbortReason | null;
+  readonly closing: { readonly code: number; readonly reason: string };
+  readonly end: (LinkEnd & { readonly at: string | null }) | null;
+}
+
+export type PeerEffect =
+  | { readonly do: 'say'; readonly event: PeerToWire }
+  | { readonly do: 'tell'; readonly event: PeerToSupervisor }
+  | { readonly do: 'tree'; readonly event: PeerToTree }
+  | { readonly do: 'applier'; readonly event: PeerToApplier }
+  | { readonly do: 'retire'; readonly code: number; readonly reason: string };
+
+/** What one event leads to: changes of the context, and effects in order. */
+export interface PeerStep {
+  readonly changes: Partial<PeerContext>;
+  readonly effects: readonly PeerEffect[];
+}
+
+export const nothing: PeerStep = { changes: {}, effects: [] };
+
+export function initialPeerContext(input: PeerInput): PeerContext {
+  return { hello: null, aborted: null, closing: { code: 0, reason: '' }, end: null, ...input };
+}

@@ -1,0 +1,150 @@
+/** The events around a link: between its wire, its peer actor, the tree, the applier and the supervisor. */
+import type { TreeEvent } from '../../src/protocol/broadcast-tree.ts';
+import type {
+  AbortMessage,
+  AbortReason,
+  HelloMessage,
+  PeerEntry,
+  PeersMessage,
+  Version,
+  VersionMessage,
+} from '../../src/protocol/types.ts';
+
+export type CandidateOutcome =
+  | { readonly kind: 'duplicate' | 'stale'; readonly seq: number }
+  /** A fork: another payload with our payload's number. Ours is kept. */
+  | { readonly kind: 'forked'; readonly version: Version }
+  /** A payload that was refused before. */
+  | { readonly kind: 'ignored' }
+  | { readonly kind: 'parked'; readonly version: Version; readonly why: 'created_in_future' | 'seq_jump' }
+  /** Genuine, but it does not make a joining node a member. */
+  | { readonly kind: 'unfit'; readonly why: 'not-listed' | 'below-floor'; readonly detail: string }
+  | { readonly kind: 'refused'; readonly reason: AbortReason; readonly detail: string };
+
+/** How a link closed, for the supervisor and the dial loop. */
+export interface LinkEnd {
+  readonly by: 'us' | 'peer' | 'transport';
+  readonly code: number | null;
+  readonly reason: string;
+}
+
+// Wire → peer. Messages of the wire protocol are events without conversion.
+/** A peer's greeting, or its announcement of what it holds now. */
+export type HelloEvent = HelloMessage & { /** When it came, RFC 3339 UTC. */ readonly at: string };
+/** A payload the peer sent, not yet verified. */
+export type VersionEvent = VersionMessage;
+/** Addresses the peer knows: hints. */
+export type PeersEvent = PeersMessage;
+/** The peer refuses this node or a payload of it, with a reason. */
+export type AbortEvent = AbortMessage;
+/** A line the protocol does not allow; the wire is closing. */
+export type WireMalformed = { readonly type: 'wire.malformed'; readonly detail: string };
+/** The link is over. */
+export type WireClosed = { readonly type: 'wire.closed' /** RFC 3339 UTC. */; readonly at: string } & LinkEnd;
+/** The peer sent a patch of a payload that is not at hand. */
+export type PatchUnreadable = { readonly type: 'patch.unreadable' };
+export type WireToPeer =
+  | HelloEvent
+  | VersionEvent
+  | PeersEvent
+  | AbortEvent
+  | PatchUnreadable
+  | WireMalformed
+  | WireClosed;
+
+// Peer → wire. A payload is named by its hash: the wire sends the line that was made once for it.
+/** Send the line of this payload; `base`: its patch of that one. */
+export type SendVersion = { readonly type: 'version'; readonly base: string | null } & Version;
+/** Finish what is queued, then close. */
+export type WireClose = { readonly type: 'wire.close'; readonly code: number; readonly reason: string };
+export type PeerToWire = HelloMessage | SendVersion | PeersMessage | AbortMessage | WireClose;
+
+// Peer → supervisor.
+/** Both nodes have sent their hello, and the link was accepted. */
+export type PeerGreeted = {
+  readonly type: 'peer.greeted';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly boot: string;
+  /** Of the payload the peer holds. */
+  readonly seq: number;
+  /** The terms that it belongs to, as in `Version`. */
+  readonly line?: string;
+  /** The peer may have lost a newer payload in a crash. */
+  readonly recovering?: boolean;
+  /** RFC 3339 UTC. */
+  readonly at: string;
+};
+/** The peer that a joining node asked has sent a payload. */
+export type PeerAnswered = { readonly type: 'peer.answered'; readonly linkId: string };
+/** Whoever is there proved our own key, and is another process. */
+export type PeerCloned = {
+  readonly type: 'peer.cloned';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  /** RFC 3339 UTC. */
+  readonly at: string;
+};
+/** Addresses heard from a peer. */
+export type PeerHints = {
+  readonly type: 'peer.hints';
+  readonly fingerprint: string;
+  readonly entries: readonly PeerEntry[];
+};
+/** The link has closed and its peer actor has ended. */
+export type PeerClosed = {
+  readonly type: 'peer.closed';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly greeted: boolean;
+  readonly aborted: AbortReason | null;
+  /** RFC 3339 UTC; null when the wire never reported the close. */
+  readonly at: string | null;
+} & LinkEnd;
+export type PeerToSupervisor = PeerGreeted | PeerAnswered | PeerCloned | PeerHints | PeerClosed;
+
+// Peer → applier.
+/** A received payload that has to be judged. */
+export type Candidate = {
+  readonly type: 'candidate';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  /** The process that brought it, by the boot number of its hello. */
+  readonly boot: string | null;
+  readonly message: VersionMessage;
+};
+export type PeerToApplier = Candidate;
+
+// Peer → tree.
+/** A first or later hello of the peer: which payload it holds, and whether the link is eager in its direction. */
+export type LinkHeard = Extract<TreeEvent, { type: 'link.greeted' | 'link.heard' }>;
+export type PeerToTree = LinkHeard | Extract<TreeEvent, { type: 'patch.unreadable' }>;
+
+// Tree → peer.
+/** Send this over the link. */
+export type PeerSay = {
+  readonly type: 'peer.say';
+  readonly message: HelloMessage | SendVersion | PeersMessage;
+};
+export type TreeToPeer = PeerSay | PeerClose;
+
+// Supervisor → peer (PeerSay and PeerClose too).
+/** How the payload this link brought was judged. */
+export type CandidateJudged = { readonly type: 'candidate.judged'; readonly linkId: string } & {
+  readonly outcome: CandidateOutcome;
+};
+/** Close this link after a moment, because the other link to the peer stays. */
+export type PeerRetire = { readonly type: 'peer.retire'; readonly code: number; readonly reason: string };
+/** The peer is no member any more: close with the number that removes it. */
+export type PeerRevoke = { readonly type: 'peer.revoke'; readonly version: Version };
+/** The tree was restarted: send it the peer's last hello. */
+export type PeerIntroduce = { readonly type: 'peer.introduce' };
+/** Close the link now. */
+export type PeerClose = { readonly type: 'peer.close'; readonly code: number; readonly reason: string };
+export type SupervisorToPeer =
+  | PeerSay
+  | CandidateJudged
+  | PeerRetire
+  | PeerRevoke
+  | PeerIntroduce
+  | PeerClose;

@@ -1,0 +1,210 @@
+/**
+ * One link to one peer: greet, exchange messages, close. It has no IO: the wire actor converts between lines and
+ * events. The tree decides which payloads and announcements the link carries.
+ */
+import { setup } from 'xstate';
+import { closeCodes } from '../../src/protocol/index.ts';
+import { actorOfNode, applierName, treeName } from '../actor-of-node.ts';
+import { expectType, hasChanges } from '../changes.ts';
+import { peerDelays } from '../delays.ts';
+import { parentOf } from '../parent-of.ts';
+import { unprovidedActor } from '../unprovided.ts';
+import { initialPeerContext, type PeerContext, type PeerInput, type PeerStep } from './peer-context.ts';
+import type { PeerToWire, SupervisorToPeer, TreeToPeer, WireToPeer } from './peer-events.ts';
+import {
+  closingWith,
+  greet,
+  hearAnnouncement,
+  hearVerdict,
+  introduce,
+  isAdvice,
+  judgeTheirHello,
+  noteEnd,
+  refuseCandidate,
+  refuseHello,
+  reportClosed,
+  revoke,
+  submitCandidate,
+} from './peer-steps.ts';
+
+export type { PeerContext, PeerInput } from './peer-context.ts';
+
+type PeerEvent =
+  | WireToPeer
+  | SupervisorToPeer
+  | TreeToPeer
+  | { readonly type: 'retire.due'; readonly code: number; readonly reason: string };
+
+const base = setup({
+  types: {
+    input: {} as PeerInput,
+    context: {} as PeerContext,
+    events: {} as PeerEvent,
+  },
+  actors: {
+    wire: unprovidedActor<{ linkId: string }, PeerToWire>('wire'),
+  },
+  guards: {
+    helloIsRefused: ({ context, event }) =>
+      event.type === 'hello' && judgeTheirHello(context, event).kind !== 'accept',
+    abortIsAdvice: ({ event }) => event.type === 'abort' && isAdvice(event.reason),
+    candidateIsRefused: ({ event }) => event.type === 'candidate.judged' && event.outcome.kind === 'refused',
+  },
+  delays: peerDelays,
+});
+
+const toTree = actorOfNode(treeName);
+const toApplier = actorOfNode(applierName);
+
+/** An action that takes one step and carries its effects out. */
+function take(decide: (context: PeerContext, event: PeerEvent) => PeerStep) {
+  return base.enqueueActions(({ context, event, enqueue }) => {
+    const { changes, effects } = decide(context, event);
+    if (hasChanges(changes)) enqueue.assign(changes);
+    for (const effect of effects) {
+      switch (effect.do) {
+        case 'say':
+          enqueue.sendTo('wire', effect.event);
+          break;
+        case 'tell':
+          enqueue.sendTo(parentOf, effect.event);
+          break;
+        case 'tree':
+          enqueue.sendTo(toTree, effect.event);
+          break;
+        case 'applier':
+          enqueue.sendTo(toApplier, effect.event);
+          break;
+        case 'retire':
+          enqueue.raise(
+            { type: 'retire.due', code: effect.code, reason: effect.reason },
+            { id: 'retire', delay: 'retireGrace' },
+          );
+          break;
+      }
+    }
+  });
+}
+
+/** An action for one type of event. */
+function on<Type extends PeerEvent['type']>(
+  type: Type,
+  decide: (context: PeerContext, event: Extract<PeerEvent, { type: Type }>) => PeerStep,
+) {
+  return take((context, event) => decide(context, expectType(event, type)));
+}
+
+export const peerMachine = base
+  .extend({
+    actions: {
+      greet: on('hello', greet),
+      hearAnnouncement: on('hello', hearAnnouncement),
+      refuseHello: on('hello', refuseHello),
+      submitCandidate: on('version', submitCandidate),
+      introduce: take(introduce),
+      hearVerdict: on('candidate.judged', hearVerdict),
+      refuseCandidate: on('candidate.judged', refuseCandidate),
+      askForWhole: on('patch.unreadable', ({ linkId }) => ({
+        changes: {},
+        effects: [{ do: 'tree', event: { type: 'patch.unreadable', linkId } }],
+      })),
+      reportHints: on('peers', ({ fingerprint }, { entries }) => ({
+        changes: {},
+        effects: [{ do: 'tell', event: { type: 'peer.hints', fingerprint, entries } }],
+      })),
+      say: on('peer.say', (_context, { message }) => ({
+        changes: {},
+        effects: [{ do: 'say', event: message }],
+      })),
+      noteAbort: on('abort', (_context, { reason }) => ({
+        changes: { aborted: reason, closing: { code: closeCodes.aborted, reason: 'the peer aborted' } },
+        effects: [],
+      })),
+      revoke: on('peer.revoke', revoke),
+      planRetirement: on('peer.retire', (_context, { code, reason }) => ({
+        changes: {},
+        effects: [{ do: 'retire', code, reason }],
+      })),
+      noteRetirement: on('retire.due', (_context, { code, reason }) => closingWith(code, reason)),
+      noteClosing: on('peer.close', (_context, { code, reason }) => closingWith(code, reason)),
+      noteSilence: take(() => closingWith(closeCodes.protocolError, 'no hello in time')),
+      noteUnexpected: take((_context, { type }) =>
+        closingWith(closeCodes.protocolError, `${type} before hello`),
+      ),
+      noteMalformed: on('wire.malformed', (_context, { detail }) =>
+        closingWith(closeCodes.protocolError, detail),
+      ),
+      askToClose: take(({ closing }) => ({
+        changes: {},
+        effects: [{ do: 'say', event: { type: 'wire.close', ...closing } }],
+      })),
+      noteEnd: on('wire.closed', noteEnd),
+      reportClosed: take(reportClosed),
+    },
+  })
+  .createMachine({
+    id: 'peer',
+    context: ({ input }) => initialPeerContext(input),
+    invoke: { src: 'wire', id: 'wire', input: ({ context }) => ({ linkId: context.linkId }) },
+    initial: 'greeting',
+    on: {
+      'peer.say': { actions: 'say' },
+      'wire.closed': { target: '.closed', actions: 'noteEnd' },
+      'wire.malformed': { target: '.closing', actions: 'noteMalformed' },
+      'peer.close': { target: '.closing', actions: 'noteClosing' },
+      'peer.revoke': { target: '.closing', actions: 'revoke' },
+      'peer.retire': { actions: 'planRetirement' },
+      'retire.due': { target: '.closing', actions: 'noteRetirement' },
+    },
+    states: {
+      greeting: {
+        after: { helloTimeout: { target: 'closing', actions: 'noteSilence' } },
+        on: {
+          hello: [
+            { guard: 'helloIsRefused', target: 'closing', actions: 'refuseHello' },
+            { target: 'linked', actions: 'greet' },
+          ],
+          abort: { target: 'closing', actions: 'noteAbort' },
+          version: { target: 'closing', actions: 'noteUnexpected' },
+          'patch.unreadable': { target: 'closing', actions: 'noteUnexpected' },
+          peers: { target: 'closing', actions: 'noteUnexpected' },
+        },
+      },
+      linked: {
+        on: {
+          hello: [
+            { guard: 'helloIsRefused', target: 'closing', actions: 'refuseHello' },
+            { actions: 'hearAnnouncement' },
+          ],
+          version: { actions: 'submitCandidate' },
+          'patch.unreadable': { actions: 'askForWhole' },
+          peers: { actions: 'reportHints' },
+          abort: [
+            // The peer parked our payload. The link stays, and later payloads are sent as usual.
+            { guard: 'abortIsAdvice' },
+            { target: 'closing', actions: 'noteAbort' },
+          ],
+          'candidate.judged': [
+            { guard: 'candidateIsRefused', target: 'closing', actions: 'refuseCandidate' },
+            { actions: 'hearVerdict' },
+          ],
+          'peer.introduce': { actions: 'introduce' },
+        },
+      },
+      closing: {
+        entry: 'askToClose',
+        after: { closeTimeout: 'closed' },
+        on: {
+          // The peer's abort may arrive after we started to close the link.
+          abort: { actions: 'noteAbort' },
+          'peer.say': {},
+          'wire.malformed': {},
+          'peer.close': {},
+          'peer.revoke': {},
+          'peer.retire': {},
+          'retire.due': {},
+        },
+      },
+      closed: { type: 'final', entry: 'reportClosed' },
+    },
+  });

@@ -1,0 +1,145 @@
+/**
+ * The steps of a peer actor: for each event a pure function from the context and the event to changes of the context
+ * and effects. The statechart decides when a step applies. The tree decides about payloads.
+ */
+import {
+  abortReasonText,
+  closeCodes,
+  type HelloVerdict,
+  judgeHello,
+  nilUuid,
+  protocolVersion,
+  revokedReason,
+} from '../../src/protocol/index.ts';
+import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+import { nothing, type PeerContext, type PeerEffect, type PeerStep } from './peer-context.ts';
+import type {
+  CandidateJudged,
+  HelloEvent,
+  PeerClosed,
+  PeerRevoke,
+  VersionEvent,
+  WireClosed,
+} from './peer-events.ts';
+
+/** Judges a hello by what this node expects, and by what the peer said before. */
+export function judgeTheirHello(context: PeerContext, hello: HelloMessage): HelloVerdict {
+  const { ownFingerprint, fingerprint, leaderFingerprint, hello: earlier } = context;
+  const groveId = context.groveId ?? groveOf(earlier);
+  const ours = { fingerprint: ownFingerprint, protocolVersion, leaderFingerprint, groveId };
+  return judgeHello(ours, fingerprint, hello, earlier ?? undefined);
+}
+
+/** A peer that joins names no grove. */
+function groveOf(hello: HelloMessage | null): string | null {
+  return hello === null || hello.grove_id === nilUuid ? null : hello.grove_id;
+}
+
+/** Refuses a hello: sends an `abort` if there is a reason for it, and closes the link. */
+export function refuseHello(context: PeerContext, hello: HelloEvent): PeerStep {
+  const verdict = judgeTheirHello(context, hello);
+  switch (verdict.kind) {
+    case 'abort':
+      return abort(verdict.reason, abortReasonText(verdict.reason));
+    case 'protocol-error':
+      return closingWith(closeCodes.protocolError, verdict.detail);
+    default:
+      return refuseOurselves(context, hello);
+  }
+}
+
+// g[impl gossip.clone]
+/** The peer has this node's key: the node dialled itself, or a second process uses the key. */
+function refuseOurselves({ linkId, fingerprint, boot }: PeerContext, { nonce, at }: HelloEvent): PeerStep {
+  const { changes } = closingWith(closeCodes.duplicate, 'this is the node itself');
+  if (nonce === boot) return { changes, effects: [] };
+  return { changes, effects: [{ do: 'tell', event: { type: 'peer.cloned', linkId, fingerprint, at } }] };
+}
+
+/** The first hello completes the greeting. */
+export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: HelloEvent): PeerStep {
+  const { nonce: boot, our_seq: seq, line, recovering } = hello;
+  const claimed = { seq, ...(line === undefined ? {} : { line }), ...(recovering ? { recovering } : {}) };
+  return {
+    changes: { hello },
+    effects: [
+      // A joining node has no use for addresses before the payload that makes it a member.
+      { do: 'tree', event: { type: 'link.greeted', linkId, hello } },
+      { do: 'tell', event: { type: 'peer.greeted', linkId, fingerprint, boot, ...claimed, at } },
+    ],
+  };
+}
+
+/** A later hello: the payload that the peer holds now, and the push mode it wants. */
+export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): PeerStep {
+  return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
+}
+
+/** A restarted tree does not know the open links, so the peer's last hello is sent to it. */
+export function introduce({ linkId, hello }: PeerContext): PeerStep {
+  if (hello === null) return nothing;
+  return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.greeted', linkId, hello } }] };
+}
+
+export function submitCandidate(context: PeerContext, message: VersionEvent): PeerStep {
+  const { linkId, fingerprint, hello, joins } = context;
+  const boot = hello?.nonce ?? null;
+  const candidate: PeerEffect = {
+    do: 'applier',
+    event: { type: 'candidate', linkId, fingerprint, boot, message },
+  };
+  if (!joins) return { changes: {}, effects: [candidate] };
+  // g[impl membership.join-silent]
+  const answered: PeerEffect = { do: 'tell', event: { type: 'peer.answered', linkId } };
+  return { changes: { joins: false }, effects: [answered, candidate] };
+}
+
+// g[impl gossip.advice]
+/** What became of the payload this link brought: one that is dated in the future is answered, and the link stays. */
+export function hearVerdict(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
+  if (outcome.kind !== 'parked' || outcome.why !== 'created_in_future') return nothing;
+  const reason = { other: 'created_in_future' };
+  return { changes: {}, effects: [{ do: 'say', event: { type: 'abort', reason } }] };
+}
+
+/** What we were sent is refused for good: the peer is told, and the link ends. */
+export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
+  return outcome.kind === 'refused' ? abort(outcome.reason, outcome.detail) : nothing;
+}
+
+/**
+ * Closes the link of a removed member. The tree has already sent the payload that removes it, if the peer could
+ * verify it.
+ */
+export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep {
+  return closingWith(closeCodes.revoked, revokedReason(version.seq));
+}
+
+/** Abort reasons after which the link stays, because the peer only postpones a payload. */
+export function isAdvice(reason: AbortReason): boolean {
+  return typeof reason === 'object' && reason.other === 'created_in_future';
+}
+
+export function noteEnd(_context: PeerContext, { by, code, reason, at }: WireClosed): PeerStep {
+  return { changes: { end: { by, code, reason, at } }, effects: [] };
+}
+
+export function reportClosed(context: PeerContext): PeerStep {
+  const { linkId, fingerprint, aborted, closing } = context;
+  const end = context.end ?? { by: 'us' as const, ...closing, at: null };
+  const greeted = context.hello !== null;
+  const event: PeerClosed = { type: 'peer.closed', linkId, fingerprint, greeted, aborted, ...end };
+  return { changes: {}, effects: [{ do: 'tell', event }] };
+}
+
+export function closingWith(code: number, reason: string): PeerStep {
+  return { changes: { closing: { code, reason } }, effects: [] };
+}
+
+// g[impl gossip.abort]
+function abort(reason: AbortReason, detail: string): PeerStep {
+  return {
+    changes: { aborted: reason, closing: { code: closeCodes.aborted, reason: detail } },
+    effects: [{ do: 'say', event: { type: 'abort', reason } }],
+  };
+}

@@ -1,0 +1,682 @@
+/**
+ * The supervisor: the states of a node's life in its grove. It spawns the other actors, restarts failed ones, and
+ * routes events between them.
+ */
+
+import { enqueueActions, setup } from 'xstate';
+import { closeCodes } from '../../src/protocol/index.ts';
+import { applierName, peerName, reportsName, treeName } from '../actor-of-node.ts';
+import { applierMachine } from '../applier/applier-machine.ts';
+import { actuatorMachine } from '../apps/actuator-machine.ts';
+import { expectType, hasChanges } from '../changes.ts';
+import { supervisorDelays } from '../delays.ts';
+import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
+import type { BookSave } from '../dial/dial-events.ts';
+import { dialMachine } from '../dial/dial-machine.ts';
+import type { LinkReject, TrustSet } from '../events.ts';
+import { peerMachine } from '../peer/peer-machine.ts';
+import { publisherMachine } from '../publisher-machine.ts';
+import { reportsMachine } from '../reports-machine.ts';
+import { treeMachine } from '../tree-machine.ts';
+import { unprovidedActor } from '../unprovided.ts';
+import {
+  initialContext,
+  inSequence,
+  nothing,
+  type SupervisorContext,
+  type SupervisorEmitted,
+  type SupervisorEvent,
+  type SupervisorInput,
+  type SupervisorStep,
+} from './supervisor-context.ts';
+import * as joins from './supervisor-join.ts';
+import * as links from './supervisor-links.ts';
+import * as payloads from './supervisor-payloads.ts';
+import * as requests from './supervisor-requests.ts';
+import * as services from './supervisor-services.ts';
+
+export const base = setup({
+  types: {
+    input: {} as SupervisorInput,
+    context: {} as SupervisorContext,
+    events: {} as SupervisorEvent,
+    emitted: {} as SupervisorEmitted,
+  },
+  actors: {
+    endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
+    bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
+    departGrove: unprovidedActor<Record<never, never>>('departGrove'),
+    applier: applierMachine,
+    tree: treeMachine,
+    reports: reportsMachine,
+    dialLoop: dialMachine,
+    dialAttempt: dialAttemptMachine,
+    publisher: publisherMachine,
+    paramActuator: actuatorMachine,
+    peer: peerMachine,
+  },
+  guards: {
+    /** Removed from a grove whose leader can change: it may have been a thief. */
+    hasCompanions: ({ context }) => context.companions.length > 0,
+    isRevoked: ({ context }) => context.standing !== null && context.revoked,
+    leads: ({ context }) => context.standing?.role === 'leader',
+    follows: ({ context }) => context.standing?.role === 'follower',
+    appliesAsLeader: ({ event }) => event.type === 'payload.applied' && event.standing.role === 'leader',
+    /** The payload in force makes another node the leader than before. */
+    endsTerm: ({ event }) => event.type === 'payload.applied' && event.standing.role === 'follower',
+    takesOver: ({ event }) => event.type === 'publish' && event.change.kind === 'take-over',
+    isNext: ({ context }) => requests.isNext(context.standing, context.input.ownFingerprint),
+    becomesNext: ({ context, event }) =>
+      event.type === 'payload.applied' && requests.isNext(event.standing, context.input.ownFingerprint),
+    removesUs: ({ event }) =>
+      event.type === 'payload.applied' && event.revokesUs && event.standing.succession !== undefined,
+    revokesUs: ({ event }) => event.type === 'payload.applied' && event.revokesUs,
+    isSuspected: ({ context }) => links.isSuspected(context),
+    isUnsuspected: ({ context }) => !links.isSuspected(context),
+    leavesUnforced: ({ context, event }) =>
+      event.type === 'leave' && !event.force && context.standing?.role === 'leader',
+    joinsOwnGrove: ({ context, event }) => event.type === 'join' && joins.isOwnGrove(context, event),
+    connected: ({ event }) => joinOutput(event)?.outcome === 'connected',
+    // g[impl membership.withdraw-join]
+    withdrawsJoin: ({ context, event }) =>
+      event.type === 'request.withdraw' && event.requestId === context.join?.requestId,
+    closedElsewhere: ({ context, event }) =>
+      event.type === 'peer.closed' && !joins.isJoinLink(context, event),
+    answersJoin: ({ context, event }) => event.type === 'peer.answered' && joins.isJoinLink(context, event),
+    comesTooEarly: ({ context, event }) => joins.comesTooEarly(joinAfter(context, event)),
+    leavesTargets: ({ context, event }) => joins.hasTargets(joinAfter(context, event)),
+    accepts: ({ context }) => context.accepting !== null,
+    failsTooOften: ({ context, event }) => isBroken(event) && services.failsTooOften(context, event.actorId),
+    linksFailTooOften: ({ context, event }) =>
+      (event.type === 'link.accepted' || event.type === 'link.dialled') &&
+      services.linksFailTooOften(context, event.fingerprint),
+    hasNoLinks: ({ context }) => Object.keys(context.links).length === 0,
+  },
+  actions: {
+    refuse: enqueueActions(({ context, event, enqueue }, { why }: { readonly why: requests.Unfitting }) => {
+      if (!requests.isRequest(event)) return;
+      for (const answer of requests.refuseRequest(context, event, why)) enqueue.emit(answer);
+    }),
+  },
+  delays: supervisorDelays,
+});
+
+/** A payload that removes this node. In a grove with standbys a thief of the leader's key may have published it. */
+const removals = [
+  { guard: 'removesUs', target: '#supervisor.removed', actions: ['takeApplied', 'actuate'] },
+  { guard: 'revokesUs', target: '#supervisor.revoked', actions: ['takeApplied', 'actuate'] },
+] as const;
+
+/** Events about links, which a member handles in all of its states. */
+const linkEvents = {
+  'link.accepted': [{ guard: 'linksFailTooOften', actions: 'turnAwayFailing' }, { actions: 'greetPeer' }],
+  'link.dialled': [{ guard: 'linksFailTooOften', actions: 'turnAwayFailing' }, { actions: 'greetPeer' }],
+  'link.retire': { actions: 'offerSurplus' },
+  'peer.greeted': {
+    actions: ['noteGreeted', 'judgeBoots', 'settleDuplicates', 'welcomePeer'],
+  },
+  'peer.cloned': { actions: 'noteConflict' },
+  'peer.hints': { actions: 'passHints' },
+  'world.changed': { actions: 'passWorldChange' },
+} as const;
+
+export const supervisorMachine = base
+  .extend({
+    actions: {
+      startServices: take(services.startServices),
+      startPublisher: take(services.startPublisher),
+      startLeading: on('payload.applied', services.startLeading),
+      stopPublisher: take(services.stopPublisher),
+      replaceChild: take((context, event) =>
+        isBroken(event) ? services.replaceChild(context, event.actorId) : nothing,
+      ),
+      noteFailure: take((context, event) =>
+        isBroken(event) ? services.noteFailure(context, event.actorId, event.error) : nothing,
+      ),
+      forgiveRestart: take(services.forgiveRestart),
+      forgiveLink: on('link.forgiven', (context, { fingerprint }) =>
+        services.forgiveLink(context, fingerprint),
+      ),
+      turnAwayFailing: take((context, event) =>
+        event.type === 'link.accepted' || event.type === 'link.dialled'
+          ? services.turnAwayFailing(context, event)
+          : nothing,
+      ),
+
+      greetPeer: take((context, event) =>
+        event.type === 'link.accepted' || event.type === 'link.dialled'
+          ? links.greetPeer(context, event)
+          : nothing,
+      ),
+      turnAway: take((context, event) =>
+        event.type === 'link.accepted' || event.type === 'link.dialled'
+          ? links.turnAway(context, event)
+          : nothing,
+      ),
+      noteGreeted: on('peer.greeted', links.noteGreeted),
+      noteConflict: on('peer.cloned', links.noteConflict),
+      judgeBoots: on('peer.greeted', links.judgeBoots),
+      settleDuplicates: on('peer.greeted', links.settleDuplicates),
+      welcomePeer: on('peer.greeted', links.welcomePeer),
+      forgetLink: on('peer.closed', links.forgetLink),
+      hearRevocation: on('peer.closed', links.hearRevocation),
+      suspectRevocation: take((context) => links.suspect(context, true)),
+      clearSuspicion: take((context) => links.suspect(context, false)),
+      offerSurplus: on('link.retire', links.offerSurplus),
+      passHints: on('peer.hints', links.passHints),
+      passWorldChange: on('world.changed', links.passWorldChange),
+      tellPeers: on('peers.changed', links.tellPeers),
+      saveBook: on('book.save', links.saveBook),
+      learnAddresses: take((context, event) =>
+        event.type === 'join' || event.type === 'addresses.learn'
+          ? joins.learnAddresses(context, event)
+          : nothing,
+      ),
+      trustNobody: take(links.trustNobody),
+      trustLeader: take(links.trustLeader),
+      trustCompanions: take(links.trustCompanions),
+      askCompanions: take(links.askCompanions),
+      receiveNobody: take(links.receiveNobody),
+      closeRevoked: take((context) => links.closeLinks(context, closeCodes.ok, 'this node was revoked')),
+      closeLeaving: take((context) => links.closeLinks(context, closeCodes.ok, 'this node leaves the grove')),
+      closeStopping: take(links.closeForGood),
+      restDialling: take(links.restDialling),
+      dialLeader: take(links.dialLeader),
+      // Clears the applier's queue. Payloads for the former member would find no receiver and block later ones.
+      restApplier: take(links.restApplier),
+      /** Retries a takeover that failed or that a restart interrupted. */
+      retryTakeOver: base.enqueueActions(({ context, enqueue }) => {
+        if (!requests.isNext(context.standing, context.input.ownFingerprint)) return;
+        enqueue.raise({ type: 'take-over.due' }, { delay: 'takeOverRetry' });
+      }),
+      // Behind what the dial loop says to the flush in our mailbox: a final state would drop it.
+      awaitFlushed: base.sendTo(({ self }) => self, { type: 'book.flushed' }),
+      flushBook: take(() => ({ changes: {}, effects: [{ do: 'dialLoop', event: { type: 'book.flush' } }] })),
+
+      passVerdict: on('candidate.judged', payloads.passVerdict),
+      reportReceived: on('payload.received', payloads.reportReceived),
+      takeApplied: on('payload.applied', payloads.takeApplied),
+      followApplied: on('payload.applied', (context, event) =>
+        inSequence(
+          payloads.takeApplied(context, event),
+          payloads.reportRecovered(context, event),
+          requests.actuate(event),
+        ),
+      ),
+      takePublished: on('payload.published', payloads.takePublished),
+      followPublished: on('payload.published', (context, event) =>
+        inSequence(
+          payloads.takePublished(context, event),
+          payloads.settlePublished(context, event),
+          requests.actuate(event),
+        ),
+      ),
+      beginMembership: take(payloads.beginMembership),
+      reportRecovered: on('payload.applied', payloads.reportRecovered),
+      reportRejected: on('payload.rejected', payloads.reportRejected),
+      reportFork: on('fork.detected', payloads.reportFork),
+      noteDegraded: on('store.degraded', payloads.noteDegraded),
+      noteRecovered: on('store.recovered', payloads.noteRecovered),
+      settlePublished: on('payload.published', payloads.settlePublished),
+      settleRefused: on('publish.refused', payloads.settleRefusedPublish),
+      settleUnchanged: on('publish.unchanged', payloads.settleUnchanged),
+
+      passAppRequest: on('app.request', requests.passAppRequest),
+      settleApp: on('app.settled', requests.settleApp),
+      reportApp: on('app.happened', requests.reportApp),
+      refuseApp: on('app.request', requests.refuseApp),
+      actuate: take((_context, event) =>
+        event.type === 'payload.applied' || event.type === 'payload.published'
+          ? requests.actuate(event)
+          : nothing,
+      ),
+
+      foundGrove: on('found', requests.foundGrove),
+      takeOver: on('publish', requests.takeOver),
+      takeHandedOver: take(requests.takeHandedOver),
+      reportFounded: on('payload.published', requests.reportFounded),
+      passPublish: on('publish', requests.passPublish),
+      passWithdrawal: on('request.withdraw', requests.passWithdrawal),
+      acceptJump: on('jump.accept', payloads.acceptJump),
+      settleJump: on('jump.settled', payloads.settleJump),
+      beginJoin: on('join', joins.beginJoin),
+      tryTargets: take(joins.tryTargets),
+      greetInviter: take((context, event) => joins.greetInviter(context, joinOutput(event))),
+      forgetEarlyRefusals: take(joins.forgetEarlyRefusals),
+      noteDialsFailed: take((context, event) => joins.noteDialsFailed(context, joinOutput(event))),
+      noteJoinLinkClosed: on('peer.closed', joins.noteJoinLinkClosed),
+      giveUpInviter: take(joins.giveUpInviter),
+      noteJoinVerdict: on('candidate.judged', joins.noteJoinVerdict),
+      settleJoined: on('payload.applied', joins.settleJoined),
+      giveUpJoin: take((context, event) => joins.giveUpJoin(context, event.type)),
+      noteLeaving: on('leave', requests.noteLeaving),
+      settleLeft: on('grove.departed', requests.settleLeft),
+      settleLeaveFailed: on('depart.failed', (context, { detail }) =>
+        requests.settleLeaveFailed(context, detail),
+      ),
+      settleLeaveBroken: take((context, event) =>
+        isBroken(event) ? requests.settleLeaveFailed(context, services.errorText(event.error)) : nothing,
+      ),
+    },
+  })
+  .createMachine({
+    id: 'supervisor',
+    context: ({ input }) => initialContext(input),
+    entry: 'startServices',
+    initial: 'deciding',
+    on: {
+      'peer.closed': { actions: 'forgetLink' },
+      'link.accepted': { actions: 'turnAway' },
+      'link.dialled': { actions: 'turnAway' },
+      'publish.refused': { actions: 'settleRefused' },
+      'publish.unchanged': { actions: 'settleUnchanged' },
+      'candidate.judged': { actions: 'passVerdict' },
+      'payload.received': { actions: 'reportReceived' },
+      publish: { actions: refuse('outside') },
+      leave: { actions: refuse('outside') },
+      'jump.accept': { actions: refuse('outside') },
+      'jump.settled': { actions: 'settleJump' },
+      found: { actions: refuse('member') },
+      join: { actions: refuse('member') },
+      'addresses.learn': { actions: refuse('outside') },
+      'store.degraded': { actions: 'noteDegraded' },
+      'store.recovered': { actions: 'noteRecovered' },
+      'peers.changed': { actions: 'tellPeers' },
+      'book.save': { actions: 'saveBook' },
+      'app.request': { actions: 'passAppRequest' },
+      'app.settled': { actions: 'settleApp' },
+      'app.happened': { actions: 'reportApp' },
+      'restart.forgiven': { actions: 'forgiveRestart' },
+      'link.forgiven': { actions: 'forgiveLink' },
+      'xstate.error.actor.*': [
+        { guard: 'failsTooOften', target: '.failed', actions: 'noteFailure' },
+        { actions: 'replaceChild' },
+      ],
+      shutdown: '.stopping',
+    },
+    states: {
+      deciding: {
+        always: [
+          { guard: 'hasCompanions', target: 'removed' },
+          { guard: 'isRevoked', target: 'revoked' },
+          { guard: 'leads', target: 'member.leading', actions: ['startPublisher', 'beginMembership'] },
+          { guard: 'follows', target: 'member.following', actions: ['beginMembership', 'retryTakeOver'] },
+          { target: 'outside' },
+        ],
+      },
+      outside: {
+        on: {
+          found: { target: 'founding', actions: 'foundGrove' },
+          join: { target: 'joining', actions: 'beginJoin' },
+          'world.changed': { actions: 'passWorldChange' },
+        },
+      },
+      founding: {
+        on: {
+          'payload.published': {
+            target: 'member.leading',
+            actions: ['takePublished', 'reportFounded', 'settlePublished'],
+          },
+          'publish.refused': { target: 'outside', actions: ['settleRefused', 'stopPublisher'] },
+          // Who fails with it is replaced like everywhere.
+          'xstate.error.actor.publisher': [
+            { guard: 'failsTooOften', target: 'failed', actions: ['noteFailure', 'stopPublisher'] },
+            { target: 'outside', actions: ['replaceChild', 'stopPublisher'] },
+          ],
+          found: { actions: refuse('busy') },
+          join: { actions: refuse('busy') },
+        },
+      },
+      joining: {
+        initial: 'trying',
+        after: { joinTimeout: { target: 'outside', actions: 'giveUpJoin' } },
+        on: {
+          'xstate.done.actor.join.*': [
+            { guard: 'connected', target: '.awaiting', actions: 'greetInviter' },
+            { guard: 'comesTooEarly', target: '.waiting', actions: 'noteDialsFailed' },
+            { target: 'outside', actions: ['noteDialsFailed', 'giveUpJoin'] },
+          ],
+          'peer.closed': [
+            { guard: 'closedElsewhere', actions: 'forgetLink' },
+            { guard: 'leavesTargets', target: '.trying', actions: ['noteJoinLinkClosed', 'forgetLink'] },
+            { guard: 'comesTooEarly', target: '.waiting', actions: ['noteJoinLinkClosed', 'forgetLink'] },
+            { target: 'outside', actions: ['noteJoinLinkClosed', 'forgetLink', 'giveUpJoin'] },
+          ],
+          'request.withdraw': { guard: 'withdrawsJoin', target: 'outside', actions: 'giveUpJoin' },
+          'peer.greeted': { actions: 'noteGreeted' },
+          'world.changed': { actions: 'passWorldChange' },
+          'peer.answered': { guard: 'answersJoin', target: '.answered' },
+          'candidate.judged': { actions: ['noteJoinVerdict', 'passVerdict'] },
+          'payload.rejected': { actions: 'reportRejected' },
+          // A leader that lost its disk joins its own grove, and leads again.
+          'payload.applied': [
+            {
+              guard: 'appliesAsLeader',
+              target: 'member.leading',
+              actions: ['startLeading', 'takeApplied', 'settleJoined', 'reportRecovered', 'actuate'],
+            },
+            { target: 'member.following', actions: ['takeApplied', 'settleJoined', 'actuate'] },
+          ],
+          found: { actions: refuse('busy') },
+          join: { actions: refuse('busy') },
+        },
+        states: {
+          trying: { entry: 'tryTargets' },
+          // g[impl membership.join-silent]
+          awaiting: { after: { joinAnswerTimeout: { actions: 'giveUpInviter' } } },
+          // No time-out here: verifying and storing a payload may take long on a slow machine.
+          answered: {},
+          // g[impl membership.join-early]
+          waiting: { after: { joinRetryDelay: { target: 'trying', actions: 'forgetEarlyRefusals' } } },
+        },
+      },
+      member: {
+        initial: 'following',
+        on: {
+          ...linkEvents,
+          'payload.rejected': { actions: 'reportRejected' },
+          'payload.applied': [...removals, { actions: 'followApplied' }],
+          'fork.detected': { actions: 'reportFork' },
+          join: [{ guard: 'joinsOwnGrove', actions: 'learnAddresses' }, { actions: refuse('member') }],
+          'addresses.learn': { actions: 'learnAddresses' },
+          'jump.accept': [{ guard: 'accepts', actions: refuse('accepting') }, { actions: 'acceptJump' }],
+          leave: [
+            { guard: 'leavesUnforced', actions: refuse('leader') },
+            { target: 'leaving', actions: 'noteLeaving' },
+          ],
+        },
+        states: {
+          leading: {
+            exit: 'stopPublisher',
+            on: {
+              // g[impl terms.replaced]
+              'payload.applied': [
+                ...removals,
+                { guard: 'endsTerm', target: 'following', actions: 'followApplied' },
+                { actions: 'followApplied' },
+              ],
+              publish: { actions: 'passPublish' },
+              'request.withdraw': { actions: 'passWithdrawal' },
+              'payload.published': { actions: 'followPublished' },
+            },
+          },
+          // The publisher stops when its term ends or when the takeover failed.
+          takingOver: {
+            on: {
+              publish: { actions: refuse('busy') },
+              leave: { actions: refuse('busy') },
+              'payload.applied': [
+                {
+                  guard: 'removesUs',
+                  target: '#supervisor.removed',
+                  actions: ['takeApplied', 'actuate', 'stopPublisher'],
+                },
+                {
+                  guard: 'revokesUs',
+                  target: '#supervisor.revoked',
+                  actions: ['takeApplied', 'actuate', 'stopPublisher'],
+                },
+                { actions: 'followApplied' },
+              ],
+              'payload.published': {
+                target: 'leading',
+                actions: ['takePublished', 'settlePublished', 'actuate'],
+              },
+              'publish.refused': [
+                {
+                  guard: 'hasCompanions',
+                  target: '#supervisor.removed',
+                  actions: ['settleRefused', 'stopPublisher'],
+                },
+                { target: 'following', actions: ['settleRefused', 'stopPublisher', 'retryTakeOver'] },
+              ],
+              'publish.unchanged': { target: 'following', actions: ['settleUnchanged', 'stopPublisher'] },
+              'xstate.error.actor.publisher': [
+                {
+                  guard: 'failsTooOften',
+                  target: '#supervisor.failed',
+                  actions: ['noteFailure', 'stopPublisher'],
+                },
+                { target: 'following', actions: ['replaceChild', 'stopPublisher'] },
+              ],
+            },
+          },
+          following: {
+            initial: 'trusted',
+            on: {
+              'take-over.due': { guard: 'isNext', target: 'takingOver', actions: 'takeHandedOver' },
+              publish: [
+                { guard: 'takesOver', target: 'takingOver', actions: 'takeOver' },
+                { actions: refuse('follower') },
+              ],
+              'payload.applied': [
+                ...removals,
+                // The node received a payload that only its own key could sign.
+                {
+                  guard: 'appliesAsLeader',
+                  target: 'leading',
+                  actions: ['followApplied', 'startLeading'],
+                },
+                {
+                  guard: 'becomesNext',
+                  target: 'takingOver',
+                  actions: ['followApplied', 'takeHandedOver'],
+                },
+                { actions: 'followApplied' },
+              ],
+              'peer.closed': { actions: ['hearRevocation', 'forgetLink'] },
+            },
+            states: {
+              trusted: { always: { guard: 'isSuspected', target: 'suspectedRevoked' } },
+              // g[impl membership.suspected]
+              suspectedRevoked: {
+                entry: 'suspectRevocation',
+                always: { guard: 'isUnsuspected', target: 'trusted', actions: 'clearSuspicion' },
+              },
+            },
+          },
+        },
+      },
+      // g[impl membership.revoked]
+      revoked: {
+        entry: ['closeRevoked', 'trustLeader', 'dialLeader', 'restApplier'],
+        on: {
+          ...linkEvents,
+          // g[impl membership.return]
+          'payload.applied': [
+            { guard: 'revokesUs', actions: ['takeApplied', 'actuate'] },
+            { target: 'deciding', actions: 'followApplied' },
+          ],
+          leave: { target: 'leaving', actions: 'noteLeaving' },
+          publish: { actions: refuse('revoked') },
+          'jump.accept': { actions: refuse('revoked') },
+          'addresses.learn': { actions: refuse('revoked') },
+          'world.changed': { actions: 'passWorldChange' },
+        },
+      },
+      // g[impl terms.removed]
+      removed: {
+        entry: ['closeRevoked', 'trustCompanions', 'askCompanions'],
+        exit: 'clearSuspicion',
+        on: {
+          ...linkEvents,
+          leave: { target: 'leaving', actions: 'noteLeaving' },
+          publish: [
+            { guard: 'takesOver', target: 'member.takingOver', actions: 'takeOver' },
+            { actions: refuse('revoked') },
+          ],
+          'addresses.learn': { actions: refuse('revoked') },
+          'jump.accept': { actions: refuse('revoked') },
+          'payload.rejected': { actions: 'reportRejected' },
+          'payload.applied': [
+            { guard: 'revokesUs', actions: 'takeApplied' },
+            {
+              guard: 'appliesAsLeader',
+              target: 'member.leading',
+              actions: ['followApplied', 'startLeading'],
+            },
+            { target: 'member.following', actions: 'followApplied' },
+          ],
+        },
+      },
+      // g[impl membership.leave-failed]
+      // The membership is first ended in the store. If that fails, the node stays a member.
+      leaving: {
+        invoke: { src: 'departGrove', id: 'departGrove', input: {} },
+        on: {
+          ...linkEvents,
+          'payload.applied': { actions: ['takeApplied', 'actuate'] },
+          'grove.departed': {
+            target: 'outside',
+            actions: ['closeLeaving', 'trustNobody', 'settleLeft', 'clearSuspicion'],
+          },
+          'depart.failed': { target: 'deciding', actions: 'settleLeaveFailed' },
+          'xstate.error.actor.departGrove': { target: 'deciding', actions: 'settleLeaveBroken' },
+          leave: { actions: refuse('busy') },
+          publish: { actions: refuse('busy') },
+          'jump.accept': { actions: refuse('busy') },
+          'addresses.learn': { actions: refuse('busy') },
+        },
+      },
+      // g[impl membership.stop]
+      stopping: {
+        entry: ['flushBook', 'closeStopping', 'receiveNobody', 'restDialling', 'awaitFlushed'],
+        initial: 'flushing',
+        after: { shutdownTimeout: 'stopped' },
+        states: {
+          flushing: { on: { 'book.flushed': 'closing' } },
+          closing: { always: { guard: 'hasNoLinks', target: '#supervisor.stopped' } },
+        },
+        on: {
+          shutdown: {},
+          // A stopping node does not replace failed actors.
+          'xstate.error.actor.*': {},
+          'app.request': { actions: 'refuseApp' },
+          publish: { actions: refuse('stopping') },
+          found: { actions: refuse('stopping') },
+          join: { actions: refuse('stopping') },
+          leave: { actions: refuse('stopping') },
+          'jump.accept': { actions: refuse('stopping') },
+          'addresses.learn': { actions: refuse('stopping') },
+        },
+      },
+      failed: {
+        entry: ['closeStopping', 'receiveNobody', 'restDialling'],
+        on: {
+          'xstate.error.actor.*': {},
+          'app.request': { actions: 'refuseApp' },
+          publish: { actions: refuse('failed') },
+          found: { actions: refuse('failed') },
+          join: { actions: refuse('failed') },
+          leave: { actions: refuse('failed') },
+          'jump.accept': { actions: refuse('failed') },
+          'addresses.learn': { actions: refuse('failed') },
+        },
+      },
+      stopped: { type: 'final' },
+    },
+  });
+
+/** An action that takes one step and carries its effects out. */
+export function take(decide: (context: SupervisorContext, event: SupervisorEvent) => SupervisorStep) {
+  return base.enqueueActions(({ context, event, enqueue }) => {
+    const { changes, effects } = decide(context, event);
+    if (hasChanges(changes)) enqueue.assign(changes);
+    // Effects see the context after the step.
+    const { links: linked = context.links, publishes = context.publishes } = changes;
+    const after = () => ({ ...context, ...changes });
+    for (const effect of effects) {
+      switch (effect.do) {
+        case 'peer':
+          // Skip closed links: XState throws on unknown targets.
+          if (linked[effect.linkId] === undefined) break;
+          enqueue.sendTo(peerName(effect.linkId), effect.event);
+          break;
+        case 'spawn-peer':
+          enqueue.spawnChild('peer', { ...named(peerName(effect.input.linkId)), input: effect.input });
+          break;
+        case 'spawn-join':
+          enqueue.spawnChild('dialAttempt', { id: effect.input.attempt, input: effect.input });
+          break;
+        case 'spawn-service':
+          switch (effect.name) {
+            case 'applier':
+              enqueue.spawnChild('applier', { ...named(applierName), input: services.applierInput(after()) });
+              break;
+            case 'tree':
+              enqueue.spawnChild('tree', { ...named(treeName), input: services.treeInput(after()) });
+              break;
+            case 'reports':
+              enqueue.spawnChild('reports', { ...named(reportsName), input: services.reportsInput(after()) });
+              break;
+            case 'dialLoop':
+              enqueue.spawnChild('dialLoop', { id: effect.name, input: services.dialInput(after()) });
+              break;
+            case 'publisher':
+              enqueue.spawnChild('publisher', { id: effect.name, input: services.publisherInput(after()) });
+              break;
+            default:
+              enqueue.spawnChild(effect.name, { id: effect.name, input: {} });
+          }
+          break;
+        case 'stop':
+          enqueue.stopChild(effect.id);
+          break;
+        case 'forgive-later':
+          enqueue.raise(
+            effect.fingerprint === undefined
+              ? { type: 'restart.forgiven' }
+              : { type: 'link.forgiven', fingerprint: effect.fingerprint },
+            { delay: 'restartForgiven' },
+          );
+          break;
+        case 'emit':
+          enqueue.emit(effect.event);
+          break;
+        case 'publisher':
+          if (publishes) enqueue.sendTo(effect.do, effect.event);
+          break;
+        default:
+          // Every other effect names the child it is for.
+          enqueue.sendTo(effect.do, effect.event);
+      }
+    }
+  });
+}
+
+/** Others find the actor by the name its parent knows it by. */
+function named<Name extends string>(name: Name): { readonly id: Name; readonly systemId: Name } {
+  return { id: name, systemId: name };
+}
+
+/** An action for one type of event. */
+function on<Type extends SupervisorEvent['type']>(
+  type: Type,
+  decide: (context: SupervisorContext, event: Extract<SupervisorEvent, { type: Type }>) => SupervisorStep,
+) {
+  return take((context, event) => decide(context, expectType(event, type)));
+}
+
+/** The action of a state that refuses a request. */
+function refuse<Why extends requests.Unfitting>(why: Why) {
+  return { type: 'refuse', params: { why } } as const;
+}
+
+function isBroken(
+  event: SupervisorEvent,
+): event is Extract<SupervisorEvent, { type: `xstate.error.actor.${string}` }> {
+  return event.type.startsWith('xstate.error.actor.');
+}
+
+function joinOutput(event: SupervisorEvent): DialAttemptOutput | null {
+  return 'output' in event && event.type.startsWith('xstate.done.actor.join.') ? event.output : null;
+}
+
+/** The context with the failure of the current event added to the join. */
+function joinAfter(context: SupervisorContext, event: SupervisorEvent): SupervisorContext {
+  const { changes } =
+    event.type === 'peer.closed'
+      ? joins.noteJoinLinkClosed(context, event)
+      : joins.noteDialsFailed(context, joinOutput(event));
+  return { ...context, ...changes };
+}

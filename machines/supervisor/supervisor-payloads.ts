@@ -1,0 +1,342 @@
+/**
+ * The supervisor and payloads: what follows from a new current payload, and which events operators receive about it.
+ */
+import { abortReasonText, type PayloadVerified, refusedPayloadMs } from '../../src/protocol/index.ts';
+import type { RequestActor } from '../../src/protocol/types.ts';
+import type {
+  ForkDetected,
+  JumpAccept,
+  JumpSettled,
+  PayloadApplied,
+  PayloadPublished,
+  PayloadReceived,
+  PayloadRejected,
+  PublishRefused,
+  PublishUnchanged,
+  Standing,
+  StoreDegraded,
+  TrustSet,
+} from '../events.ts';
+import type { CandidateJudged } from '../peer/peer-events.ts';
+import type { SupervisorToTree } from '../tree-machine.ts';
+import {
+  nothing,
+  type SupervisorContext,
+  type SupervisorEffect,
+  type SupervisorStep,
+  settle,
+} from './supervisor-context.ts';
+import { boundedBook, membershipOf } from './supervisor-links.ts';
+
+/** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
+export function passVerdict(context: SupervisorContext, event: CandidateJudged): SupervisorStep {
+  const { linkId, outcome } = event;
+  if (context.links[linkId] === undefined) return nothing;
+  switch (outcome.kind) {
+    case 'duplicate':
+      return toTree({ type: 'payload.copied', linkId, seq: outcome.seq });
+    case 'forked':
+      return toTree({ type: 'payload.forked', linkId, version: outcome.version });
+    case 'refused':
+    case 'parked':
+      return { changes: {}, effects: [{ do: 'peer', linkId, event }] };
+    default:
+      return nothing;
+  }
+}
+
+function toTree(event: SupervisorToTree): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'tree', event }] };
+}
+
+/** The payload waits for a disk that takes it. */
+export function reportReceived(
+  _context: SupervisorContext,
+  { fingerprint, seq }: PayloadReceived,
+): SupervisorStep {
+  return { changes: {}, effects: [received(fingerprint, seq)] };
+}
+
+function received(peer_fp: string, seq: number): SupervisorEffect {
+  return { do: 'emit', event: { type: 'grove.payload-received', peer_fp, seq } };
+}
+
+/** A payload is in force: links, trust, dial loop and applier follow it. */
+export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
+  const { standing, revokesUs } = event;
+  // g[impl terms.removed]
+  const companions = revokesUs && standing.succession !== undefined ? companionsOf(context) : [];
+  const book = companions.length > 0 ? {} : bookAfter(context, event);
+  const taken = { standing, revoked: revokesUs, companions, ...book };
+  const reports = reportTaken(context, event);
+  if (revokesUs) {
+    const { lineBytes } = standing;
+    const stored: SupervisorEffect = {
+      do: 'tree',
+      event: { type: 'payload.stored', claim: standing, lineBytes },
+    };
+    return { changes: taken, effects: companions.length > 0 ? [...reports, stored] : reports };
+  }
+  // A leader that took its payload back from a member publishes on top of it.
+  const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
+  // Earlier reports of our removal were about an older payload.
+  return {
+    changes: { revocationVoices: [], ...taken },
+    effects: [...reports, ...spread(context, event), toPublisher],
+  };
+}
+
+/** The events for operators about a payload that came from a peer. */
+export function reportTaken(context: SupervisorContext, event: PayloadApplied): readonly SupervisorEffect[] {
+  const receipt = event.isReceipt ? [received(event.fingerprint, event.standing.version.seq)] : [];
+  return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
+}
+
+/** Whom a node that is removed goes on asking for a newer payload. */
+function companionsOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
+  return revoked ? companions : (standing?.members ?? []);
+}
+
+/** The leader's own next payload: stored, so the links may have it. */
+export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
+  const { standing, actor } = event;
+  return {
+    changes: { standing, revoked: false, companions: [], ...bookAfter(context, event) },
+    effects: [
+      { do: 'tree', event: verifiedOfPublished(context, event) },
+      ...spread(context, event),
+      ...fetchBack(context, event),
+      { do: 'applier', event: { type: 'standing.changed', standing } },
+      ...reportApplied(event, actor),
+      ...reportReplaced(context, event),
+    ],
+  };
+}
+
+/** What the tree hears of the leader's own payload. */
+export function verifiedOfPublished(
+  { input }: SupervisorContext,
+  { standing: { version, lineBytes }, patch, membersRemoved, sentOver }: PayloadPublished,
+): PayloadVerified {
+  const offer = { version, lineBytes, patch };
+  return {
+    type: 'payload.verified',
+    linkId: null,
+    fingerprint: input.ownFingerprint,
+    boot: null,
+    offer,
+    membersRemoved,
+    sentOver,
+  };
+}
+
+function bookAfter(
+  { book, standing: before }: SupervisorContext,
+  { standing, membersRemoved }: PayloadApplied | PayloadPublished,
+): Pick<SupervisorContext, 'book'> {
+  const staysAsItIs = before !== null && membersRemoved.length === 0;
+  return { book: staysAsItIs ? book : boundedBook(book, standing) };
+}
+
+// g[impl membership.trust]
+/** Removed members are told first, then the trust gate closes, then the remaining peers learn of the new payload. */
+function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
+  const { standing, membersAdded, membersRemoved } = event;
+  const { version, role, lineBytes } = standing;
+  const stored: SupervisorEffect = {
+    do: 'tree',
+    event: { type: 'payload.stored', claim: standing, lineBytes },
+  };
+  const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
+  const ledBefore = context.standing?.role === 'leader';
+  if (hasSameMembers && ledBefore === (role === 'leader')) return [stored];
+  const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
+  if (hasSameMembers) return [stored, toDialLoop];
+  const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
+  return [
+    // g[impl gossip.revocation]
+    ...out.flatMap(({ linkId }): SupervisorEffect[] => [
+      { do: 'tree', event: { type: 'link.revoked', linkId, version } },
+      { do: 'peer', linkId, event: { type: 'peer.revoke', version } },
+    ]),
+    { do: 'endpoint', event: trustOf(standing) },
+    stored,
+    toDialLoop,
+  ];
+}
+
+// g[impl membership.return]
+/** A member that was removed and is invited again waits up to minutes between its dials, so the leader dials it. */
+function fetchBack({ book }: SupervisorContext, event: PayloadPublished): SupervisorEffect[] {
+  const { membersAdded, standing } = event;
+  const rows = book.filter(({ fingerprint }) => membersAdded.includes(fingerprint));
+  if (rows.length === 0) return [];
+  return [
+    { do: 'dialLoop', event: { ...membershipOf(standing), rows } },
+    { do: 'dialLoop', event: { type: 'addresses.told', rows } },
+  ];
+}
+
+/** Who may open links. Where leaders change, whoever was removed may have been removed by a thief. */
+export function trustOf({ members, version, succession }: Standing): TrustSet {
+  const trust = { type: 'trust.set' as const, members, seq: version.seq };
+  return succession === undefined ? trust : { ...trust, admitsFormer: true };
+}
+
+export function reportApplied(
+  { standing, paramsChanged, membersAdded, membersRemoved }: PayloadApplied | PayloadPublished,
+  actor: RequestActor | null,
+): SupervisorEffect[] {
+  const by = actor === null ? {} : { actor };
+  const { seq } = standing.version;
+  const members_changed = membersAdded.length + membersRemoved.length > 0;
+  return [
+    {
+      do: 'emit',
+      event: { type: 'grove.payload-applied', seq, params_changed: paramsChanged, members_changed, ...by },
+    },
+    ...membersRemoved.map(
+      (fp): SupervisorEffect => ({ do: 'emit', event: { type: 'grove.member-revoked', fp, ...by } }),
+    ),
+  ];
+}
+
+// g[impl terms.replaced]
+function reportReplaced(
+  { standing: before }: SupervisorContext,
+  event: PayloadApplied | PayloadPublished,
+): SupervisorEffect[] {
+  const { leaderFingerprint: leader_fp, version } = event.standing;
+  if (before === null || before.leaderFingerprint === leader_fp) return [];
+  const replaced = { leader_fp, old_leader_fp: before.leaderFingerprint, seq: version.seq };
+  const set_aside = 'setAside' in event ? (event.setAside ?? 0) : 0;
+  return [{ do: 'emit', event: { type: 'grove.leader-replaced', ...replaced, set_aside } }];
+}
+
+/** What a node that starts as a member tells its actors. */
+export function beginMembership({ standing }: SupervisorContext): SupervisorStep {
+  if (standing === null) return nothing;
+  return { changes: {}, effects: [{ do: 'endpoint', event: trustOf(standing) }] };
+}
+
+// g[impl leader.recovery]
+/** A leader that takes a payload from a member was restored from a backup. */
+export function reportRecovered(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
+  if (context.standing?.role !== 'leader' || event.standing.role !== 'leader') return nothing;
+  const { seq } = event.standing.version;
+  return { changes: {}, effects: [{ do: 'emit', event: { type: 'grove.leader-state-recovered', seq } }] };
+}
+
+export function reportRejected(_context: SupervisorContext, event: PayloadRejected): SupervisorStep {
+  const { fingerprint, hash, reason } = event;
+  const effects: SupervisorEffect[] = [
+    {
+      do: 'emit',
+      event: { type: 'grove.payload-rejected', peer_fp: fingerprint, reason: abortReasonText(reason) },
+    },
+  ];
+  // A bad signature says nothing about the payload whose hash was named.
+  if (hash !== '' && reason !== 'signature_invalid') {
+    const forMs = event.setAside ? null : refusedPayloadMs;
+    effects.push({ do: 'tree', event: { type: 'payload.refused', hash, forMs } });
+  }
+  return { changes: {}, effects };
+}
+
+// g[impl gossip.fork]
+/** Every member reports a fork. The leader's next publish resolves the fork. */
+export function reportFork(context: SupervisorContext, event: ForkDetected): SupervisorStep {
+  const { seq, hashes, fingerprint } = event;
+  const effects: SupervisorEffect[] = [
+    { do: 'emit', event: { type: 'grove.fork-detected', seq, hashes, peer_fp: fingerprint } },
+  ];
+  if (context.standing?.role === 'leader') {
+    effects.push({
+      do: 'publisher',
+      event: {
+        type: 'publish',
+        requestId: `fork.${seq}`,
+        change: { kind: 'republish' },
+        expectSeq: null,
+        force: true,
+        actor: { kind: 'node', id: context.input.ownFingerprint, display: 'fork repair' },
+      },
+    });
+  }
+  return { changes: {}, effects };
+}
+
+export function settlePublished(
+  context: SupervisorContext,
+  { requestId, standing }: PayloadPublished,
+): SupervisorStep {
+  const { version, members, groveId, leaderFingerprint } = standing;
+  const value = {
+    grove_id: groveId,
+    seq: version.seq,
+    leader_fp: leaderFingerprint,
+    members_count: members.length,
+  };
+  return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
+}
+
+export function settleRefusedPublish(context: SupervisorContext, event: PublishRefused): SupervisorStep {
+  const { requestId, refusal, actor } = event;
+  const { current_bytes, cap_bytes } = refusal.details ?? {};
+  const size =
+    typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
+  return {
+    changes: answered(context, requestId),
+    effects: [
+      { do: 'emit', event: { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } },
+      settle(requestId, { ok: false, reason: refusal }),
+    ],
+  };
+}
+
+export function settleUnchanged(context: SupervisorContext, { requestId }: PublishUnchanged): SupervisorStep {
+  const value = heldValue(context);
+  return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
+}
+
+/** What a request that leads to the payload in force is answered with. */
+function heldValue({ standing }: SupervisorContext) {
+  return {
+    grove_id: standing?.groveId ?? '',
+    seq: standing?.version.seq ?? 0,
+    leader_fp: standing?.leaderFingerprint ?? '',
+    members_count: standing?.members.length ?? 0,
+  };
+}
+
+export function acceptJump(_context: SupervisorContext, event: JumpAccept): SupervisorStep {
+  return { changes: { accepting: event.requestId }, effects: [{ do: 'applier', event }] };
+}
+
+/**
+ * Answers the operator who accepted a parked payload. If the payload could not be stored at first, the answer was
+ * already sent.
+ */
+export function settleJump(context: SupervisorContext, { requestId, refusal }: JumpSettled): SupervisorStep {
+  if (context.accepting !== requestId) return nothing;
+  const verdict =
+    refusal === null
+      ? { ok: true as const, value: heldValue(context) }
+      : { ok: false as const, reason: refusal };
+  return { changes: { accepting: null }, effects: [settle(requestId, verdict)] };
+}
+
+function answered({ publishing }: SupervisorContext, requestId: string): Partial<SupervisorContext> {
+  return { publishing: publishing.filter((id) => id !== requestId) };
+}
+
+export function noteDegraded(_context: SupervisorContext, { detail }: StoreDegraded): SupervisorStep {
+  return {
+    changes: { degraded: detail },
+    effects: [{ do: 'emit', event: { type: 'grove.store-degraded', detail } }],
+  };
+}
+
+export function noteRecovered(_context: SupervisorContext): SupervisorStep {
+  return { changes: { degraded: null }, effects: [{ do: 'emit', event: { type: 'grove.store-recovered' } }] };
+}

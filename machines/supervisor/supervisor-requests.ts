@@ -1,0 +1,239 @@
+/** The supervisor and its operators: founding, leaving, requests about apps, and every request that a state refuses. */
+import type { Refusal } from '../../src/protocol/types.ts';
+import type { AppHappened, AppRequest, AppSettled } from '../apps/app-events.ts';
+import type {
+  AddressesLearn,
+  Found,
+  JoinRequest,
+  JumpAccept,
+  LeaveRequest,
+  PayloadApplied,
+  PayloadPublished,
+  Publish,
+  RequestWithdraw,
+  Standing,
+} from '../events.ts';
+import {
+  nothing,
+  type SupervisorContext,
+  type SupervisorEffect,
+  type SupervisorEmitted,
+  type SupervisorEvent,
+  type SupervisorStep,
+  settle,
+} from './supervisor-context.ts';
+import { startPublisher } from './supervisor-services.ts';
+
+type Request = Found | Publish | JoinRequest | AddressesLearn | LeaveRequest | JumpAccept;
+
+export function isRequest(event: SupervisorEvent): event is Request {
+  return ['found', 'publish', 'join', 'addresses.learn', 'leave', 'jump.accept'].includes(event.type);
+}
+
+// g[impl membership.founding]
+export function foundGrove({ publishing }: SupervisorContext, event: Found): SupervisorStep {
+  return {
+    changes: { publishes: true, publishing: [...publishing, event.requestId] },
+    effects: [
+      { do: 'spawn-service', name: 'publisher' },
+      { do: 'publisher', event },
+    ],
+  };
+}
+
+export function passPublish({ publishing }: SupervisorContext, event: Publish): SupervisorStep {
+  return { changes: { publishing: [...publishing, event.requestId] }, effects: [{ do: 'publisher', event }] };
+}
+
+// g[impl terms.take-over]
+/** The node publishes its first payload as leader: from there on it leads. */
+export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
+  const started = startPublisher(context);
+  return {
+    changes: { ...started.changes, publishing: [...context.publishing, event.requestId] },
+    effects: [...started.effects, { do: 'publisher', event }],
+  };
+}
+
+/** The leader hands the grove over to this node. */
+export function isNext(standing: Standing | null, ownFingerprint: string): boolean {
+  return standing?.succession?.next === ownFingerprint;
+}
+
+// g[impl terms.hand-over]
+/**
+ * Takes over a grove that was handed to this node. Like a leader after a start, it first waits for reports of
+ * members.
+ */
+export function takeHandedOver(context: SupervisorContext): SupervisorStep {
+  const { ownFingerprint } = context.input;
+  return takeOver(context, {
+    type: 'publish',
+    requestId: `hand-over.${context.standing?.version.seq ?? 0}`,
+    change: { kind: 'take-over' },
+    expectSeq: null,
+    force: false,
+    actor: { kind: 'node', id: ownFingerprint, display: 'hand-over' },
+  });
+}
+
+export function passWithdrawal(_context: SupervisorContext, event: RequestWithdraw): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'publisher', event }] };
+}
+
+export function reportFounded(
+  _context: SupervisorContext,
+  { standing, actor }: PayloadPublished,
+): SupervisorStep {
+  const { groveId, version, leaderFingerprint } = standing;
+  return {
+    changes: {},
+    effects: [
+      {
+        do: 'emit',
+        event: {
+          type: 'grove.joined',
+          grove_id: groveId,
+          leader_fp: leaderFingerprint,
+          seq: version.seq,
+          actor,
+        },
+      },
+    ],
+  };
+}
+
+export function noteLeaving(_context: SupervisorContext, { requestId, actor }: LeaveRequest): SupervisorStep {
+  return { changes: { leaving: { requestId, actor } }, effects: [] };
+}
+
+// g[impl membership.leave]
+/** The node has left: it forgets the grove and keeps the floor in the store. */
+export function settleLeft(context: SupervisorContext): SupervisorStep {
+  const { leaving, standing } = context;
+  const effects: SupervisorEffect[] = [
+    { do: 'applier', event: { type: 'standing.lost' } },
+    { do: 'tree', event: { type: 'grove.left' } },
+    { do: 'dialLoop', event: { type: 'membership.changed', members: [] } },
+  ];
+  if (leaving !== null) {
+    const { actor, requestId } = leaving;
+    effects.push({ do: 'emit', event: { type: 'grove.left', grove_id: standing?.groveId ?? '', actor } });
+    effects.push(settle(requestId, { ok: true, value: {} }));
+  }
+  return {
+    changes: {
+      leaving: null,
+      standing: null,
+      revoked: false,
+      degraded: null,
+      revocationVoices: [],
+      book: [],
+      peerEntries: [],
+      boots: {},
+      conflicts: {},
+    },
+    effects,
+  };
+}
+
+// g[impl membership.leave-failed]
+export function settleLeaveFailed({ leaving }: SupervisorContext, detail: string): SupervisorStep {
+  if (leaving === null) return nothing;
+  const reason: Refusal = { code: 'internal', message: `leaving could not be stored: ${detail}` };
+  return {
+    changes: { leaving: null },
+    effects: [settle(leaving.requestId, { ok: false, reason })],
+  };
+}
+
+// g[impl membership.requests]
+/** Refuses a request that the node's current state does not allow, with the reason. */
+export function refuseRequest(
+  context: SupervisorContext,
+  { type, requestId, actor }: Request,
+  why: Unfitting,
+): readonly SupervisorEmitted[] {
+  const reason = refusals[why](context);
+  const answer = { type: 'request.settled' as const, requestId, verdict: { ok: false as const, reason } };
+  if (type !== 'publish') return [answer];
+  return [{ type: 'grove.publish-rejected', reason: reason.message, actor }, answer];
+}
+
+export type Unfitting = keyof typeof refusals;
+
+const refusals = {
+  outside: (): Refusal => ({
+    code: 'not_found',
+    message: 'this node is in no grove: run `grove init` or `grove join` first',
+  }),
+  member: ({ standing }: SupervisorContext): Refusal => ({
+    code: 'already_installed',
+    message: 'this node is in a grove already: run `grove leave` first, or join with `--instead`',
+    details: { grove_id: standing?.groveId ?? '' },
+  }),
+  follower: ({ standing }: SupervisorContext): Refusal => ({
+    code: 'requirements_invalid',
+    message: 'not the leader: only the leader can change the grove',
+    details: { leader_fp: standing?.leaderFingerprint ?? '' },
+  }),
+  // Has no `leader_fp`, because a revoked node's operator cannot make the change on the leader either.
+  revoked: (): Refusal => ({
+    code: 'requirements_invalid',
+    message: 'this node was revoked: run `grove leave`, then join with a new invite',
+  }),
+  leader: (): Refusal => ({
+    code: 'requirements_invalid',
+    message: 'this node leads its grove: without it nothing can be published. Use --force if that is meant',
+  }),
+  busy: (): Refusal => ({
+    code: 'operation_in_progress',
+    message: 'the node is just founding, joining or leaving a grove: try again when that has ended',
+  }),
+  accepting: (): Refusal => ({
+    code: 'operation_in_progress',
+    message: 'another payload is just being accepted: try again when that has ended',
+  }),
+  failed: ({ failure }: SupervisorContext): Refusal => ({
+    code: 'internal',
+    message: `the node cannot go on and must be restarted: ${failure ?? 'too many of its parts failed'}`,
+  }),
+  stopping: (): Refusal => ({ code: 'operation_in_progress', message: 'the node is stopping' }),
+};
+
+export function passAppRequest({ appRequests }: SupervisorContext, event: AppRequest): SupervisorStep {
+  return {
+    changes: { appRequests: [...appRequests, event.requestId] },
+    effects: [{ do: 'paramActuator', event }],
+  };
+}
+
+export function settleApp(
+  { appRequests }: SupervisorContext,
+  { requestId, verdict }: AppSettled,
+): SupervisorStep {
+  return {
+    changes: { appRequests: appRequests.filter((id) => id !== requestId) },
+    effects: [settle(requestId, verdict)],
+  };
+}
+
+export function reportApp(_context: SupervisorContext, { events }: AppHappened): SupervisorStep {
+  return { changes: {}, effects: events.map((event) => ({ do: 'emit', event })) };
+}
+
+export function refuseApp({ failure }: SupervisorContext, { requestId }: AppRequest): SupervisorStep {
+  const reason: Refusal =
+    failure === null
+      ? { code: 'operation_in_progress', message: 'the node is stopping' }
+      : { code: 'internal', message: `the node cannot go on and must be restarted: ${failure}` };
+  return { changes: {}, effects: [settle(requestId, { ok: false, reason })] };
+}
+
+// g[impl actuation.last]
+/** Tells the apps last, because their commands may take long. */
+export function actuate({ standing, paramsChanged }: PayloadApplied | PayloadPublished): SupervisorStep {
+  if (paramsChanged.length === 0) return nothing;
+  const { seq } = standing.version;
+  return { changes: {}, effects: [{ do: 'paramActuator', event: { type: 'params.changed', seq } }] };
+}

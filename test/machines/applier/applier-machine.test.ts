@@ -1,0 +1,255 @@
+/**
+ * The applier, tested with pure transitions: its answer to every kind of payload, and what it verifies, stores and
+ * forwards.
+ */
+import { describe, expect, it } from 'vitest';
+import { appliedOf, verifiedOf } from '../../../machines/applier/applier-context.ts';
+import { applierMachine } from '../../../machines/applier/applier-machine.ts';
+import { candidateQueueMax } from '../../../src/protocol/index.ts';
+import { example, leader, noon } from '../../protocol/fixtures.ts';
+import { offer, own, pinOf, second, standingOf } from '../grove-fixtures.ts';
+import { begin, eventsOf, walk } from '../transition-rows.ts';
+import {
+  detail,
+  type Events,
+  judged,
+  keeps,
+  leadTo,
+  readsParked,
+  rejected,
+  sentOn,
+  standing,
+  started,
+  storedAs,
+  stores,
+  toLink,
+  verifies,
+} from './applier-cases.ts';
+
+const hourMs = 60 * 60_000;
+
+describe('an applier that starts', () => {
+  it('reads first what was parked before', () => {
+    const input = { ownFingerprint: own, standing, refused: [], strictTimestampWindow: false };
+    expect(begin(applierMachine, input).rows).toEqual([readsParked]);
+  });
+
+  it('knows no event that this file and the one of waiting payloads do not send', () => {
+    expect(eventsOf(applierMachine)).toEqual([
+      'candidate',
+      'candidate.verified',
+      'clock.moved',
+      'join.began',
+      'jump.accept',
+      'keep.failed',
+      'kept',
+      'parked.due',
+      'parked.read',
+      'payload.stored',
+      'payload.taken',
+      'standing.changed',
+      'standing.lost',
+      'store.due',
+      'store.failed',
+    ]);
+  });
+});
+
+describe('a candidate', () => {
+  it.each([
+    ['is older', 41, { kind: 'stale', seq: 41 }],
+    ['is held already', 42, { kind: 'duplicate', seq: 42 }],
+  ])('that %s is answered without verifying it', (_title, seq, outcome) => {
+    expect(leadTo(started(), offer({ seq }).candidate).out).toEqual([toLink(outcome)]);
+  });
+
+  it.each([
+    ['of another grove', { grove_id: '00000000-0000-4000-8000-000000000001' }, 'grove_mismatch'],
+    ['of another leader', { leader_fp: own }, 'leader_mismatch'],
+    ['without a number', { seq: 'x' }, { other: 'malformed' }],
+  ])('%s is refused without verifying it', (_title, change, reason) => {
+    const { out } = leadTo(started(), offer(change).candidate);
+    expect(out).toEqual([rejected('', reason), toLink({ kind: 'refused', reason, detail })]);
+  });
+
+  it("verifies a newer payload with the leader's key", () => {
+    expect(leadTo(started(), offer().candidate).out).toEqual([verifies(offer())]);
+  });
+
+  it('waits while another one is judged, and the oldest beyond a bound is dropped', () => {
+    const numbers = Array.from({ length: candidateQueueMax + 3 }, (_, index) => 43 + index);
+    const busy = walk(applierMachine, started(), ...numbers.map((seq) => offer({ seq }).candidate));
+    // The queue dropped its two oldest candidates while the first one was verified.
+    const next = leadTo(busy, offer({}, { signatureValid: false }).verified);
+    expect(next.out.at(-1)).toEqual(verifies(offer({ seq: numbers.at(-candidateQueueMax) ?? 0 })));
+  });
+});
+
+describe('a verified payload', () => {
+  // g[verify gossip.relay-before-store]
+  it('forwards a newer payload first, then stores it, then reports it as applied', () => {
+    const offered = offer();
+    const storing = judged(offered);
+    expect(storing.out).toEqual([sentOn(offered), stores(offered)]);
+    const next = standingOf({ seq: 43 });
+    const stored = leadTo(storing.snapshot, storedAs(next, ['greeting']));
+    expect(stored.out).toEqual([
+      {
+        to: 'parent',
+        event: {
+          type: 'payload.applied',
+          isReceipt: true,
+          fingerprint: second,
+          standing: next,
+          membersAdded: [],
+          membersRemoved: [],
+          paramsChanged: ['greeting'],
+          revokesUs: false,
+        },
+      },
+    ]);
+    const following = offer({ seq: 44 });
+    expect(leadTo(stored.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
+  });
+
+  it('that the short way has stored is told to the tree and the supervisor as if the applier had stored it', () => {
+    const storing = judged(offer());
+    const next = standingOf({ seq: 43 });
+    const changes = { standing: next, membersAdded: [], membersRemoved: [], paramsChanged: ['greeting'] };
+    const stored = { type: 'payload.stored', ...changes } as const;
+    const { context } = storing.snapshot;
+    const taken = leadTo(started(), {
+      type: 'payload.taken',
+      verified: verifiedOf(context),
+      applied: appliedOf(context, stored),
+    });
+    expect(taken.out).toEqual([sentOn(offer()), ...leadTo(storing.snapshot, stored).out]);
+    const following = offer({ seq: 44 });
+    expect(leadTo(taken.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
+  });
+
+  it("reports the node's removal when the payload does not list the node", () => {
+    const members = example()
+      .members.filter(({ fp }) => fp !== own)
+      .map(({ fp, label }) => ({ fp, label }));
+    const offered = offer({ members });
+    expect(judged(offered).out).toEqual([sentOn(offered, [own]), stores(offered, { revokesUs: true })]);
+  });
+
+  it('with a signature that is not the leader’s is refused, and its hash is not remembered', () => {
+    const forged = offer({}, { signatureValid: false });
+    const reason = 'signature_invalid';
+    const { out, snapshot } = judged(forged);
+    expect(out).toEqual([
+      rejected(forged.verified.hash, reason),
+      toLink({ kind: 'refused', reason, detail }),
+    ]);
+    expect(judged(offer(), snapshot).out).toEqual([sentOn(offer()), stores(offer())]);
+  });
+
+  // g[verify membership.refused]
+  it.each([
+    ['that is too large', {}, { canonicalBytes: 262_145 }, 'payload_too_large'],
+    ['with secrets that are no list', { secrets: 'x' }, {}, { other: 'malformed' }],
+  ] as const)('%s is refused, and ignored for an hour', (_title, change, found, reason) => {
+    const offered = offer(change, found);
+    const { hash } = offered.verified;
+    const refusal = keeps({ kind: 'refuse', hash, reason });
+    const refusing = judged(offered);
+    expect(refusing.out).toEqual([refusal]);
+    for (const end of [{ type: 'kept' }, { type: 'keep.failed', detail: 'full' }] as const) {
+      const { out, snapshot } = leadTo(refusing.snapshot, end);
+      expect(out).toEqual([rejected(hash, reason), toLink({ kind: 'refused', reason, detail })]);
+      const again = judged(offer(change, { ...found, now: noon + hourMs - 1 }), snapshot);
+      expect(again.out).toEqual([toLink({ kind: 'ignored' })]);
+      expect(judged(offer(change, { ...found, now: noon + hourMs }), snapshot).out).toEqual([refusal]);
+    }
+  });
+
+  it('refuses an old payload only when the strict time window is on', () => {
+    const offered = offer({}, { now: Date.UTC(2026, 4, 7, 12, 6) });
+    expect(judged(offered).out).toEqual([sentOn(offered), stores(offered)]);
+    const { hash } = offered.verified;
+    expect(judged(offered, started({ strictTimestampWindow: true })).out).toEqual([
+      keeps({ kind: 'refuse', hash, reason: 'version_too_old' }),
+    ]);
+  });
+
+  // g[verify membership.refused]
+  it('that was refused before this process started is ignored', () => {
+    const offered = offer({ secrets: 'x' });
+    const refused = [{ hash: offered.verified.hash, untilMs: noon + 1 }];
+    expect(judged(offered, started({ refused })).out).toEqual([toLink({ kind: 'ignored' })]);
+  });
+});
+
+describe('a node that joins', () => {
+  const joining = (pin = pinOf()) =>
+    walk(applierMachine, started({ standing: null }), { type: 'join.began', pin });
+  const firstStored = (offered: ReturnType<typeof offer>) => stores(offered, { previous: null });
+
+  it('takes a payload of any number that lists it', () => {
+    const offered = offer({ seq: 7 });
+    expect(judged(offered, joining()).out).toEqual([sentOn(offered), firstStored(offered)]);
+  });
+
+  it('takes none of another leader, and none of another grove than the invite names', () => {
+    const refused = (reason: string) => [rejected('', reason), toLink({ kind: 'refused', reason, detail })];
+    const wrongLeader = leadTo(joining(pinOf({ leaderFingerprint: own })), offer().candidate);
+    expect(wrongLeader.out).toEqual(refused('leader_mismatch'));
+    const pin = pinOf({ groveId: '00000000-0000-4000-8000-000000000001' });
+    expect(leadTo(joining(pin), offer().candidate).out).toEqual(refused('grove_mismatch'));
+  });
+
+  it('does not join a grove whose payload does not list the node', () => {
+    const offered = offer({ members: [{ fp: leader.fingerprint, label: 'clinic-1' }] });
+    expect(judged(offered, joining()).out).toEqual([
+      rejected(offered.version.hash, { other: 'not-listed' }),
+      toLink({ kind: 'unfit', why: 'not-listed', detail }),
+    ]);
+  });
+
+  it('refuses a payload below the number held before, unless the operator accepted a rollback', () => {
+    const offered = offer({}, { floorSeq: 50 });
+    expect(judged(offered, joining()).out).toEqual([
+      rejected(offered.version.hash, { other: 'below-floor' }),
+      toLink({ kind: 'unfit', why: 'below-floor', detail: expect.stringContaining('--accept-rollback') }),
+    ]);
+    const accepting = joining(pinOf({ acceptRollback: true }));
+    expect(judged(offered, accepting).out).toEqual([sentOn(offered), firstStored(offered)]);
+  });
+});
+
+describe('an applier whose grove is lost', () => {
+  const offered = offer();
+  const failed = { type: 'store.failed', detail: 'full' } as const;
+
+  it.each<[string, Events]>([
+    ['a payload is verified', [offered.candidate]],
+    ['a payload is stored', [offered.candidate, offered.verified]],
+    ['a payload cannot be stored', [offered.candidate, offered.verified, failed]],
+    ['others wait', [offered.candidate, offer({ seq: 44 }).candidate]],
+  ])('follows nobody any more, also when this happens while %s', (_title, events) => {
+    const lost = leadTo(started(), ...events, { type: 'standing.lost' });
+    expect(lost.out).toEqual([]);
+    // What the disk or the verifier still answers changes nothing.
+    const late = leadTo(lost.snapshot, offered.verified, storedAs(standingOf({ seq: 43 })));
+    expect(late.out).toEqual([]);
+    expect(leadTo(late.snapshot, offered.candidate).out).toEqual([
+      rejected('', 'leader_mismatch'),
+      toLink({ kind: 'refused', reason: 'leader_mismatch', detail }),
+    ]);
+  });
+
+  it('applies nothing that is still parked', () => {
+    const candidates = [{ ...offered.candidate, linkId: null, boot: null }];
+    const from = started({ standing: null });
+    expect(leadTo(from, { type: 'parked.due' }, { type: 'parked.read', candidates }).out).toEqual([]);
+  });
+});
+
+it('an applier ignores a late message about an older payload of its own', () => {
+  const late = { type: 'standing.changed', standing: standingOf({ seq: 41 }) } as const;
+  const { out } = leadTo(started(), late, offer({ seq: 42 }).candidate);
+  expect(out).toEqual([toLink({ kind: 'duplicate', seq: 42 })]);
+});

@@ -1,0 +1,404 @@
+/**
+ * What the applier may do, from the rules `membership.*`, `message.stale`, `message.fork` and `gossip.relay-before-store`:
+ * one candidate at a time; verified, then sent on, then stored, then said; and every candidate answered once.
+ */
+import type { EventFrom } from 'xstate';
+import type { Standing } from '../../../machines/events.ts';
+import type { applierMachine } from '../../../machines/index.ts';
+import type { Offer } from '../../../src/protocol/broadcast-tree.ts';
+import type { Version } from '../../../src/protocol/types.ts';
+import type { Row } from '../../machines/transition-rows.ts';
+import { demand, type Happening, to } from '../model.ts';
+import { later, nameOf, nameOfHash, type Offered, offerOf } from './applier-offers.ts';
+
+export type ApplierEvent = EventFrom<typeof applierMachine>;
+
+/** A candidate by name; one that was parked has no link that waits for an answer. */
+export interface Waiting {
+  readonly name: string;
+  readonly parked: boolean;
+  /** The operator accepts this payload with any number. */
+  readonly wanted: boolean;
+  /** The disk was full, and operators already received the event about this payload. */
+  readonly told: boolean;
+}
+
+const refusedMs = 3_600_000;
+
+type Stage = 'verifying' | 'storing' | 'degraded' | 'evidence' | 'parking' | 'refusing';
+
+export interface ApplierMemory {
+  readonly held: Version | null;
+  readonly joins: boolean;
+  /** The parked payloads are being read back. */
+  readonly reads: boolean;
+  readonly queue: readonly Waiting[];
+  readonly current:
+    | (Waiting & { readonly stage: Stage; readonly fork: boolean; readonly why: string })
+    | null;
+  /** When the payload that is being refused was verified. */
+  readonly now: number;
+  /** For an hour each. */
+  readonly refused: readonly { readonly name: string; readonly until: number }[];
+  /** A payload is parked for one reason at a time. */
+  readonly parked: readonly { readonly name: string; readonly why: string }[];
+  /** The number that the operator wants, until what is parked was read. */
+  readonly wish: number | null;
+  /** Payloads whose fork was reported. */
+  readonly forks: readonly string[];
+  readonly degraded: boolean;
+}
+
+/** The state within one step: the new memory, the demanded messages, and the demanded actor or action. */
+interface Course {
+  readonly memory: ApplierMemory;
+  readonly says: readonly string[];
+  readonly starts: readonly string[];
+}
+
+export function beginApplier(standing: Standing | null, rows: readonly Row[]): ApplierMemory {
+  const memory = { ...empty, held: standing?.version ?? null, reads: true };
+  compare({ memory, says: [], starts: ['read'] }, rows);
+  return memory;
+}
+
+export function judgeApplier(before: ApplierMemory, happening: Happening<ApplierEvent>): ApplierMemory {
+  const course = goOn(happens({ memory: before, says: [], starts: [] }, happening));
+  const isRetry = happening.event.type.startsWith('xstate.after.');
+  compare(course, happening.rows, isRetry);
+  const { held, parked, reads } = course.memory;
+  const dates = happening.after.planned.filter(({ event }) => event.type === 'parked.due').length;
+  demand(dates <= 1, 'parked payloads have one date');
+  const wait = parked.some(({ name }) => held !== null && offerOf(name).seq > held.seq);
+  demand(!wait || reads || dates === 1, 'what is parked is looked at again');
+  const retries = happening.after.planned.some(({ event }) => event.type.includes('.storeRetry.'));
+  demand(
+    retries === (course.memory.current?.stage === 'degraded'),
+    'what could not be stored is tried again',
+  );
+  return course.memory;
+}
+
+function compare({ says, starts }: Course, rows: readonly Row[], isRetry = false): void {
+  const words = to(rows, 'parent').map(wordOf);
+  // The tree received this payload before the failed write, so the retry sends the tree nothing.
+  const said = words.filter((word) => !isRetry || !word.startsWith('verified')).join(', ');
+  demand(said === says.join(', '), `says "${said}", should say "${says.join(', ')}"`);
+  const started = rows.flatMap((row) => {
+    if ('act' in row) return [startOf(row.with)];
+    return 'spawn' in row ? [startOf(row.input)] : [];
+  });
+  demand(
+    started.join(', ') === starts.join(', '),
+    `starts "${started.join(', ')}", should start "${starts.join(', ')}"`,
+  );
+  const sent = rows.findIndex((row) => 'to' in row && (row.event as Said).type === 'payload.verified');
+  const stored = rows.findIndex((row) => 'act' in row && row.act === 'storePayload');
+  demand(stored === -1 || sent < stored, 'a payload is sent on before it is stored');
+}
+
+function happens(course: Course, { event, rows }: Happening<ApplierEvent>): Course {
+  const { memory } = course;
+  const { current } = memory;
+  const stage = current?.stage ?? (memory.reads ? 'reading' : 'idle');
+  switch (event.type) {
+    case 'candidate': {
+      const waiting = { name: nameOf(event.message), parked: false, wanted: false, told: false };
+      return knows(course, { queue: [...memory.queue, waiting] });
+    }
+    case 'standing.changed':
+      return publishes(course, event.standing.version);
+    case 'join.began':
+      return knows(course, { joins: true, held: null });
+    case 'standing.lost': {
+      const isWanted = [current, ...memory.queue].some((one) => one?.wanted === true) || memory.wish !== null;
+      return { ...course, memory: empty, says: isWanted ? ['settled refused'] : [] };
+    }
+    case 'jump.accept':
+      return knows(course, { wish: event.seq });
+    case 'clock.moved':
+    case 'parked.due':
+      return stage === 'idle' ? { ...knows(course, { reads: true }), starts: ['read'] } : course;
+    case 'parked.read':
+      if (stage !== 'reading') return course;
+      return read(
+        course,
+        event.candidates.map(({ message }) => nameOf(message)),
+      );
+    case 'candidate.verified':
+      return stage === 'verifying' ? judged(course, event.now, event.floorSeq) : course;
+    case 'payload.stored':
+      return stage === 'storing' ? stored(course, event.standing.version) : course;
+    case 'store.failed': {
+      if (stage !== 'storing' || current === null) return course;
+      // The payload's receipt is reported at its first failure or when it is stored.
+      const isTold = to(rows, 'parent').some(({ type }) => type === 'payload.received');
+      demand(
+        !isTold || !(current.told || current.parked),
+        'operators hear once that a link brought a payload',
+      );
+      const says = [
+        ...(isTold ? [`received ${offerOf(current.name).seq}`] : []),
+        ...(memory.degraded ? [] : ['degraded']),
+        ...(current.wanted ? ['settled refused'] : []),
+      ];
+      const told = current.told || isTold;
+      const failed = knows(course, { degraded: true, current: { ...current, told, stage: 'degraded' } });
+      return reportFork({ ...failed, says: [...course.says, ...says] });
+    }
+    case 'kept':
+    case 'keep.failed':
+      return keeps(course, event.type === 'kept');
+    default:
+      return retry(course);
+  }
+}
+
+/**
+ * Parked payloads are judged again, starting with the payload that the operator accepted. The operator gets an error if that
+ * payload is not parked.
+ */
+function read(course: Course, found: readonly string[]): Course {
+  const { held, queue, wish } = course.memory;
+  const names = held === null ? [] : found;
+  const isWanted = (name: string) => offerOf(name).seq === wish;
+  const wanted = names.filter(isWanted).map((name) => ({ name, parked: true, wanted: true, told: false }));
+  const others = names
+    .filter((name) => !isWanted(name))
+    .map((name) => ({ name, parked: true, wanted: false, told: false }));
+  const says = wish !== null && wanted.length === 0 ? ['settled refused'] : [];
+  const known = knows(course, { reads: false, wish: null, queue: [...wanted, ...queue, ...others] });
+  return { ...known, says: [...course.says, ...says] };
+}
+
+/**
+ * The leader stored its own payload. Candidates judged against the previous one and not stored yet are judged again.
+ */
+function publishes(course: Course, version: Version): Course {
+  const { current, held } = course.memory;
+  const seq = held?.seq ?? 0;
+  const known = { held: version.seq >= seq ? version : held };
+  if (current?.stage === 'degraded') return requeue(recover(knows(course, known)));
+  if (current?.stage !== 'evidence' || version.seq <= seq) return knows(course, known);
+  return requeue(knows(reportFork(course), known));
+}
+
+const empty: ApplierMemory = {
+  held: null,
+  joins: false,
+  reads: false,
+  queue: [],
+  current: null,
+  refused: [],
+  parked: [],
+  wish: null,
+  now: 0,
+  forks: [],
+  degraded: false,
+};
+
+/** Takes the next candidates until one needs another actor. */
+function goOn(course: Course): Course {
+  const { memory } = course;
+  const [next, ...queue] = memory.queue;
+  if (memory.current !== null || memory.reads) return course;
+  // The operator's request waits for earlier candidates.
+  if (next === undefined && memory.wish === null) return course;
+  if (next === undefined) return { ...knows(course, { reads: true }), starts: [...course.starts, 'read'] };
+  const taken = knows(course, { queue, current: { ...next, stage: 'verifying', fork: false, why: '' } });
+  const { seq, foreign, name } = offerOf(next.name);
+  const held = memory.held?.seq ?? 0;
+  if (foreign === 'grove_mismatch' && memory.held !== null) return goOn(refuses(taken, foreign));
+  const followsNobody = memory.held === null && !memory.joins;
+  if (foreign === 'leader_mismatch' || followsNobody) return goOn(refuses(taken, 'leader_mismatch'));
+  if (seq < held) return goOn(answers(taken, 'stale'));
+  // A payload with the stored signature is a duplicate. A payload with a new signature has to be verified first.
+  if (seq === held && nameOfHash(memory.held?.hash ?? '') === name) return goOn(answers(taken, 'duplicate'));
+  return { ...taken, starts: [...taken.starts, `verify ${name}`] };
+}
+
+/** The verdict on a payload whose signature and content were checked. */
+function judged(course: Course, now: number, floor: number): Course {
+  const { memory } = course;
+  const { current, held } = memory;
+  if (current === null) return course;
+  const offered = offerOf(current.name);
+  const known = memory.refused.find(({ name }) => name === current.name);
+  if (known !== undefined && known.until > now) return answers(course, 'ignored');
+  if (!offered.genuine) return refuses(course, 'signature_invalid');
+  if (offered.broken !== null) return keepsAside(knows(course, { now }), 'refusing');
+  if (held !== null && offered.seq < held.seq) return answers(course, 'stale');
+  if (held !== null && offered.seq === held.seq) {
+    return offered.hash === held.hash ? answers(course, 'duplicate') : keepsAside(course, 'evidence');
+  }
+  const early = offered.dated === 'future' && now < later;
+  const jumps = held !== null && offered.seq > held.seq + 1_000_000 && !current.wanted;
+  if (early || jumps) {
+    const why = early ? 'created_in_future' : 'seq_jump';
+    const isParked = memory.parked.some((one) => one.name === current.name && one.why === why);
+    return isParked ? answers(course, 'ignored') : keepsAside(course, 'parking', why);
+  }
+  if (held === null && !offered.listsUs) return answers(course, 'unfit', 'not-listed');
+  if (held === null && offered.seq < floor) return answers(course, 'unfit', 'below-floor');
+  return sendsOn(course);
+}
+
+function sendsOn(course: Course): Course {
+  const { current } = course.memory;
+  if (current === null) return course;
+  return stores({ ...course, says: [...course.says, `verified ${current.name}`] });
+}
+
+function stores(course: Course): Course {
+  const { current, held } = course.memory;
+  if (current === null) return course;
+  const next = knows(course, { current: { ...current, stage: 'storing' } });
+  return { ...next, starts: [`store ${current.name} over ${nameOfHash(held?.hash ?? '')}`] };
+}
+
+function stored(course: Course, version: Version): Course {
+  const { current, held, parked } = course.memory;
+  if (current === null) return course;
+  const rises = version.seq > (held?.seq ?? 0);
+  const settles = current.fork && version.seq === held?.seq && version.hash < held.hash;
+  demand(rises || settles, 'the number in force rises, or a fork is settled with the smaller hash');
+  const recovered = recover(course);
+  const isNews = !current.parked && !current.told;
+  const reported = reportFork({
+    ...recovered,
+    says: [...recovered.says, `applied ${current.name}${isNews ? ', brought by a link' : ''}`],
+  });
+  const known = knows(reported, {
+    held: version,
+    joins: false,
+    parked: parked.filter(({ name }) => name !== current.name),
+  });
+  return answers(known, 'applied');
+}
+
+/**
+ * Fork evidence that cannot be stored has no consequence. A payload that cannot be parked does not count as parked.
+ */
+function keeps(course: Course, done: boolean): Course {
+  const { current, held, parked, refused, now } = course.memory;
+  if (current === null) return course;
+  const { name, why } = current;
+  switch (current.stage) {
+    case 'evidence': {
+      const fork = knows(course, { current: { ...current, fork: true } });
+      if (offerOf(name).hash < (held?.hash ?? '')) return sendsOn(fork);
+      return answers(reportFork(fork), 'forked');
+    }
+    case 'parking': {
+      const others = parked.filter((one) => one.name !== name);
+      return answers(done ? knows(course, { parked: [...others, { name, why }] }) : course, 'parked', why);
+    }
+    case 'refusing': {
+      const others = refused.filter((one) => one.name !== name && one.until > now);
+      const until = now + refusedMs;
+      return refuses(knows(course, { refused: [...others, { name, until }] }), offerOf(name).broken ?? '');
+    }
+    default:
+      return course;
+  }
+}
+
+/** When the disk is full, a newer and smaller payload may still fit. */
+function retry(course: Course): Course {
+  const { current, queue } = course.memory;
+  if (current === null) return course;
+  const newer = queue.some(({ name }) => offerOf(name).seq > offerOf(current.name).seq);
+  return newer ? requeue(course) : stores(course);
+}
+
+function requeue(course: Course): Course {
+  const { current, queue } = course.memory;
+  if (current === null) return course;
+  const { name, parked, wanted, told } = current;
+  return knows(course, { current: null, queue: [...queue, { name, parked, wanted, told }] });
+}
+
+function recover(course: Course): Course {
+  if (!course.memory.degraded) return course;
+  return { ...knows(course, { degraded: false }), says: [...course.says, 'recovered'] };
+}
+
+/** Each payload of a fork is reported once. */
+function reportFork(course: Course): Course {
+  const { current, forks, held } = course.memory;
+  if (current === null || !current.fork || forks.includes(current.name)) return course;
+  const ours = nameOfHash(held?.hash ?? '');
+  const known = knows(course, { forks: [...forks, ours, current.name] });
+  return { ...known, says: [...course.says, 'fork'] };
+}
+
+function keepsAside(course: Course, stage: 'evidence' | 'parking' | 'refusing', why = ''): Course {
+  const { current } = course.memory;
+  if (current === null) return course;
+  const fork = stage === 'evidence';
+  const starts = [`keep ${stage} ${current.name}`];
+  return { ...knows(course, { current: { ...current, stage, fork, why } }), starts };
+}
+
+function refuses(course: Course, reason: string): Course {
+  return answers(course, 'refused', reason);
+}
+
+/**
+ * Reports the candidate's outcome to its link or to the operator who asked. Nobody waits for the outcome of a parked
+ * one.
+ */
+function answers(course: Course, outcome: string, reason: string | null = null): Course {
+  const { current } = course.memory;
+  const done = knows(course, { current: null, now: 0 });
+  if (current === null) return done;
+  const settled = outcome === 'applied' ? 'settled' : 'settled refused';
+  if (current.wanted) return { ...done, says: [...course.says, settled] };
+  // Links learn of an applied payload through other events.
+  if (current.parked || outcome === 'applied') return done;
+  const rejected = reason === null ? [] : [`rejected ${reason}`];
+  return { ...done, says: [...course.says, ...rejected, `judged ${outcome}`] };
+}
+
+function knows(course: Course, changes: Partial<ApplierMemory>): Course {
+  return { ...course, memory: { ...course.memory, ...changes } };
+}
+
+type Said = { readonly type: string; readonly [field: string]: unknown };
+
+function wordOf(said: { readonly type: string }): string {
+  const event = said as Said;
+  switch (event.type) {
+    case 'candidate.judged':
+      return `judged ${(event.outcome as { kind: string }).kind}`;
+    case 'payload.rejected':
+      return `rejected ${textOf(event.reason)}`;
+    case 'payload.verified':
+      return `verified ${nameOfHash((event.offer as Offer).version.hash)}`;
+    case 'payload.applied':
+      return `applied ${nameOfHash((event.standing as Standing).version.hash)}${event.isReceipt ? ', brought by a link' : ''}`;
+    case 'payload.received':
+      return `received ${event.seq}`;
+    case 'jump.settled':
+      return event.refusal === null ? 'settled' : 'settled refused';
+    default:
+      return event.type.replace(/^store\.|\.detected$/, '');
+  }
+}
+
+function textOf(reason: unknown): string {
+  return typeof reason === 'string' ? reason : String((reason as { other: string }).other);
+}
+
+/** What an actor or a provided action is started for, told by its input. */
+function startOf(input: unknown): string {
+  const given = input as Said;
+  if (given.message !== undefined) return `verify ${nameOf(given.message as Offered['message'])}`;
+  const version = given.version as Version | undefined;
+  if (given.kind === 'refuse') return `keep refusing ${nameOfHash(String(given.hash))}`;
+  if (given.kind === 'park') return `keep parking ${nameOfHash(version?.hash ?? '')}`;
+  if (given.kind === 'evidence')
+    return `keep evidence ${nameOfHash((given.versions as Version[]).at(-1)?.hash ?? '')}`;
+  if (version === undefined) return 'read';
+  return `store ${nameOfHash(version.hash)} over ${nameOfHash((given.previous as Version | null)?.hash ?? '')}`;
+}

@@ -1,0 +1,6 @@
+/** The machine of an app on every path its model reaches. */
+
+import { checkModel } from '../check-model.ts';
+import { appModel } from './app-model.ts';
+
+checkModel(appModel);

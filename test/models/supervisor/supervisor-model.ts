@@ -1,0 +1,229 @@
+/** A node outside, a member, a leader and one that was revoked, with two links and all that its actors say. */
+
+import type { Model } from '../model.ts';
+import {
+  everybody,
+  failures,
+  inputOf,
+  linkEvents,
+  otherEvents,
+  payloadEvents,
+  requests,
+  standing,
+} from './supervisor-alphabet.ts';
+import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts';
+import { machine, mutants } from './supervisor-mutants.ts';
+import { beginSupervisor, isSuspected, judgeSupervisor } from './supervisor-oracle.ts';
+
+/** The events that belong to each start. Random walks use all events. */
+const joins = /^(join$|reaches|is not known|1 (ends|refuses)|2 ends|after)/;
+const takes =
+  /^(join$|found$|publish$|leave$|reaches (a|nobody)|1 (greets|ends|brings)|applied (another|our)|judged)/;
+const founds =
+  /^(found|members moved|leave$|published|publish is|publisher breaks|saves|slept|clock|has addr|2 is|planned)/;
+const struggles = /^(join$|reaches a|1 (greets|ends)|degraded|recovered|after|slept|rejected|withdrawn)/;
+const links = /^([12] (is acc|greets|ends|is lost|hints)|applied one|leave$|departed|gives)/;
+const talks =
+  /^(1 |2 is dialled|members moved|judged|set aside|a payload waits|forked|rejected|slept|clock|has addr|saves|degraded|recovered|found$|join$|publish$)/;
+const follows =
+  /^(2 (is acc|greets|says)|1 (is acc|says)|applied another|leave|cannot|departed|departGrove breaks)/;
+const leads =
+  /^(publish|withdrawn|leave|1 is acc|applied (another|one without us)|forked|departed|cannot|publisher breaks|departGrove)/;
+const breaks =
+  /^(tree|endpoint|peer.1|publisher) breaks|^(a number is|an app is|planned|1 (is acc|greets)|publish$|found$|join$|members moved|leave$|shutdown)/;
+const ends =
+  /^(1 (is acc|greets|ends)|shutdown|is flushed|after|tree breaks|found$|join$|members moved|publish$|leave$|a number is)/;
+
+/** Changes of leaders: the scenarios of `src/simulation/scenarios/leaders.ts` go through them. */
+const ofOtherLeaders = [
+  'deciding always[0]',
+  'member payload.applied[0]',
+  'member payload.applied[1]',
+  'member payload.applied[2]',
+  'member.following payload.applied[0]',
+  'member.following payload.applied[2]',
+  'member.following payload.applied[3]',
+  'member.following publish[0]',
+  'member.following take-over.due[0]',
+  'member.leading payload.applied[0]',
+  'member.leading payload.applied[2]',
+  'member.takingOver',
+  'member.takingOver leave[0]',
+  'member.takingOver payload.applied[0]',
+  'member.takingOver payload.applied[1]',
+  'member.takingOver payload.applied[2]',
+  'member.takingOver payload.published[0]',
+  'member.takingOver publish.refused[0]',
+  'member.takingOver publish.refused[1]',
+  'member.takingOver publish.unchanged[0]',
+  'member.takingOver publish[0]',
+  'member.takingOver xstate.error.actor.publisher[0]',
+  'member.takingOver xstate.error.actor.publisher[1]',
+  'removed',
+  'removed addresses.learn[0]',
+  'removed jump.accept[0]',
+  'removed leave[0]',
+  'removed link.accepted[0]',
+  'removed link.accepted[1]',
+  'removed link.dialled[0]',
+  'removed link.dialled[1]',
+  'removed link.retire[0]',
+  'removed payload.applied[0]',
+  'removed payload.applied[1]',
+  'removed payload.applied[2]',
+  'removed payload.rejected[0]',
+  'removed peer.cloned[0]',
+  'removed peer.greeted[0]',
+  'removed peer.hints[0]',
+  'removed publish[0]',
+  'removed publish[1]',
+  'removed world.changed[0]',
+];
+const oneLeader = 'this model has one leader for ever';
+
+const led = standing(5, 'leader');
+const followed = standing(5, 'follower');
+const removed = standing(
+  5,
+  'follower',
+  everybody.filter((member) => member !== 'us'),
+);
+
+export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
+  machine,
+  starts: [
+    { name: 'outside, with a payload to take', input: inputOf({}), only: takes },
+    { name: 'outside, to found', input: inputOf({}), only: founds },
+    {
+      name: 'outside, to found while actors fail',
+      input: inputOf({}),
+      only: /^(found$|published|publish is|(tree|publisher) breaks)/,
+    },
+    { name: 'outside, with a bad disk', input: inputOf({}), only: struggles },
+    { name: 'a member with links', input: inputOf({ standing: followed }), only: links },
+    {
+      name: 'a member that is linked twice to a peer',
+      input: inputOf({ standing: followed }),
+      only: /^(1 is acc|4 is (acc|dialled)|[14] (greets|ends))/,
+    },
+    { name: 'a member that talks', input: inputOf({ standing: followed }), only: talks },
+    { name: 'a member told that it is out', input: inputOf({ standing: followed }), only: follows },
+    {
+      name: 'a member whose link fails',
+      input: inputOf({ standing: followed }),
+      only: /^1 is (acc|dialled)|^peer.1 breaks|link.forgiven|^leave$|^cannot/,
+    },
+    {
+      name: 'a member that leaves and joins',
+      input: inputOf({ standing: followed }),
+      only: /^(1 (is acc|greets|brings|ends)|leave$|departed|join$|reaches b|2 (brings|greets)|after joinA)/,
+    },
+    {
+      name: 'a member whose operator wants a number',
+      input: inputOf({ standing: followed }),
+      only: /^(a number|the number|applied one without us|leave$|cannot|departed|applier breaks)/,
+    },
+    {
+      name: 'a member whose operator installs an app',
+      input: inputOf({ standing: followed }),
+      only: /^(an app|the app|leave$|departed|found$|shutdown|paramActuator breaks)/,
+    },
+    { name: 'the leader', input: inputOf({ standing: led }), only: leads },
+    { name: 'a member whose actors fail', input: inputOf({ standing: followed }), only: breaks },
+    { name: 'a member that stops', input: inputOf({ standing: followed }), only: ends },
+    {
+      name: 'revoked',
+      input: inputOf({ standing: removed, revoked: true }),
+      only: /^(leave|publish$|found$|join$|members moved|departed|cannot|departGrove|slept|1 is|shutdown|applied (another|one without us))/,
+    },
+    {
+      name: 'a revoked node whose link fails',
+      input: inputOf({ standing: removed, revoked: true }),
+      only: /^1 is (acc|dialled)|^peer.1 breaks|link.forgiven/,
+    },
+    // The largest last: mistakes show in the others.
+    { name: 'outside', input: inputOf({}), only: joins },
+  ],
+  alphabet: (moment) => {
+    const { start, memory, reach } = moment;
+    // What members live through is the business of the other starts.
+    const isIn = ['following', 'leading', 'leaving'].includes(memory.life);
+    if (reach === 'graph' && start.name.startsWith('outside') && isIn) return requests(memory);
+    // Links of an earlier join have a start of their own.
+    const isOver = memory.life === 'outside' && Object.keys(memory.links).length > 0;
+    if (reach === 'graph' && start.name === 'outside' && isOver) return linkEvents(moment);
+    // Wishes that wait would double every state, and are answered by their actor wherever the node is.
+    const waits = reach === 'walk' || !start.name.endsWith('actors fail') || memory.life === 'failed';
+    return [
+      ...requests(memory).filter(({ label }) => waits || !/^a/.test(label)),
+      ...linkEvents(moment),
+      ...payloadEvents(moment),
+      ...otherEvents(moment),
+      ...failures(moment),
+    ];
+  },
+  view: ({ context, value, status }) => ({
+    life: lifeOf(value, status),
+    suspected: JSON.stringify(value).includes('suspectedRevoked'),
+    seq: context.standing?.version.seq ?? null,
+    members: context.standing?.members ?? null,
+    revoked: context.revoked,
+    links: Object.fromEntries(
+      Object.values(context.links).map(({ greetedAt, order, ...link }, _at, all) => [
+        link.linkId,
+        {
+          fingerprint: link.fingerprint,
+          direction: link.direction,
+          elders: all
+            .filter((other) => other.fingerprint === link.fingerprint && other.order < order)
+            .map((other) => other.linkId),
+          greeted: greetedAt !== null,
+          boot: link.boot,
+          retiring: link.retiring,
+        },
+      ]),
+    ),
+    restarts: context.restarts,
+    linkFailures: counted(context.linkFailures),
+    degraded: context.degraded !== null,
+  }),
+  matters: ({ context, value }) => {
+    const { join, publishing, publishes } = context;
+    const failed = new Set(join?.failures.map(({ address, kind }) => `${address} ${kind}`));
+    const joining = [[...failed].toSorted(), join?.retries, join?.linkId];
+    return [value, lifeOf(value, '') === 'joining' ? joining : null, publishing, publishes];
+  },
+  oracle: {
+    begin: ({ input }, first) => beginSupervisor(input.standing, input.revoked, first),
+    judge: judgeSupervisor,
+    view: (memory) => ({
+      life: memory.life,
+      suspected: isSuspected(memory),
+      seq: memory.standing?.seq ?? null,
+      members: memory.standing?.members ?? null,
+      revoked: memory.revoked,
+      links: memory.links,
+      restarts: memory.restarts,
+      linkFailures: memory.linkFailures,
+      degraded: memory.degraded,
+    }),
+  },
+  statesMax: 14_000,
+  endings: /^(shutdown|leave by force|applied one without us)|breaks$/,
+  unreachable: Object.fromEntries(ofOtherLeaders.map((name) => [`supervisor.${name}`, oneLeader])),
+  mutants,
+};
+
+function counted(peers: readonly string[]): { readonly [fingerprint: string]: number } {
+  const counts: Record<string, number> = {};
+  for (const peer of peers) counts[peer] = (counts[peer] ?? 0) + 1;
+  return counts;
+}
+
+function lifeOf(value: unknown, status: string): string {
+  if (status === 'done') return 'stopped';
+  if (typeof value === 'string') return value;
+  const [[outer = '', inner] = []] = Object.entries(value as object);
+  if (outer !== 'member') return outer;
+  return typeof inner === 'string' ? inner : (Object.keys(inner as object)[0] ?? outer);
+}
