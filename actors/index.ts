@@ -1,12 +1,13 @@
 /** Exports of the actors: the actor system of a node and its options. */
-export type { EventLog } from './event-log.ts';
-export { lastListing } from './last-listing.ts';
-export type { PayloadWork } from './payload-work.ts';
-export { plainWork, workWithin } from './payload-work.ts';
-export type { GroveCounters, GroveLog, GrovePorts } from './ports.ts';
-export { upgradeNeeded } from './publish-change.ts';
-export { reportedApps } from './reported-apps.ts';
-export type { SettledRequest } from './request-desk.ts';
+
+export { reportedApps } from './apps/app-summary.ts';
+export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+export type { EventLog } from './operators/event-log.ts';
+export type { SettledRequest } from './operators/request-desk.ts';
+export { lastListing } from './payloads/last-listing.ts';
+export type { PayloadWork } from './payloads/payload-work.ts';
+export { plainWork, workWithin } from './payloads/payload-work.ts';
+export { upgradeNeeded } from './payloads/publish-change.ts';
 export {
   type AppAsked,
   createGroveSystem,

@@ -27,17 +27,17 @@ import {
 import type { VersionEvent } from '../machines/peer/peer-events.ts';
 import { nextAnnounceDelay, type PayloadVerified, pushesOf } from '../src/protocol/index.ts';
 import { isInspected } from './inspected.ts';
-import type { GroveParts } from './parts.ts';
-import { publishChange } from './publish-change.ts';
+import type { NodeResources } from './node-resources.ts';
+import { publishChange } from './payloads/publish-change.ts';
+import { storePayload } from './payloads/store-actor.ts';
+import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { attempt } from './short-way.ts';
-import { storePayload } from './store-actor.ts';
-import { verifyCandidate } from './verify-candidate.ts';
 
 type System = AnyActorRef['system'];
 type SnapshotOf<Machine> = SnapshotFrom<Machine> | undefined;
 
 /** Takes a payload that a peer sent. `tell` sends it to the machines. */
-export function receivePayload(parts: GroveParts) {
+export function receivePayload(parts: NodeResources) {
   const { shortWay } = parts;
   const verify = verifyCandidate(parts);
   const store = storePayload(parts);
@@ -83,7 +83,7 @@ export function receivePayload(parts: GroveParts) {
 }
 
 /** Takes an operator's change of the grove. `tell` sends it to the machines. */
-export function takeChange(parts: GroveParts) {
+export function takeChange(parts: NodeResources) {
   const { shortWay } = parts;
   const { afterAnswers = (work) => work() } = parts.ports;
   const publish = publishChange(parts);
@@ -136,7 +136,7 @@ function runningActors(system: System, linkId: string): PayloadActors | null {
 
 /** Sends the payload over the links that the tree would select, and returns these links. The tree's state stays. */
 function forward(
-  { wires }: GroveParts,
+  { wires }: NodeResources,
   { context }: SnapshotFrom<typeof treeMachine>,
   verified: PayloadVerified,
 ): readonly string[] {

@@ -11,24 +11,24 @@ import {
   supervisorMachine,
   treeMachine,
 } from '../machines/index.ts';
-import { changeAppActor, removeAppActor } from './change-actor.ts';
-import { dialerActor } from './dialer-actor.ts';
+import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
+import { recordOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
+import { registryActor } from './apps/registry-actor.ts';
 import { withDirectSteps } from './direct-steps/index.ts';
-import { listenerActor } from './listener-actor.ts';
-import { actorWithParts, actWithParts, answerWithParts } from './node-parts.ts';
-import { recordOperationActor, runOperationActor, stopLeftoversActor } from './operation-actor.ts';
-import { publishChange } from './publish-change.ts';
-import { registryActor } from './registry-actor.ts';
-import { makeReport, saveReports, sendReports, verifyReports } from './report-actions.ts';
+import { makeReport, saveReports, sendReports, verifyReports } from './gossip/signed-reports.ts';
+import { dialerActor } from './links/dialer-actor.ts';
+import { listenerActor } from './links/listener-actor.ts';
+import { wireActor } from './links/wire-actor.ts';
+import { publishChange } from './payloads/publish-change.ts';
 import {
   bookkeeperActor,
   departGroveActor,
   keepAsideActor,
   readParkedActor,
   storePayload,
-} from './store-actor.ts';
-import { verifyCandidate } from './verify-candidate.ts';
-import { wireActor } from './wire-actor.ts';
+} from './payloads/store-actor.ts';
+import { verifyCandidate } from './payloads/verify-candidate.ts';
+import { actorWithParts, actWithParts, answerWithParts } from './per-node.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindParts`. */
 export const providedSupervisor = withDirectSteps(provideSupervisor());

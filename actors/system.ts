@@ -20,29 +20,29 @@ import {
   parseTimestamp,
 } from '../src/protocol/index.ts';
 import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '../src/protocol/types.ts';
-import type { AppAsks } from './app-asks.ts';
-import { type AppSurvey, createAppSurvey } from './app-survey.ts';
-import { type CarriedGrove, carryGrove } from './carry-grove.ts';
-import { standingOf } from './commit.ts';
-import { createEventLog, type EventLog } from './event-log.ts';
-import { FileWatch } from './file-watch.ts';
-import { unreadableSecrets } from './grove-value.ts';
+import type { AppAsks } from './apps/app-asks.ts';
+import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
+import { FileWatch } from './apps/file-watch.ts';
+import { unreadableSecrets } from './apps/grove-value.ts';
+import { reportNews } from './gossip/report-triggers.ts';
+import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { trackInspectors } from './inspected.ts';
-import { lastListing } from './last-listing.ts';
-import { createLinkTable } from './link-table.ts';
-import { bindParts } from './node-parts.ts';
+import { createLinkTable } from './links/link-table.ts';
+import type { NodeResources, SecretInput } from './node-resources.ts';
+import { createEventLog, type EventLog } from './operators/event-log.ts';
+import { createRequestDesk, type SettledRequest } from './operators/request-desk.ts';
 import { takeChange } from './ordinary-payloads.ts';
-import type { GroveParts, SecretInput } from './parts.ts';
-import { createPayloadShelf, type PayloadShelf } from './payload-shelf.ts';
-import { type PayloadWork, plainWork } from './payload-work.ts';
-import type { GroveCounters, GroveLog, GrovePorts } from './ports.ts';
-import { prepareKeys } from './prepare-keys.ts';
+import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
+import { standingOf } from './payloads/commit.ts';
+import { lastListing } from './payloads/last-listing.ts';
+import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
+import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
+import { prepareKeys } from './payloads/prepare-keys.ts';
+import { floorOf } from './payloads/verify-candidate.ts';
+import { bindParts } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
-import { reportNews } from './report-news.ts';
-import { createRequestDesk, type SettledRequest } from './request-desk.ts';
 import { useOwnScheduler } from './scheduler.ts';
 import { ShortWay } from './short-way.ts';
-import { floorOf } from './verify-candidate.ts';
 
 export interface GroveSystemOptions {
   readonly ports: GrovePorts;
@@ -123,8 +123,8 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     else events.append(event);
   };
   const shortWay = new ShortWay(ports.clock, report);
-  const wires: GroveParts['wires'] = new Map();
-  const parts: GroveParts = { ports, work, links, wires, shortWay, shelf, lost, counters, log, ...kept };
+  const wires: NodeResources['wires'] = new Map();
+  const parts: NodeResources = { ports, work, links, wires, shortWay, shelf, lost, counters, log, ...kept };
   const change = takeChange(parts);
 
   const supervisor = createActor(options.supervisor ?? providedSupervisor, {

@@ -6,7 +6,7 @@ import { sleep } from '../lib/time.mjs';
 
 /** Processor time of this process in milliseconds: at the first start after the files were written, and at the next one. */
 export async function measureComparisons({ apps, mappings }) {
-  const { FileWatch } = await import('../../dist/actors/file-watch.js');
+  const { FileWatch } = await import('../../dist/actors/apps/file-watch.js');
   const source = await import('../../dist/src/apps/index.js');
   const { systemClock: clock } = await import('../../dist/src/daemon/system-ports.js');
   const { openStore } = await import('../../dist/src/store/index.js');

@@ -4,7 +4,7 @@ import type { SettledRequest } from '../../actors/index.ts';
 import { ShortWay } from '../../actors/short-way.ts';
 import { afterAnswers } from '../../src/daemon/system-ports.ts';
 import type { Change, VersionMessage } from '../../src/protocol/types.ts';
-import { appOf, create, map } from './app-fixture.ts';
+import { appOf, create, map } from './apps/app-fixture.ts';
 import { operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
 let grove: TestGrove;

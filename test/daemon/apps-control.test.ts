@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createAppsControl } from '../../src/daemon/apps-control.ts';
 import { findProblems } from '../../src/daemon/problems.ts';
 import type { AppsControl } from '../../src/operator/app-control.ts';
-import { appOf, create, map, paramOf } from '../actors/app-fixture.ts';
+import { appOf, create, map, paramOf } from '../actors/apps/app-fixture.ts';
 import { operator, TestGrove, type TestNode } from '../actors/test-grove.ts';
 
 let grove: TestGrove;

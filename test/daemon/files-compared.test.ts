@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { FileWatch } from '../../actors/file-watch.ts';
+import { FileWatch } from '../../actors/apps/file-watch.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { openStore } from '../../src/store/index.ts';
-import { appOf, paramOf } from '../actors/app-fixture.ts';
+import { appOf, paramOf } from '../actors/apps/app-fixture.ts';
 
 const names = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'];
 const appsCount = 200;

@@ -1,0 +1,260 @@
+/**
+ * Answers read-only questions about apps: how files differ from their definition, and what a new definition would
+ * change.
+ */
+
+import type { AppRow, FileStanding } from '../../src/ports/index.ts';
+import {
+  type AppDefinition,
+  type AppRender,
+  type AppRestart,
+  type DiffLine,
+  type HeldApp,
+  isStepDue,
+  lineDiff,
+  missingValues,
+  operationSteps,
+  planChange,
+  type SharedTarget,
+  sharedTargets,
+  withValues,
+} from '../../src/protocol/index.ts';
+import type { Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import { readApp, renderRequest, unitRequest } from './app-values.ts';
+import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
+
+export interface FileDifference {
+  readonly target: string;
+  /** `unknown`: it could not be compared. */
+  readonly state: 'same' | 'differs' | 'unknown';
+  /** How the file differs, to follow its name in a sentence; null when it does not. */
+  readonly detail: string | null;
+  /** The removed and added lines of the file, with secrets hidden. */
+  readonly diff: string | null;
+}
+
+export interface AppDifference {
+  readonly app: string;
+  readonly files: readonly FileDifference[];
+  /** The unit that ought to run and does not. */
+  readonly unit: string | null;
+  /** Commands, signals and restarts that a repair of the app's files would cause. */
+  readonly runs: readonly string[];
+}
+
+export interface AppPreview extends Omit<AppDifference, 'unit'> {
+  readonly created: boolean;
+  /** Fields of the definition that change. */
+  readonly changed: readonly string[];
+  /** Params whose value goes. */
+  readonly dropped: readonly string[];
+  readonly mapped: readonly { readonly app_param: string; readonly grove_param: string }[];
+  readonly unmapped: readonly { readonly app_param: string; readonly grove_param: string }[];
+}
+
+export interface AppSurvey {
+  difference(row: AppRow): Promise<AppDifference>;
+  preview(definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>>;
+  /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
+  withoutSecrets(row: AppRow, text: string): string;
+  /** Files that several of these apps write. */
+  shared(rows: readonly AppRow[]): readonly SharedTarget[];
+}
+
+export function createAppSurvey(ports: GrovePorts): AppSurvey {
+  return {
+    difference: (row) => differenceOf(ports, row),
+    preview: (definition) => previewOf(ports, definition),
+    withoutSecrets: (row, text) => withoutSecrets(ports, row, text),
+    shared: (rows) =>
+      sharedTargets(
+        rows.map(({ definition }) => definition),
+        ports.actions.placeOf,
+      ),
+  };
+}
+
+// g[impl apps.diff]
+async function differenceOf(ports: GrovePorts, row: AppRow): Promise<AppDifference> {
+  const held = readApp({ ports }, row);
+  const plan = planChange(held, [], null);
+  const files = await compareFiles(ports, held, row);
+  const runs = plan.ok ? runsOf(held, plan.value.run?.reason ?? null, files) : [];
+  const unit = await stoppedUnit(ports, row);
+  const { restart } = row.definition;
+  const start = unit === null || restart === null ? [] : [systemctlWords(restart)];
+  return { app: row.definition.name, files, unit, runs: [...new Set([...runs, ...start])] };
+}
+
+function stoppedUnit(ports: GrovePorts, { definition }: AppRow): Promise<string | null> {
+  const known = ports.store.apps.files(definition.name);
+  const request = unitRequest(definition, known, `diff-${definition.name}`);
+  if (request === null) return Promise.resolve(null);
+  return new Promise((resolve) => {
+    ports.actions.compareUnit(request, (outcome) =>
+      resolve(outcome.ok && outcome.result === 'stopped' ? request.unit : null),
+    );
+  });
+}
+
+function systemctlWords({ action, unit }: AppRestart): string {
+  return `systemctl ${action} ${unit}`;
+}
+
+// g[impl apps.preview]
+async function previewOf(
+  ports: GrovePorts,
+  definition: AppDefinition,
+): Promise<Verdict<AppPreview, Refusal>> {
+  const app = definition.name;
+  const row = ports.store.apps.app(app);
+  if (row === null) return previewNew(ports, definition);
+  const begun = redefineApp({ ports }, row, definition);
+  if (!begun.ok) return begun;
+  const { held, waiting, redefinition } = begun.value;
+  const plan = planChange(held, waiting, null, redefinition?.stored);
+  if (!plan.ok) return plan;
+  const after = withValues(held, plan.value.values, plan.value.generation);
+  const isSame = redefinition === null;
+  const files = await compareFiles(ports, after, { ...row, revision: row.revision + (isSame ? 0 : 1) });
+  const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
+    app_param: mapping.appParam,
+    grove_param: mapping.groveParam,
+  });
+  return {
+    ok: true,
+    value: {
+      app,
+      created: false,
+      changed: redefinition?.fields ?? [],
+      dropped: (redefinition?.dropped ?? []).filter((name) => after.values[name] === undefined),
+      mapped: (redefinition?.mapped ?? []).map(named),
+      unmapped: (redefinition?.unmapped ?? []).map(named),
+      files,
+      runs: runsOf(after, plan.value.run?.reason ?? null, files),
+    },
+  };
+}
+
+async function previewNew(
+  ports: GrovePorts,
+  definition: AppDefinition,
+): Promise<Verdict<AppPreview, Refusal>> {
+  const follows = Object.entries(definition.follow ?? {});
+  const refusal = targetProblem({ ports }, definition) ?? mappingsProblem({ ports }, follows.length);
+  if (refusal !== null) return { ok: false, reason: refusal };
+  const values = follows.flatMap(([name, groveParam]) => {
+    const value = ports.store.apps.groveParam(groveParam)?.value;
+    return value === undefined ? [] : [{ name, value }];
+  });
+  const none = { generation: 1, toldGeneration: 1, attempts: 0, owed: null, values: {}, mappings: [] };
+  const held = withValues({ definition, installed: definition.install === null, ...none }, values, 1);
+  const files = await compareFiles(ports, held, { revision: 1, generation: 1 });
+  const reason =
+    values.length > 0 ? 'changed' : files.some(({ state }) => state === 'differs') ? 'drift' : null;
+  return {
+    ok: true,
+    value: {
+      app: definition.name,
+      created: true,
+      changed: [],
+      dropped: [],
+      mapped: follows.map(([app_param, grove_param]) => ({ app_param, grove_param })),
+      unmapped: [],
+      files,
+      runs: runsOf(held, reason, files),
+    },
+  };
+}
+
+/** In the order they would run. */
+function runsOf(held: HeldApp, why: string | null, files: readonly FileDifference[]): readonly string[] {
+  const { definition, installed } = held;
+  const anyChanged = files.some(({ state }) => state === 'differs');
+  const reason = why ?? (anyChanged ? 'drift' : null);
+  if (reason === null || !installed || missingValues(definition, held.values).length > 0) return [];
+  const progress = {
+    reason: reason as Parameters<typeof isStepDue>[1]['reason'],
+    anyRendered: definition.render.length > 0,
+    anyChanged,
+    isAfterFailure: held.attempts > 0,
+  };
+  return operationSteps(definition, 'on_change').flatMap((step) => {
+    if (step.kind === 'render' || !isStepDue(step, progress)) return [];
+    if (step.kind === 'command') return [step.command.command.join(' ')];
+    return step.kind === 'signal'
+      ? [`${step.signal.signal} to the process of ${step.signal.pid_file}`]
+      : [systemctlWords(step.restart)];
+  });
+}
+
+async function compareFiles(
+  ports: GrovePorts,
+  held: HeldApp,
+  row: Pick<AppRow, 'revision' | 'generation'>,
+): Promise<readonly FileDifference[]> {
+  const found: FileDifference[] = [];
+  for (const render of held.definition.render) found.push(await compareOne(ports, held, row, render));
+  return found;
+}
+
+function compareOne(
+  ports: GrovePorts,
+  held: HeldApp,
+  row: Pick<AppRow, 'revision' | 'generation'>,
+  render: AppRender,
+): Promise<FileDifference> {
+  const { target } = render;
+  // Without known files, the comparison reads the content instead of trusting size and times.
+  const request = renderRequest(held, row, render, []);
+  return new Promise((resolve) => {
+    ports.actions.compareFile(request, (outcome) => {
+      if (!outcome.ok) {
+        resolve({ target, state: 'unknown', detail: outcome.failure.message, diff: null });
+      } else if (outcome.result.state === 'same') {
+        resolve({ target, state: 'same', detail: null, diff: null });
+      } else {
+        const diff = shownDiff(outcome.result, secretsOf(held));
+        resolve({ target, state: 'differs', detail: outcome.result.how, diff });
+      }
+    });
+  });
+}
+
+const secretMark = '[secret]';
+
+/** Current and former values of secret params. */
+function secretsOf({ definition, values }: HeldApp): readonly string[] {
+  return definition.params.flatMap(({ name, secret }) => {
+    const held = values[name];
+    return secret
+      ? [held?.value, held?.toldValue].filter((value) => typeof value === 'string' && value !== '')
+      : [];
+  }) as string[];
+}
+
+/**
+ * The file may contain an older secret that the node no longer knows. So when a changed part holds a secret param,
+ * the existing lines of that part are hidden.
+ */
+function shownDiff(
+  { found, wanted }: Extract<FileStanding, { readonly state: 'differs' }>,
+  secrets: readonly string[],
+): string {
+  const lines = secrets.flatMap((secret) => secret.split('\n')).filter((line) => line !== '');
+  const isSecret = (text: string) => lines.some((line) => text.includes(line));
+  const hide = (text: string) => lines.reduce((left, line) => left.replaceAll(line, secretMark), text);
+  return lineDiff(found ?? '', wanted, (part: readonly DiffLine[]) => {
+    const holdsSecret = part.some(({ sign, text }) => sign === '+' && isSecret(text));
+    return part.map(({ sign, text }) => {
+      return { sign, text: sign === '-' && holdsSecret ? secretMark : hide(text) };
+    });
+  });
+}
+
+// i[impl app.overwritten]
+function withoutSecrets(ports: GrovePorts, row: AppRow, text: string): string {
+  const lines = secretsOf(readApp({ ports }, row)).flatMap((secret) => secret.split('\n'));
+  return lines.filter((line) => line !== '').reduce((left, line) => left.replaceAll(line, secretMark), text);
+}

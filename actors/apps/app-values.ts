@@ -1,0 +1,134 @@
+/** An app as the rules see it: its row and its values, those of secret params opened. */
+import type {
+  AppFileRow,
+  AppRow,
+  MappingRow,
+  OperationRow,
+  RenderRequest,
+  UnitRequest,
+} from '../../src/ports/index.ts';
+import type { AppDefinition, AppRender, HookReason } from '../../src/protocol/app-types.ts';
+import {
+  effectiveValues,
+  type HeldApp,
+  type HeldValue,
+  type HookNews,
+  runningUnit,
+} from '../../src/protocol/index.ts';
+import type { Verdict } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+
+// i[impl app.secrets-at-rest] i[impl app.key-lost]
+/**
+ * Reads an app with its secrets decrypted. A secret that cannot be decrypted is marked as unreadable; the other
+ * params stay usable.
+ */
+export function readApp({ ports }: { readonly ports: GrovePorts }, row: AppRow): HeldApp {
+  const { store, secrets } = ports;
+  const { definition, installed, generation, toldGeneration, attempts, owed } = row;
+  const app = definition.name;
+  const values: { [name: string]: HeldValue } = {};
+  for (const { name, value, toldValue, generation: changedAt } of store.apps.values(app)) {
+    const open = (sealed: string | null): Verdict<string | null, string> => {
+      if (sealed === null || !isSecret(definition, name)) return { ok: true, value: sealed };
+      const verdict = secrets.open(sealed, { app, param: name });
+      return verdict.ok ? verdict : { ok: false, reason: verdict.reason.message };
+    };
+    const opened = open(value);
+    const told = open(toldValue);
+    values[name] = {
+      value: opened.ok ? opened.value : null,
+      toldValue: told.ok ? told.value : null,
+      generation: changedAt,
+      ...(opened.ok ? {} : { unreadable: opened.reason }),
+    };
+  }
+  const mappings: readonly MappingRow[] = store.apps.mappingsOf(app);
+  return { definition, installed, generation, toldGeneration, attempts, owed, values, mappings };
+}
+
+/**
+ * Why the app's commands and files cannot be run or written: a secret is unreadable. Null when nothing is missing.
+ */
+export function lostSecret({ definition, values }: HeldApp): string | null {
+  for (const { name } of definition.params) {
+    const reason = values[name]?.unreadable;
+    if (reason !== undefined) return `${name} cannot be read: ${reason}`;
+  }
+  return null;
+}
+
+/** The input for the commands of an operation. */
+export function newsOf(held: HeldApp, row: OperationRow): HookNews {
+  const { definition } = held;
+  const values = effectiveValues(definition, held.values);
+  const defaults = new Map(definition.params.map(({ name, default_value }) => [name, default_value]));
+  return {
+    app: definition.name,
+    operation: row.kind,
+    reason: row.reason as HookReason,
+    groveSeq: row.groveSeq,
+    values,
+    changes: row.changes.map(({ name }) => ({
+      name,
+      old_value: held.values[name]?.toldValue ?? defaults.get(name) ?? null,
+      new_value: values[name] ?? null,
+    })),
+  };
+}
+
+/** Template and values for writing or comparing one file of an app. */
+export function renderRequest(
+  held: HeldApp,
+  { revision, generation }: Pick<AppRow, 'revision' | 'generation'>,
+  render: AppRender,
+  files: readonly AppFileRow[],
+): RenderRequest {
+  const { definition, values } = held;
+  return {
+    app: definition.name,
+    render,
+    values: effectiveValues(definition, values),
+    secretNames: definition.params.filter(({ secret }) => secret).map(({ name }) => name),
+    known: files.find(({ target }) => target === render.target) ?? null,
+    stamp: `${revision}.${generation}`,
+  };
+}
+
+/** Null for an app that keeps no unit running. */
+export function unitRequest(
+  definition: AppDefinition,
+  files: readonly AppFileRow[],
+  id: string,
+): UnitRequest | null {
+  const unit = runningUnit(definition);
+  return unit === null ? null : { id, unit, wasRunning: files.some(({ target }) => target === unit) };
+}
+
+/** The stored row of a unit that was seen running. */
+export function runningRow(unit: string): AppFileRow {
+  return { target: unit, seal: 'runs', madeFrom: '' };
+}
+
+/** The values with secrets encrypted, ready for the store. */
+export function sealValues(
+  { ports }: { readonly ports: GrovePorts },
+  definition: AppDefinition,
+  values: readonly { readonly name: string; readonly value: string | null }[],
+): Verdict<{ readonly name: string; readonly value: string | null }[], string> {
+  const sealed: { name: string; value: string | null }[] = [];
+  for (const { name, value } of values) {
+    if (value === null || !isSecret(definition, name)) {
+      sealed.push({ name, value });
+      continue;
+    }
+    const verdict = ports.secrets.seal(value, { app: definition.name, param: name });
+    if (!verdict.ok) return { ok: false, reason: verdict.reason.message };
+    sealed.push({ name, value: verdict.value });
+  }
+  return { ok: true, value: sealed };
+}
+
+export function isSecret({ params }: AppDefinition, name: string): boolean {
+  return params.find((param) => param.name === name)?.secret ?? false;
+}

@@ -1,0 +1,267 @@
+/**
+ * Compares the files and units of apps with their definitions: at the start, after a file system event, and every
+ * few minutes. It stores differences and tells the apps that repair them. Apps are compared one at a time, to leave
+ * the node's processor to other work.
+ */
+import { appDelays } from '../../machines/index.ts';
+import type { AppFileRow, AppRow, FileStanding } from '../../src/ports/index.ts';
+import type { AppDefinition } from '../../src/protocol/app-types.ts';
+import { type HeldApp, runningUnit, sharedTargets } from '../../src/protocol/index.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { readApp, renderRequest, runningRow, unitRequest } from './app-values.ts';
+
+interface FileWatchParts {
+  readonly ports: GrovePorts;
+  readonly log: GroveLog;
+}
+
+/** How the files of one app compare with its definition and values. */
+interface Findings {
+  readonly same: AppFileRow[];
+  readonly differs: { readonly text: string; readonly byOthers: boolean }[];
+  /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
+  readonly failed: string[];
+}
+
+// g[impl apps.compared]
+export class FileWatch {
+  readonly #parts: FileWatchParts;
+  /** Called with the name of an app whose files are to be repaired. Null while the registry does not run. */
+  #differs: ((app: string) => void) | null = null;
+  #waiting: string[] = [];
+  #isLooking = false;
+  #sweep: unknown = null;
+  #soon: unknown = null;
+  readonly #heard = new Set<string>();
+  /** Paths that several apps write; null when the definitions have changed and must be read again. */
+  #shared: ReadonlySet<string> | null = null;
+  #unwatch: () => void = () => {};
+  /** When a file of each app was last repaired, in monotonic milliseconds. */
+  readonly #told = new Map<string, number>();
+  /** Apps that were repaired less than a minute ago: a difference is noted, and the periodic comparison repairs it. */
+  readonly #noted = new Set<string>();
+
+  constructor(parts: FileWatchParts) {
+    this.#parts = parts;
+  }
+
+  begin(differs: (app: string) => void): void {
+    this.#differs = differs;
+    this.#lookAtAll();
+  }
+
+  end(): void {
+    const { clock } = this.#parts.ports;
+    this.#differs = null;
+    this.#waiting = [];
+    this.#isLooking = false;
+    clock.clearTimeout(this.#sweep);
+    clock.clearTimeout(this.#soon);
+    this.#unwatch();
+  }
+
+  /** A new app: starts watching its files. They are written with its first values or at the next comparison. */
+  added(): void {
+    this.#shared = null;
+    this.#arm();
+  }
+
+  /** The values or definition of an app changed, so its files have to be compared again. */
+  changed(app: string): void {
+    this.added();
+    this.look(app);
+  }
+
+  look(app: string): void {
+    if (this.#differs === null) return;
+    if (!this.#waiting.includes(app)) this.#waiting.push(app);
+    if (!this.#isLooking) this.#next();
+  }
+
+  #lookAtAll(): void {
+    this.#noted.clear();
+    const apps = this.#appsWithFiles();
+    for (const { definition } of apps) this.look(definition.name);
+    this.#arm(apps);
+  }
+
+  /**
+   * Watches the apps' files and templates and sets the timer of the next comparison. A node without such files has
+   * no timer.
+   */
+  #arm(apps: readonly AppRow[] = this.#appsWithFiles()): void {
+    const { clock, actions } = this.#parts.ports;
+    this.#unwatch();
+    clock.clearTimeout(this.#sweep);
+    if (this.#differs === null || apps.length === 0) return;
+    const watched = new Map<string, string[]>();
+    for (const { definition } of apps) {
+      for (const { target, template_file } of definition.render) {
+        for (const path of template_file === null ? [target] : [target, template_file])
+          watched.set(path, [...(watched.get(path) ?? []), definition.name]);
+      }
+    }
+    this.#unwatch = actions.watchFiles([...watched.keys()], (path) => this.#hear(watched.get(path) ?? []));
+    this.#sweep = clock.setTimeout(() => this.#lookAtAll(), appDelays.filesLook);
+  }
+
+  /** Whoever writes a file writes it in several steps. */
+  #hear(apps: readonly string[]): void {
+    const { clock } = this.#parts.ports;
+    if (this.#differs === null) return;
+    if (this.#heard.size === 0) {
+      this.#soon = clock.setTimeout(() => {
+        const heard = [...this.#heard];
+        this.#heard.clear();
+        for (const app of heard) {
+          if (this.#wasJustTold(app)) this.#noted.add(app);
+          else this.#noted.delete(app);
+          this.look(app);
+        }
+      }, appDelays.filesSettle);
+    }
+    for (const app of apps) this.#heard.add(app);
+  }
+
+  /** Keeps the node from a loop with another program that rewrites the same file: the periodic comparison repairs it then. */
+  #wasJustTold(app: string): boolean {
+    const at = this.#told.get(app);
+    return at !== undefined && this.#parts.ports.clock.monotonicMs() - at < appDelays.filesPause;
+  }
+
+  #appsWithFiles(): readonly AppRow[] {
+    return this.#guarded(() => {
+      const { apps } = this.#parts.ports.store;
+      return apps.appsCount() === 0 ? [] : apps.apps().filter(({ definition }) => isCompared(definition));
+    }, []);
+  }
+
+  #next(): void {
+    const app = this.#waiting.shift();
+    this.#isLooking = app !== undefined;
+    if (app === undefined) {
+      this.#shared = null;
+      return;
+    }
+    const begun = this.#guarded(() => this.#begin(app), null);
+    if (begun === null) this.#next();
+    else this.#compare(begun, begun.targets, { same: [], differs: [], failed: [] });
+  }
+
+  /** Returns null for an app that needs no comparison now: a running operation writes the files itself. */
+  #begin(app: string) {
+    const { store, actions } = this.#parts.ports;
+    const row = store.apps.app(app);
+    const [newest] = store.apps.operations(app, 1);
+    if (row === null || !row.installed || !isCompared(row.definition) || newest?.state === 'running')
+      return null;
+    const shared = this.#shared ?? this.#findShared();
+    this.#shared = shared;
+    return {
+      app,
+      row,
+      operation: newest?.id ?? null,
+      held: readApp(this.#parts, row),
+      files: store.apps.files(app),
+      // Two apps that share a file would overwrite each other's text in turn.
+      targets: row.definition.render.filter(({ target }) => !shared.has(actions.placeOf(target))),
+    };
+  }
+
+  #findShared(): ReadonlySet<string> {
+    const { store, actions } = this.#parts.ports;
+    const definitions = store.apps.apps().map(({ definition }) => definition);
+    const found = sharedTargets(definitions, actions.placeOf);
+    return new Set(found.map(({ target }) => actions.placeOf(target)));
+  }
+
+  #compare(look: Look, left: Look['targets'], found: Findings): void {
+    const [render, ...others] = left;
+    if (this.#differs === null) return;
+    if (render === undefined) {
+      this.#compareUnit(look, found, () => {
+        this.#guarded(() => this.#conclude(look, found), undefined);
+        this.#next();
+      });
+      return;
+    }
+    const request = renderRequest(look.held, look.row, render, look.files);
+    this.#parts.ports.actions.compareFile(request, (outcome) => {
+      if (outcome.ok) note(found, render.target, outcome.result);
+      // Without a value that its template needs, a file that was never written is no difference.
+      else if (request.known === null && outcome.failure.kind === 'value') found.failed.push('');
+      else found.failed.push(outcome.failure.message);
+      this.#compare(look, others, found);
+    });
+  }
+
+  // g[impl apps.unit]
+  #compareUnit({ app, row, files }: Look, { same, differs }: Findings, done: () => void): void {
+    const request = unitRequest(row.definition, files, `unit-${app}`);
+    if (request === null) {
+      done();
+      return;
+    }
+    const { unit } = request;
+    this.#parts.ports.actions.compareUnit(request, (outcome) => {
+      if (this.#differs === null) return;
+      if (outcome.ok && outcome.result === 'runs')
+        same.push(files.find(({ target }) => target === unit) ?? runningRow(unit));
+      if (outcome.ok && outcome.result === 'stopped')
+        differs.push({ text: `${unit} does not run`, byOthers: true });
+      done();
+    });
+  }
+
+  #conclude({ app, row, operation, files }: Look, { same, differs, failed }: Findings): void {
+    const { store, clock } = this.#parts.ports;
+    const isOnlyNoted = this.#noted.delete(app);
+    const now = store.apps.app(app);
+    const isAsBefore =
+      now?.revision === row.revision &&
+      now.generation === row.generation &&
+      (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
+    if (!isAsBefore) return;
+    for (const file of same) if (!files.includes(file)) store.apps.saveFile(app, file);
+    if (differs.length === 0 && failed.every((reason) => reason === '')) {
+      if (failed.length === 0) store.apps.noteFiles(app, 'same', null);
+      return;
+    }
+    const texts = [...differs.map(({ text }) => text), ...failed.filter((reason) => reason !== '')];
+    store.apps.noteFiles(app, 'differs', texts.join('; '));
+    // An app with a failed operation waits for its back-off and then writes all of its files.
+    const isForPeople = row.definition.on_drift === 'report' && differs.some(({ byOthers }) => byOthers);
+    if (isForPeople || now.lastError !== null || now.held !== null || failed.includes('') || isOnlyNoted)
+      return;
+    store.apps.owe(app, differs.some(({ byOthers }) => byOthers) ? 'drift' : 'template');
+    this.#told.set(app, clock.monotonicMs());
+    this.#differs?.(app);
+  }
+
+  /** A store that cannot be read or written is nobody's end: files are looked at again. */
+  #guarded<Result>(attempt: () => Result, otherwise: Result): Result {
+    return whenStoreFails(attempt, (detail) => {
+      this.#parts.log.warn('the files of apps could not be looked at', { detail });
+      return otherwise;
+    });
+  }
+}
+
+interface Look {
+  readonly app: string;
+  readonly row: AppRow;
+  readonly operation: number | null;
+  readonly held: HeldApp;
+  readonly files: readonly AppFileRow[];
+  readonly targets: AppRow['definition']['render'];
+}
+
+function isCompared(definition: AppDefinition): boolean {
+  return definition.render.length > 0 || runningUnit(definition) !== null;
+}
+
+function note({ same, differs }: Findings, target: string, standing: FileStanding): void {
+  if (standing.state === 'same') same.push(standing.file);
+  else differs.push({ text: `${target} ${standing.how}`, byOthers: standing.byOthers });
+}

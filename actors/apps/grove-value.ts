@@ -1,0 +1,56 @@
+/** Opens the value of a secret grove param for the apps that follow it. It stays between this step and the app's own store. */
+import type { PendingMapping } from '../../src/ports/index.ts';
+import type { GroveValue, WaitingValue } from '../../src/protocol/index.ts';
+import {
+  isKeyAwaited,
+  isParamKind,
+  isSecretKind,
+  openSecret,
+  payloadView,
+  secretsOf,
+} from '../../src/protocol/index.ts';
+import type { Param, Payload } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { ownKeyOf } from '../payloads/secret-sealer.ts';
+
+// g[impl secret.for-apps]
+/** A param as the table has it, with the value that apps get. */
+export function groveValueOf<Row extends Param>(
+  { ports }: Pick<NodeResources, 'ports'>,
+  row: Row,
+): Row & GroveValue {
+  if (!isParamKind(row.kind) || !isSecretKind(row.kind)) return row;
+  const signed = ports.store.membership()?.signed;
+  if (signed === undefined)
+    return { ...row, value: '', unreadable: 'is a secret of a grove that this node left' };
+  const payload = payloadView(signed.payload);
+  const own = ownKeyOf(ports);
+  const opened = openSecret(payload, row.name, own);
+  if (opened.ok) return { ...row, value: opened.value };
+  const isAwaited = isKeyAwaited(payload, row.name, own.fingerprint);
+  return { ...row, value: '', unreadable: opened.reason, isKeyAwaited: isAwaited };
+}
+
+// g[impl secret.unreadable]
+/** Names of secrets that this node cannot open. */
+export function unreadableSecrets(
+  { signer }: Pick<GrovePorts, 'signer'>,
+  payload: Payload,
+): readonly string[] {
+  const own = ownKeyOf({ signer });
+  return secretsOf(payload)
+    .map(({ name }) => name)
+    .filter((name) => !openSecret(payload, name, own).ok);
+}
+
+/** The mappings of an app that wait for a value, with the values that it gets. */
+export function pendingValues(
+  parts: Pick<NodeResources, 'ports'>,
+  app: string,
+): readonly (PendingMapping & WaitingValue)[] {
+  return parts.ports.store.apps.pendingOf(app).map((pending) => {
+    const { groveValue } = pending;
+    return groveValue === null ? pending : { ...pending, groveValue: groveValueOf(parts, groveValue) };
+  });
+}

@@ -1,0 +1,136 @@
+/**
+ * Applies a new definition to an existing app: it keeps the matching values and mappings, and marks mappings that
+ * have to take a value.
+ */
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/index.ts';
+import {
+  type AppDefinition,
+  changeDefinition,
+  type DefinitionChange,
+  type HeldApp,
+  mappingsMax,
+  sharedTargets,
+} from '../../src/protocol/index.ts';
+import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { readApp } from './app-values.ts';
+import { groveValueOf, pendingValues } from './grove-value.ts';
+
+/** The app as a change finds it. */
+export interface BegunChange {
+  readonly held: HeldApp;
+  readonly waiting: readonly PendingMapping[];
+  /** Null: the definition stays as it is. */
+  readonly redefinition: (DefinitionChange & { readonly redefined: AppRedefinition }) | null;
+}
+
+export function redefineApp(
+  parts: Pick<NodeResources, 'ports'>,
+  row: AppRow,
+  definition: AppDefinition,
+): Verdict<BegunChange, Refusal> {
+  const app = definition.name;
+  const before = readApp(parts, row);
+  const changed = changeDefinition(before, definition);
+  if (!changed.ok) return changed;
+  const { fields, dropped, mapped, owed } = changed.value;
+  const unmapped = changed.value.unmapped.map(({ appParam }) => appParam);
+  const pending = pendingValues(parts, app).filter(({ appParam }) => !unmapped.includes(appParam));
+  if (fields.length + mapped.length + unmapped.length === 0)
+    return { ok: true, value: { held: before, waiting: pending, redefinition: null } };
+  const refusal = targetProblem(parts, definition) ?? mappingsProblem(parts, mapped.length - unmapped.length);
+  if (refusal !== null) return { ok: false, reason: refusal };
+  const installed = row.installed || definition.install === null;
+  const values = Object.entries(before.values).filter(([name]) => !dropped.includes(name));
+  return {
+    ok: true,
+    value: {
+      held: {
+        ...before,
+        definition,
+        installed,
+        owed: installed ? (owed ?? before.owed) : null,
+        values: Object.fromEntries(values),
+        mappings: [
+          ...before.mappings.filter(({ appParam }) => !unmapped.includes(appParam)),
+          ...mapped.map((mapping) => ({ ...mapping, appliedSeq: null })),
+        ],
+      },
+      waiting: [...pending, ...mapped.flatMap((mapping) => firstValue(parts, app, mapping))],
+      redefinition: {
+        ...changed.value,
+        owed: installed ? owed : null,
+        redefined: { definition, installed, dropped, unmapped, mapped },
+      },
+    },
+  };
+}
+
+/** A new mapping takes the value of its grove param at once, or waits for a payload that sets the param. */
+function firstValue(
+  parts: Pick<NodeResources, 'ports'>,
+  app: string,
+  { appParam, groveParam }: { readonly appParam: string; readonly groveParam: string },
+): PendingMapping[] {
+  const row = parts.ports.store.apps.groveParam(groveParam);
+  if (row === null) return [];
+  const groveValue = groveValueOf(parts, row);
+  const { seq: pendingSeq } = groveValue;
+  return [{ app, appParam, groveParam, appliedSeq: null, pendingSeq, misfit: null, groveValue }];
+}
+
+// g[impl apps.one-owner]
+/** Refuses a file that another app writes. Two apps of an older database that share a file keep it. */
+export function targetProblem(
+  { ports }: Pick<NodeResources, 'ports'>,
+  definition: AppDefinition,
+): Refusal | null {
+  const { store, actions } = ports;
+  if (definition.render.length === 0) return null;
+  const { name: app } = definition;
+  const rows = store.apps.apps();
+  const others = rows.filter(({ definition: { name } }) => name !== app).map((row) => row.definition);
+  const before = rows.find(({ definition: { name } }) => name === app)?.definition.render ?? [];
+  const twice = definition.render.filter(
+    ({ target }, index, all) =>
+      all.findIndex((other) => actions.placeOf(other.target) === actions.placeOf(target)) !== index,
+  );
+  if (twice[0] !== undefined) {
+    const message = `${twice[0].target} is a file that ${app} writes already, under another path: keep one of the two`;
+    return { code: 'requirements_invalid', message, details: { app, target: twice[0].target, owner: app } };
+  }
+  const places = new Set(before.map(({ target }) => actions.placeOf(target)));
+  const found = sharedTargets([definition, ...others], actions.placeOf).find(
+    ({ target, apps }) => apps.includes(app) && !places.has(actions.placeOf(target)),
+  );
+  if (found === undefined) return null;
+  const { target, apps } = found;
+  const owner = apps.find((name) => name !== app) ?? '';
+  const message = `${target} is written by the app ${owner} already: take another file, or take it out of ${owner} first`;
+  return { code: 'requirements_invalid', message, details: { app, target, owner } };
+}
+
+export function mappingsProblem({ ports }: Pick<NodeResources, 'ports'>, added: number): Refusal | null {
+  if (added <= 0 || ports.store.apps.mappingsCount() + added <= mappingsMax) return null;
+  const message = `this node would have more than ${mappingsMax} mappings: run \`grove unmap\` for some first`;
+  return { code: 'requirements_invalid', message, details: { mappings_max: mappingsMax } };
+}
+
+export function redefinitionEvents(
+  { definition: { name: app } }: HeldApp,
+  redefinition: BegunChange['redefinition'],
+  actor: RequestActor,
+): GroveEvent[] {
+  if (redefinition === null) return [];
+  const { fields, mapped, unmapped } = redefinition;
+  return [
+    { type: 'AppChanged', app, fields, actor },
+    ...unmapped.map(({ appParam, groveParam }): GroveEvent => {
+      return { type: 'grove.mapping-removed', app, app_param: appParam, grove_param: groveParam, actor };
+    }),
+    ...mapped.map(({ appParam, groveParam }): GroveEvent => {
+      return { type: 'grove.mapping-created', app, app_param: appParam, grove_param: groveParam, actor };
+    }),
+  ];
+}

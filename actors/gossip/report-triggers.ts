@@ -1,0 +1,37 @@
+/** Translates events of the grove into events for the reports machine, so that the node's own report stays current. */
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import type { ToReports } from '../../machines/report-events.ts';
+import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+
+/** `context` is the supervisor's state after the event. Null for events that reports do not mention. */
+export function reportNews(event: GroveEvent, context: SupervisorContext): ToReports | null {
+  switch (event.type) {
+    case 'grove.payload-applied':
+      return standingNews(context);
+    case 'grove.left':
+      return { type: 'grove.left' };
+    case 'grove.store-degraded':
+      return { type: 'store.degraded' };
+    case 'grove.store-recovered':
+      return { type: 'store.recovered' };
+    case 'grove.payload-rejected':
+    case 'grove.mapping-created':
+    case 'grove.mapping-removed':
+    case 'grove.param-applied':
+    case 'grove.param-deferred':
+    case 'AppRegistered':
+    case 'AppChanged':
+    case 'AppDeregistered':
+    case 'OperationFinished':
+      return { type: 'facts.changed' };
+    default:
+      return null;
+  }
+}
+
+/** A revoked node sends no reports. */
+function standingNews({ standing, revoked }: SupervisorContext): ToReports | null {
+  if (standing === null) return null;
+  if (revoked) return { type: 'grove.left' };
+  return { type: 'standing.changed', standing };
+}

@@ -1,0 +1,167 @@
+/**
+ * One link as an actor: lines become events, events become lines. It lives as long as its peer actor; when that is
+ * stopped, the link is closed.
+ */
+import { type AnyActorRef, fromCallback } from 'xstate';
+import { reportsName } from '../../machines/index.ts';
+import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
+import type { ReportsHeard, ToReports } from '../../machines/report-events.ts';
+import type { Link, LinkClosed } from '../../src/ports/index.ts';
+import { closeCodes, formatTimestamp } from '../../src/protocol/index.ts';
+import type { PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { receivePayload } from '../ordinary-payloads.ts';
+import { helloLines } from './hello-lines.ts';
+
+export function wireActor(parts: NodeResources) {
+  const { links, wires, shelf, ports, work, counters, shortWay } = parts;
+  const takePayload = receivePayload(parts);
+  const lineOfHello = helloLines(work);
+  return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, system }) => {
+    const link = links.get(input.linkId);
+    const tell = (event: WireToPeer) => sendBack(event);
+    const now = () => formatTimestamp(ports.clock.now());
+    if (link === null) {
+      tell({ type: 'wire.closed', by: 'transport', code: null, reason: 'the link is gone', at: now() });
+      return;
+    }
+    let over = false;
+    let hasGreeted = false;
+    /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
+    const toReports = (event: ToReports | ReportsHeard) => {
+      const reports: AnyActorRef | undefined = system.get(reportsName);
+      if (reports?.getSnapshot().status === 'active') reports.send(event);
+    };
+    const end = (lostAt: string | null) => {
+      over = true;
+      links.drop(link.id);
+      wires.delete(link.id);
+      if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, lostAt });
+    };
+    /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
+    let held: Version | null = null;
+    const sendPayload = (version: Version, base: string | null) => {
+      const payload = shelf.get(version);
+      // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
+      if (payload === null) return;
+      const isPatched = base !== null && payload.patch?.base === base;
+      link.send(isPatched ? payload.patch.line : payload.line);
+    };
+    // g[impl gossip.one-queued]
+    const sendOrHold = ({ seq, hash }: Version, base: string | null) => {
+      if (link.waitingBytes > 0) held = { seq, hash };
+      else sendPayload({ seq, hash }, base);
+    };
+    wires.set(link.id, sendOrHold);
+    const pass = (event: WireToPeer) => {
+      tell(event);
+      if (hasGreeted || event.type !== 'hello') return;
+      hasGreeted = true;
+      const { id: linkId, fingerprint } = link;
+      toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
+    };
+
+    link.open({
+      line: (bytes) => {
+        const event = eventOf(bytes, parts, now);
+        if (event === null) return;
+        if (event.type === 'version') {
+          const message = withLeaderKey(event, link);
+          const passLater = () => pass(message);
+          if (shortWay.postponeCopy(message, passLater)) return;
+          shortWay.settle();
+          takePayload(system, link.id, message, passLater);
+          return;
+        }
+        shortWay.settle();
+        if (event.type !== 'reports') pass(event);
+        else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
+      },
+      malformed: (detail) => {
+        counters.malformedLines += 1;
+        tell({ type: 'wire.malformed', detail });
+      },
+      drained: () => {
+        const version = held;
+        held = null;
+        if (version !== null) sendPayload(version, null);
+      },
+      closed: (how) => {
+        shortWay.settle();
+        end(isLoss(how) ? now() : null);
+        tell({ type: 'wire.closed', ...how, at: now() });
+      },
+    });
+
+    receive((event) => {
+      if (event.type === 'wire.close') {
+        // The held payload is sent before the close, because it may be the one that removes the peer.
+        if (held !== null) sendPayload(held, null);
+        held = null;
+        link.close(event.code, event.reason);
+      } else if (event.type === 'version' && 'hash' in event) {
+        if (!shortWay.hasSent(event.hash, link.id)) sendOrHold(event, event.base);
+      } else {
+        link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
+      }
+    });
+
+    // g[impl gossip.close]
+    return () => {
+      if (over) return;
+      end(null);
+      link.close(closeCodes.ok, 'nobody uses this link any more');
+    };
+  });
+}
+
+// g[impl payload.key-of-link]
+/** Some programs send a payload without the leader's key. When the leader itself does, the link has proved that key. */
+function withLeaderKey(event: VersionEvent, { fingerprint, publicKey }: Link): VersionEvent {
+  if (event.leader_key !== undefined || publicKey === undefined) return event;
+  const { type, payload, signature } = event;
+  return payload.leader_fp === fingerprint ? { type, payload, signature, leader_key: publicKey } : event;
+}
+
+/** The peer is gone: the network lost it, or it stops. */
+function isLoss({ by, code }: LinkClosed): boolean {
+  return by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
+}
+
+/** Turns a line into an event; null for lines that need no action. */
+function eventOf(
+  line: Uint8Array,
+  parts: NodeResources,
+  now: () => string,
+): WireToPeer | ReportsMessage | null {
+  const { work, counters } = parts;
+  const message = work.parseMessage(line);
+  if (!message.ok) {
+    // g[impl gossip.malformed]
+    counters.malformedLines += 1;
+    return { type: 'wire.malformed', detail: message.reason.detail };
+  }
+  if (message.value.type === 'unknown') {
+    // g[impl gossip.unknown-message]
+    counters.unknownMessages += 1;
+    return null;
+  }
+  if (message.value.type === 'patch') return versionOf(message.value, line, parts);
+  return message.value.type === 'hello' ? { at: now(), ...message.value } : message.value;
+}
+
+// g[impl gossip.patch]
+/** Rebuilds the payload of a patch. The patch line is kept, and is forwarded unchanged. */
+function versionOf(
+  patch: PatchMessage,
+  line: Uint8Array,
+  { shelf, work, patches }: NodeResources,
+): WireToPeer {
+  const base = shelf.peek(patch.base);
+  if (base === null) return { type: 'patch.unreadable' };
+  const { hash, canonical, signed } = base;
+  const message = work.applyPatch(patch, { hash, canonical, payload: signed.payload });
+  if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its payload' };
+  patches.set(message.payload, { base: hash, line });
+  return message;
+}

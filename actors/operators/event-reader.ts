@@ -1,0 +1,120 @@
+/** One subscriber of the event log: its position, its backpressure, and the gap of events that it missed. */
+import type { EventDelivery, StoredEvent } from '../../src/ports/index.ts';
+
+/** The event log as a subscriber reads it. */
+export interface EventSource {
+  /** Id of the newest event; empty before the first event. */
+  readonly newest: string;
+  /** Id of the newest event that was given up unwritten; empty when none was. */
+  readonly lostTo: string;
+  /** Id of the oldest stored event; empty when the log is empty. */
+  readonly oldest: string;
+  /** Whether an event is still held in memory. */
+  holds(id: string): boolean;
+  /** The next events, oldest first. An empty batch means the end of the log; null when the log cannot be read. */
+  after(since: string): readonly StoredEvent[] | null;
+}
+
+export class EventReader {
+  readonly #source: EventSource;
+  readonly #deliver: (delivery: EventDelivery) => boolean;
+  /** Id of the last event delivered, or passed over. */
+  #cursor: string;
+  #gapTo: string | null = null;
+  #full = false;
+  #closed = false;
+  #caughtUp = false;
+  #advancing = false;
+
+  /** `since` is exclusive: an empty text starts with the oldest event, null with the next new one. */
+  constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
+    this.#source = source;
+    this.#deliver = deliver;
+    // A process that was killed may have lost the last event it delivered: its reader goes on with what comes next.
+    this.#cursor = since === null || since > source.newest ? source.newest : since;
+    if (since !== null && since !== '' && since < source.oldest && !source.holds(since))
+      this.#gapTo = source.oldest;
+  }
+
+  /** Delivers stored events until the reader stops accepting them or has them all. */
+  advance(): void {
+    if (this.#full || this.#advancing || this.#closed) return;
+    this.#advancing = true;
+    this.#tellGap();
+    while (this.#takes() && this.#cursor < this.#source.newest) {
+      const events = this.#source.after(this.#cursor);
+      if (events === null) {
+        this.#passOver();
+        continue;
+      }
+      if (events.length === 0) break;
+      for (const event of events) if (!this.#pass(event)) break;
+    }
+    if (this.#takes() && !this.#caughtUp) {
+      this.#caughtUp = true;
+      this.#offer({ kind: 'caught-up' });
+    }
+    this.#advancing = false;
+  }
+
+  /** A new event. A reader that is up to date receives it directly; a slower one reads it from the store later. */
+  appended(event: StoredEvent, before: string): void {
+    if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
+      // Events that the subscriber causes are delivered when it has returned.
+      this.#advancing = true;
+      this.#pass(event);
+      this.#advancing = false;
+      if (this.#cursor === this.#source.newest) return;
+    }
+    this.advance();
+  }
+
+  /** The reader accepts events again. Its next events may have been deleted from the log meanwhile. */
+  pull(): void {
+    const { oldest, newest } = this.#source;
+    this.#full = false;
+    if (this.#cursor !== '' && this.#cursor < oldest && this.#cursor < newest && !this.#source.holds(oldest))
+      this.#gapTo = oldest;
+    this.advance();
+  }
+
+  close(): void {
+    this.#closed = true;
+  }
+
+  #takes(): boolean {
+    return !this.#full && !this.#closed;
+  }
+
+  // i[impl events.unreadable]
+  /** Reports unreadable events to the reader as a gap. */
+  #passOver(): void {
+    this.#gapTo = this.#source.newest;
+    this.#tellGap();
+    this.#cursor = this.#source.newest;
+  }
+
+  #tellGap(): void {
+    if (this.#gapTo === null) return;
+    const to = this.#gapTo;
+    this.#gapTo = null;
+    this.#offer({ kind: 'gap', from: this.#cursor, to });
+  }
+
+  /** Delivers one event, and before it the gap of lost events. Returns false when the reader accepts no more. */
+  #pass(event: StoredEvent): boolean {
+    const { lostTo } = this.#source;
+    if (this.#cursor < lostTo && event.id > lostTo) {
+      const from = this.#cursor;
+      this.#cursor = lostTo;
+      if (!this.#offer({ kind: 'gap', from, to: event.id })) return false;
+    }
+    this.#cursor = event.id;
+    return this.#offer({ kind: 'event', event });
+  }
+
+  #offer(delivery: EventDelivery): boolean {
+    if (!this.#deliver(delivery)) this.#full = true;
+    return this.#takes();
+  }
+}

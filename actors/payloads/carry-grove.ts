@@ -1,0 +1,30 @@
+/** What a new grove takes over from one that nobody can lead: members, params, and the secrets that this node can open. */
+import type { Found } from '../../machines/events.ts';
+import { carrySecrets, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
+import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { createSealer } from './secret-sealer.ts';
+
+export interface CarriedGrove {
+  readonly like: NonNullable<Found['like']>;
+  /** Secrets that only the operator can complete. */
+  readonly toSet: readonly SecretToSet[];
+}
+
+/**
+ * Changes nothing. Call it while the node is in the old grove: the keys of members are forgotten with it. A refusal means that
+ * the new grove could not be founded.
+ */
+export function carryGrove(
+  { ports, links, work }: NodeResources,
+  from: Payload,
+  leader: Member,
+): Verdict<CarriedGrove, Refusal> {
+  const groveId = ports.random.uuid();
+  const sealer = createSealer(ports, from, links.publicKeys());
+  const { secrets, toSet } = carrySecrets(from, { groveId, leader_fp: leader.fp }, sealer);
+  const like = { groveId, members: from.members, params: from.params, secrets };
+  const { limits } = work;
+  const draft = draftPayload(null, { kind: 'init', leader, ...like }, { now: ports.clock.now(), limits });
+  return draft.ok ? { ok: true, value: { like, toSet } } : draft;
+}

@@ -1,0 +1,157 @@
+/** Writes a verified payload into the store and returns the differences to the previous one. */
+import type { Standing } from '../../machines/events.ts';
+import type { AuditEntry, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
+import {
+  assert,
+  branchedFrom,
+  changedSecrets,
+  formatTimestamp,
+  isSameLine,
+  memberFingerprints,
+  paramRows,
+  pinsOf,
+  versionOf,
+} from '../../src/protocol/index.ts';
+import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
+import type { NodeResources } from '../node-resources.ts';
+import type { ShelvedPayload } from './payload-shelf.ts';
+
+export interface Committed {
+  readonly standing: Standing;
+  readonly membersAdded: readonly string[];
+  readonly membersRemoved: readonly string[];
+  /** Names of params that were set, changed or unset. */
+  readonly paramsChanged: readonly string[];
+  /** Number of payloads that this node had applied and that the new leader's history does not contain. */
+  readonly setAside?: number;
+}
+
+export interface CommitOptions {
+  /** What was in force before; null when nothing was. */
+  readonly previous: Version | null;
+  readonly version: Version;
+  readonly revokesUs: boolean;
+  readonly replacesSameSeq: boolean;
+  readonly audit?: AuditEntry;
+}
+
+/**
+ * Stores a payload in one transaction and throws the store's errors. The leader's own payload is flushed before this
+ * returns, because peers receive it next. A member's payload survives a killed process without a flush, and its
+ * peers have copies.
+ */
+export function commitPayload(parts: NodeResources, options: CommitOptions): Committed {
+  const { commit, committed } = prepare(parts, options);
+  const { store } = parts.ports;
+  if (commit.role === 'leader') store.commitPayload(commit);
+  else store.commitPayloadUnflushed(commit);
+  return committed;
+}
+
+function prepare(
+  parts: NodeResources,
+  options: CommitOptions,
+): { readonly commit: PayloadCommit; readonly committed: Committed } {
+  const { clock, signer } = parts.ports;
+  const { version, revokesUs, replacesSameSeq, audit } = options;
+  const shelved = parts.shelf.get(version);
+  assert(shelved !== null, `payload ${version.seq} is at hand when it is stored`);
+  const { payload } = shelved;
+  const leaderKey = shelved.signed.leader_key;
+  assert(leaderKey !== null, 'what is stored was verified with a key');
+  const before = options.previous === null ? null : parts.shelf.get(options.previous);
+  const diff = parts.work.diffPayloads(before?.payload ?? null, payload);
+  const membersRemoved = diff.membersRemoved.map(({ fp }) => fp);
+  const standing = standingOf(shelved, signer.fingerprint);
+  const shared =
+    before === null ? undefined : sharedUpTo(parts.ports.store, before, payload, standing.version);
+  const commit: Writable<PayloadCommit> = {
+    role: standing.role,
+    groveId: payload.grove_id,
+    leaderFingerprint: payload.leader_fp,
+    leaderKey,
+    version: standing.version,
+    canonical: shelved.canonical,
+    signature: shelved.signed.signature,
+    members: payload.members,
+    params: paramRows(payload),
+    removedFingerprints: membersRemoved,
+    receivedAt: formatTimestamp(clock.now()),
+    revokesUs,
+    replacesSameSeq,
+  };
+  if (audit !== undefined) commit.audit = audit;
+  const params = [...diff.paramsSet, ...diff.paramsUnset].map(nameOf);
+  const secrets = changedSecrets(before?.payload ?? null, payload);
+  const committed: Writable<Committed> = {
+    standing,
+    membersAdded: diff.membersAdded.map(({ fp }) => fp),
+    membersRemoved,
+    // A name is in both lists when a param became a secret.
+    paramsChanged: secrets.length === 0 ? params : [...new Set([...params, ...secrets])],
+  };
+  if (shared !== undefined && before !== null) {
+    commit.sharedUpTo = shared;
+    committed.setAside = before.payload.seq - shared;
+  }
+  return { commit, committed };
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name;
+}
+
+/** What a stored payload makes of this node. */
+export function standingOf(shelved: ShelvedPayload, ownFingerprint: string): Standing {
+  const { payload } = shelved;
+  return {
+    groveId: payload.grove_id,
+    leaderFingerprint: payload.leader_fp,
+    leaderKey: shelved.signed.leader_key,
+    role: payload.leader_fp === ownFingerprint ? 'leader' : 'follower',
+    version: versionOf(payload, payload.seq, shelved.hash),
+    signature: shelved.signed.signature,
+    createdAt: payload.created_at,
+    lineBytes: shelved.lineBytes,
+    members: memberFingerprints(payload),
+    ...successionOfStanding(payload),
+  };
+}
+
+function successionOfStanding(payload: Payload): Pick<Standing, 'succession'> {
+  const { leader_fp, terms, recovery_key, standby = [], now } = payload;
+  if (terms === undefined && recovery_key === undefined) return {};
+  const [first] = standby;
+  return {
+    succession: {
+      ...pinsOf(leader_fp, payload),
+      standby: standby.map((member) => member.leader_fp),
+      next: now === true && first !== undefined ? first.leader_fp : null,
+    },
+  };
+}
+
+// g[impl terms.set-aside]
+/**
+ * The newest stored payload that the new terms build on; undefined if they build on every stored payload. Comparing
+ * numbers is not enough, because both sides of a partition published payloads with equal numbers.
+ */
+function sharedUpTo(
+  store: GroveStore,
+  held: ShelvedPayload,
+  next: Payload,
+  version: Version,
+): number | undefined {
+  const ours = versionOf(held.payload, held.payload.seq, held.hash);
+  if (isSameLine(ours, version)) return undefined;
+  const base = branchedFrom(held.payload, next);
+  const shared = () => {
+    if (base === null) return ours.seq;
+    if (store.payloadAt(base.seq)?.version.hash === base.hash) return base.seq;
+    // Our history branched off earlier: at a term that the new chain does not contain, or not at all.
+    const own = branchedFrom(next, held.payload);
+    return own === null ? ours.seq : Math.min(own.seq, ours.seq);
+  };
+  const upTo = Math.min(shared(), version.seq - 1);
+  return upTo < ours.seq ? upTo : undefined;
+}

@@ -1,0 +1,88 @@
+/**
+ * The expensive work on payloads and lines, as functions that depend on their arguments only. A simulation of many
+ * nodes caches the results for all of them.
+ */
+import {
+  diffCanonical,
+  diffPayloads,
+  digestPayload,
+  encodeMessage,
+  encodePatchLine,
+  encodeVersionLine,
+  type MessageVerdict,
+  type PayloadDiff,
+  type PayloadDigest,
+  type PayloadLimits,
+  parseMessage,
+  patchedVersion,
+  payloadLimits,
+  reportSignedBytes,
+  spkiOfKey,
+} from '../../src/protocol/index.ts';
+import type {
+  GroveMessage,
+  Json,
+  PatchMessage,
+  Payload,
+  Report,
+  VersionMessage,
+} from '../../src/protocol/types.ts';
+
+export interface PayloadWork {
+  /** What payloads and lines may hold. */
+  readonly limits: PayloadLimits;
+  parseMessage(line: Uint8Array): MessageVerdict;
+  encodeMessage(message: GroveMessage): Uint8Array;
+  digestPayload(
+    payload: { readonly [key: string]: Json },
+    sha256?: (bytes: Uint8Array) => string,
+  ): PayloadDigest;
+  encodeVersionLine(canonical: Uint8Array, signature: string, leaderKey?: string): Uint8Array;
+  diffPayloads(previous: Payload | null, next: Payload): PayloadDiff;
+  /** Encodes the difference between `base` and `next` as a `patch` line. */
+  encodePatch(base: PatchBase, next: Uint8Array, signature: string): Uint8Array;
+  /** The message that a patch stands for; null when it does not fit the base. */
+  applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
+  reportSignedBytes(report: Report): Uint8Array;
+  /** The fingerprint of a report's key. */
+  authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
+}
+
+/** A payload that is at hand. */
+export interface PatchBase {
+  readonly hash: string;
+  readonly canonical: Uint8Array;
+  readonly payload: { readonly [key: string]: Json };
+}
+
+/** The protocol's functions with these limits. */
+export function workWithin(limits: PayloadLimits): PayloadWork {
+  return {
+    limits,
+    parseMessage: (line) => parseMessage(line, limits),
+    encodeMessage,
+    digestPayload,
+    encodeVersionLine,
+    diffPayloads,
+    reportSignedBytes,
+    authorOf: cachedAuthors(2 * limits.membersMax),
+    encodePatch: (base, next, signature) =>
+      encodePatchLine(base.hash, diffCanonical(base.canonical, next), signature),
+    applyPatch: (patch, base) => patchedVersion(patch, base, limits),
+  };
+}
+
+/** Hashing a key costs more than comparing a known report. The cache starts anew when strangers' keys fill it. */
+function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
+  const authors = new Map<string, string>();
+  return (key, sha256) => {
+    const known = authors.get(key);
+    if (known !== undefined) return known;
+    if (authors.size >= keysMax) authors.clear();
+    const author = sha256(spkiOfKey(key));
+    authors.set(key, author);
+    return author;
+  };
+}
+
+export const plainWork = workWithin(payloadLimits);

@@ -1,0 +1,210 @@
+/**
+ * Publishes one change of the grove: drafts, signs and stores the payload. The node sends it only after it is
+ * stored.
+ */
+import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher-machine.ts';
+import {
+  assert,
+  describeUnknownParts,
+  draftPayload,
+  formatTimestamp,
+  type InitChange,
+  isLater,
+  shortFingerprint,
+  signPayload,
+  unknownParts,
+  versionOf,
+} from '../../src/protocol/index.ts';
+import type { Change, Payload, Refusal, Version } from '../../src/protocol/types.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { resultOf } from '../short-way.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { commitPayload } from './commit.ts';
+import { lastListing } from './last-listing.ts';
+import type { ShelvedPayload } from './payload-shelf.ts';
+import { createSealer } from './secret-sealer.ts';
+
+export function publishChange(parts: NodeResources) {
+  const { ports, shelf, lost } = parts;
+  /** This program knows every part of a payload that it drafted itself. */
+  let drafted: ShelvedPayload | null = null;
+  return ({ request, current }: PublishInput): PublishDone => {
+    const known = parts.shortWay.work?.published;
+    if (known?.requestId === request.requestId) return resultOf(known.done);
+    const refusal = unexpected(request, current?.seq ?? 0);
+    if (refusal !== null) return { type: 'draft.refused', refusal };
+    const before = current === null ? null : shelf.get(current);
+    assert(current === null || before !== null, 'the payload in force is at hand');
+    const base =
+      before !== null && before === drafted
+        ? { payload: before.payload, unknown: [] }
+        : baseOf(request, before, ports);
+    if (base.unknown.length > 0) return { type: 'draft.refused', refusal: upgradeNeeded(base.unknown) };
+    // g[impl leader.lost-payload]
+    const isBehindLost = lost !== null && current !== null && isLater(lost, current);
+    if (isBehindLost && !request.force) return { type: 'draft.refused', refusal: lacksNewest(lost, current) };
+    const now = ports.clock.now();
+    const { value: secretValue, keys } = parts.secretInputs.get(request.requestId) ?? {};
+    const draft = draftPayload(base.payload, changeOf(request, ports), {
+      now,
+      signer: ports.signer,
+      limits: parts.work.limits,
+      sealer: { prepared: keys, ...createSealer(ports, base.payload) },
+      ...(secretValue === undefined ? {} : { secretValue }),
+      ...(isBehindLost ? { seqAbove: lost.seq } : {}),
+    });
+    if (!draft.ok) return { type: 'draft.refused', refusal: draft.reason };
+    // g[impl leader.unchanged]
+    if (draft.value.unchanged) return { type: 'draft.unchanged' };
+    const { payload, json } = draft.value;
+    const { signed, digest } = signPayload(json, ports.signer);
+    const shelved = shelf.put(signed, digest);
+    drafted = shelved;
+    const version = versionOf(payload, payload.seq, digest.hash);
+    if (current !== null && !isLater(version, current))
+      return { type: 'draft.refused', refusal: grantIsGone };
+    const patch = current === null ? null : shelf.patch(shelved, current);
+    const audit = {
+      at: formatTimestamp(now),
+      actor: request.actor,
+      method: 'publish',
+      summary: summaryOf(request),
+    };
+    return whenStoreFails<PublishDone>(
+      () => {
+        const committed = commitPayload(parts, {
+          version,
+          previous: current,
+          revokesUs: false,
+          replacesSameSeq: false,
+          audit,
+        });
+        return {
+          type: 'publish.stored',
+          patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
+          ...committed,
+        };
+      },
+      (detail) => ({
+        type: 'draft.refused',
+        refusal: { code: 'internal', message: `the change was not stored, and so not published: ${detail}` },
+      }),
+    );
+  };
+}
+
+// g[impl terms.removed]
+/**
+ * The payload that a change builds on. A removed node takes over from the last payload that lists it. Of later
+ * payloads only the number and, for a recovery or a former leader, the chain of leaders count.
+ */
+function baseOf(
+  { change }: PublishRequest,
+  before: ShelvedPayload | null,
+  { store, signer }: NodeResources['ports'],
+): { readonly payload: Payload | null; readonly unknown: readonly string[] } {
+  if (before === null) return { payload: null, unknown: [] };
+  const held = before.payload;
+  const isListed = held.members.some(({ fp }) => fp === signer.fingerprint);
+  const listing = isListed || change.kind !== 'take-over' ? null : lastListing(store, signer.fingerprint);
+  if (listing === null || change.kind !== 'take-over')
+    return { payload: held, unknown: unknownParts(before.signed.payload) };
+  const { unknown, payload } = listing;
+  const { members, params, secrets } = payload;
+  // Only the chain in force names the grants that a former leader has to take back.
+  const hasLed =
+    payload.leader_fp === signer.fingerprint ||
+    (held.terms ?? []).some(({ leader_key }) => leader_key === signer.publicKey);
+  return change.recovery === undefined && !hasLed
+    ? { payload: { ...payload, seq: held.seq }, unknown }
+    : { payload: { ...held, members, params, secrets, standby: [] }, unknown };
+}
+
+const grantIsGone: Refusal = {
+  code: 'requirements_invalid',
+  message:
+    'the grant of this node was taken back: only `grove take-over --recovery-key FILE` can end the term of the present leader',
+};
+
+// g[impl terms.understood]
+/** A payload is drafted from what this program knows of it: the rest would be lost. */
+export function upgradeNeeded(unknown: readonly string[]): Refusal {
+  return {
+    code: 'requirements_invalid',
+    message: `a newer program led this grove and its payload has parts that this one does not know (${describeUnknownParts(unknown)}): upgrade this node before it leads`,
+    details: { upgrade_needed: true },
+  };
+}
+
+/** Building on an older payload would undo the changes of the lost one, which members may still have. */
+function lacksNewest(lost: Version, current: Version): Refusal {
+  return {
+    code: 'requirements_invalid',
+    message: `this node has lost version ${lost.seq} of the grove and holds version ${current.seq}: link it with a member that has the newer one, or use --force to go on without its changes`,
+    details: { lost_seq: lost.seq, current_seq: current.seq },
+  };
+}
+
+// g[impl leader.expect-seq]
+function unexpected({ expectSeq }: PublishRequest, currentSeq: number): Refusal | null {
+  if (expectSeq === null || expectSeq === currentSeq) return null;
+  return {
+    code: 'requirements_invalid',
+    message: `another change came first: the grove is at ${currentSeq}, not at ${expectSeq}`,
+    details: { current_seq: currentSeq },
+  };
+}
+
+function changeOf(
+  { change }: PublishRequest,
+  { random, signer }: NodeResources['ports'],
+): Change | InitChange {
+  if (change.kind !== 'found') return change;
+  const leader = { fp: signer.fingerprint, label: change.label };
+  return { kind: 'init', groveId: random.uuid(), leader, ...(change.like ?? {}) };
+}
+
+/** One line for the audit log. Values of params are not repeated there. */
+function summaryOf({ change }: PublishRequest): string {
+  switch (change.kind) {
+    case 'found':
+      return `found a grove as ${change.label}`;
+    case 'invite':
+      return `invite ${change.member.fp} as ${change.member.label}${inPlace(change)}`;
+    case 'enrol':
+      return `enrol ${change.newcomers.map(({ fp }) => shortFingerprint(fp)).join(', ')}`;
+    case 'rename':
+      return `rename ${change.fp} to ${change.label}${inPlace(change)}`;
+    case 'revoke':
+      return `revoke ${change.fp}`;
+    case 'republish':
+      return 'publish the same content again';
+    case 'standby':
+      return `${change.add ? 'name' : 'remove'} the standby ${change.fp}`;
+    case 'no-standby':
+      return 'name no standby';
+    case 'hand-over':
+      return `hand the grove over to ${change.fp}`;
+    case 'take-over':
+      return change.recovery === undefined
+        ? 'take over the grove'
+        : 'take over the grove with its recovery key';
+    case 'recovery-key':
+      return 'name the recovery key';
+    case 'secret':
+      return `set ${change.name}`;
+    case 'share-keys':
+      return 'give the keys of secrets to members';
+    case 'params': {
+      const set = change.set.map(({ name }) => name).join(', ');
+      const unset = change.unset.join(', ');
+      return [set === '' ? '' : `set ${set}`, unset === '' ? '' : `unset ${unset}`]
+        .filter(Boolean)
+        .join('; ');
+    }
+  }
+}
+
+function inPlace({ replace = false }: { readonly replace?: boolean }): string {
+  return replace ? ', in place of whoever had that label' : '';
+}

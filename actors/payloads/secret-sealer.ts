@@ -1,0 +1,42 @@
+/** What this node needs to open and to seal secrets: its own key and the public keys of members. */
+import { fingerprintOfKey, type OwnKey, type SecretSealer } from '../../src/protocol/index.ts';
+import type { Payload } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+
+export function ownKeyOf({ signer }: Pick<GrovePorts, 'signer'>): OwnKey {
+  return {
+    publicKey: signer.publicKey,
+    fingerprint: signer.fingerprint,
+    agree: (publicKey) => signer.agree(publicKey),
+    sealing: signer.sealing,
+  };
+}
+
+// g[impl secret.member-keys]
+/**
+ * Members send their public keys with their signed reports, and the terms name those of leaders. `proved`: more keys, from
+ * handshakes.
+ */
+export function createSealer(
+  ports: GrovePorts,
+  current: Pick<Payload, 'terms'> | null,
+  proved: readonly string[] = [],
+): SecretSealer {
+  let known: ReadonlyMap<string, string> | null = null;
+  const read = () => {
+    const others = [...(current?.terms ?? []).map(({ leader_key }) => leader_key), ...proved];
+    return new Map([
+      ...others.map((key) => [fingerprintOfKey(key), key] as const),
+      ...ports.store.reports().map(({ fingerprint, report }) => [fingerprint, report.key] as const),
+      [ports.signer.fingerprint, ports.signer.publicKey] as const,
+    ]);
+  };
+  return {
+    own: ownKeyOf(ports),
+    keyOf: (fingerprint) => {
+      known ??= read();
+      return known.get(fingerprint) ?? null;
+    },
+    randomBytes: (length) => ports.random.bytes(length),
+  };
+}

@@ -1,0 +1,164 @@
+/** Actors that write to the store. Each does one write in one step and reports the result. */
+import { fromCallback } from 'xstate';
+import type {
+  KeepDone,
+  KeepInput,
+  ParkedRead,
+  QueuedCandidate,
+  StoreDone,
+  StoreInput,
+} from '../../machines/applier/applier-actors.ts';
+import type { BookSave } from '../../machines/dial/dial-events.ts';
+import type { DepartDone } from '../../machines/events.ts';
+import {
+  abortReasonText,
+  assert,
+  beginnersOf,
+  formatTimestamp,
+  readSuccession,
+  refusedPayloadMs,
+} from '../../src/protocol/index.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { resultOf } from '../short-way.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { commitPayload } from './commit.ts';
+
+type Nothing = Record<never, never>;
+type NoEvent = { type: string };
+
+// g[impl store.flush-later]
+/** Stores a payload that was verified and sent on. A leader waits for its disk: the next number follows from this one. */
+export function storePayload(parts: NodeResources) {
+  return (input: StoreInput): StoreDone => {
+    const known = parts.shortWay.work?.received?.stored;
+    if (known?.hash === input.version.hash) return resultOf(known.done);
+    return whenStoreFails<StoreDone>(
+      () => ({ type: 'payload.stored', ...commitPayload(parts, input) }),
+      (detail) => ({ type: 'store.failed', detail }),
+    );
+  };
+}
+
+/** Keeps what is not in force: parked payloads, refusals, evidence of forks. */
+export function keepAsideActor(parts: NodeResources) {
+  return fromCallback<NoEvent, KeepInput>(({ input, sendBack }) => {
+    const done = whenStoreFails<KeepDone>(
+      () => {
+        keepAside(parts, input);
+        return { type: 'kept' };
+      },
+      (detail) => ({ type: 'keep.failed', detail }),
+    );
+    sendBack(done);
+  });
+}
+
+function keepAside({ ports, shelf }: NodeResources, input: KeepInput): void {
+  const { store, clock } = ports;
+  const now = clock.now();
+  switch (input.kind) {
+    case 'refuse': {
+      const until = formatTimestamp(now + refusedPayloadMs);
+      store.refuse({ hash: input.hash, reason: abortReasonText(input.reason), until });
+      break;
+    }
+    case 'park': {
+      const payload = shelf.get(input.version);
+      if (payload === null) return;
+      const { leader_key } = payload.signed;
+      assert(leader_key !== null, 'what is set aside was verified with a key');
+      const signed = { ...payload.signed, leader_key };
+      const parkedAt = formatTimestamp(now);
+      store.park({
+        ...input.version,
+        signed,
+        reason: input.why,
+        peerFingerprint: input.fingerprint,
+        parkedAt,
+      });
+      break;
+    }
+    case 'evidence': {
+      const seenAt = formatTimestamp(now);
+      const held = input.versions.flatMap((version) => {
+        const payload = shelf.get(version);
+        return payload === null ? [] : [{ version, signed: payload.signed }];
+      });
+      // One leader signed both sides: the key of the one that came serves for ours, should it be unknown.
+      const leaderKey = held.map(({ signed }) => signed.leader_key).find((key) => key !== null);
+      if (leaderKey === undefined) return;
+      const evidence = held.map(({ version, signed }) => {
+        const whole = { ...signed, leader_key: signed.leader_key ?? leaderKey };
+        return { ...version, signed: whole, peerFingerprint: input.fingerprint, seenAt };
+      });
+      store.keepForkEvidence(evidence);
+      break;
+    }
+  }
+}
+
+/** Reads back what is parked, to be judged again. */
+export function readParkedActor({ ports, log }: NodeResources) {
+  return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
+    const parked = whenStoreFails<ReturnType<typeof ports.store.parked>>(
+      () => ports.store.parked(),
+      (detail) => {
+        log.warn('payloads that wait could not be read', { detail });
+        return [];
+      },
+    );
+    const candidates = parked.map(({ signed, peerFingerprint }): QueuedCandidate => {
+      return {
+        linkId: null,
+        fingerprint: peerFingerprint,
+        boot: null,
+        message: { type: 'version', ...signed },
+      };
+    });
+    sendBack({ type: 'parked.read', candidates } satisfies ParkedRead);
+  });
+}
+
+// g[impl membership.floor]
+/** Ends the membership and stores the highest number seen, the floor. */
+export function departGroveActor({ ports }: NodeResources) {
+  return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
+    const { store } = ports;
+    const done = whenStoreFails<DepartDone>(
+      () => {
+        const membership = store.membership();
+        if (membership !== null) {
+          const { groveId, leaderFingerprint, current, signed } = membership;
+          const succession = readSuccession(signed.payload);
+          const [beginner = leaderFingerprint] = beginnersOf(
+            leaderFingerprint,
+            succession.ok ? succession.value : {},
+          );
+          store.leave({ groveId, leaderFingerprint: beginner, seqMax: current.seq });
+        }
+        return { type: 'grove.departed' };
+      },
+      (detail) => ({ type: 'depart.failed', detail }),
+    );
+    sendBack(done);
+  });
+}
+
+/**
+ * Saves rows of the address book. A batch that cannot be written is dropped, because later batches repeat the
+ * important rows.
+ */
+export function bookkeeperActor({ ports, log }: NodeResources) {
+  return fromCallback<BookSave, Nothing>(({ receive }) => {
+    receive(({ rows }) => {
+      const failure = whenStoreFails<string | null>(
+        () => {
+          ports.store.savePeers(rows.map((row) => ({ label: null, ...row })));
+          return null;
+        },
+        (detail) => detail,
+      );
+      if (failure !== null) log.warn('the address book could not be saved', { detail: failure });
+    });
+  });
+}

@@ -1,0 +1,79 @@
+/** Hashes a received payload and verifies its signature. The applier's machine decides about the result. */
+import type { CandidateVerified, VerifyInput } from '../../machines/applier/applier-actors.ts';
+import type { GroveFloor } from '../../src/ports/index.ts';
+import {
+  beginnersOf,
+  canonicalText,
+  compareLines,
+  isUuid,
+  readSuccession,
+  type TermsPins,
+  verifyDigest,
+  verifyTerms,
+} from '../../src/protocol/index.ts';
+import type { NodeResources } from '../node-resources.ts';
+import { resultOf } from '../short-way.ts';
+
+export function verifyCandidate({ ports, work, shelf, patches, shortWay }: NodeResources) {
+  const { signer, store, clock } = ports;
+  const isProven = termsVerifier(signer.verify);
+  return ({ message, leaderKey, pins, previous }: VerifyInput): CandidateVerified => {
+    const known = shortWay.work?.received;
+    if (known?.message === message) return resultOf(known.verified);
+    const { payload, signature } = message;
+    const digest = work.digestPayload(payload, (bytes) => signer.sha256(bytes));
+    const signatureValid = verifyDigest(digest, signature, leaderKey, signer) && isProven(payload, pins);
+    const { hash, canonical } = digest;
+    const shelved = signatureValid ? shelf.put({ payload, signature, leader_key: leaderKey }, digest) : null;
+    const patch =
+      shelved === null || previous === null ? null : shelf.patch(shelved, previous, patches.get(payload));
+    // g[impl membership.join-hostile]
+    // What nobody signed may name anything as its grove.
+    const floor = previous === null && signatureValid ? floorOf(store, payload) : null;
+    return {
+      type: 'candidate.verified',
+      hash,
+      canonicalBytes: canonical.length,
+      lineBytes: shelved?.lineBytes ?? canonical.length,
+      patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
+      signatureValid,
+      now: clock.now(),
+      floorSeq: floor?.seqMax ?? 0,
+      ...(floor?.line === undefined ? {} : { floorLine: floor.line }),
+    };
+  };
+}
+
+/** The newest payload that this node held of the grove before it left. */
+export function floorOf(
+  store: NodeResources['ports']['store'],
+  payload: VerifyInput['message']['payload'],
+): GroveFloor | null {
+  const { grove_id, leader_fp } = payload;
+  const succession = readSuccession(payload);
+  if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
+    return null;
+  const floors = beginnersOf(leader_fp, succession.value).flatMap(
+    (beginner) => store.floor(grove_id, beginner) ?? [],
+  );
+  return (
+    floors.sort((left, right) => compareLines(right.line, left.line) || right.seqMax - left.seqMax)[0] ?? null
+  );
+}
+
+// g[impl terms.who-may-sign]
+/** Whether the leader was granted its term. The newest chain is remembered: all payloads of a term carry the same. */
+function termsVerifier(verify: Parameters<typeof verifyTerms>[3]) {
+  let proven = '';
+  return (payload: VerifyInput['message']['payload'], pins: TermsPins): boolean => {
+    if (payload.terms === undefined) return true;
+    const succession = readSuccession(payload);
+    const { grove_id } = payload;
+    if (!succession.ok || succession.value.terms === undefined || typeof grove_id !== 'string') return false;
+    const chain = canonicalText([grove_id, payload.terms, pins.founder, pins.recoveryKey]);
+    if (chain === proven) return true;
+    if (!verifyTerms(grove_id, succession.value.terms, pins, verify)) return false;
+    proven = chain;
+    return true;
+  };
+}

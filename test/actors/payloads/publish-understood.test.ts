@@ -1,0 +1,37 @@
+/** A leader does not publish on top of a payload with unknown fields. */
+import { expect, it } from 'vitest';
+import type { NodeResources } from '../../../actors/node-resources.ts';
+import { createPayloadShelf } from '../../../actors/payloads/payload-shelf.ts';
+import { plainWork } from '../../../actors/payloads/payload-work.ts';
+import { publishChange } from '../../../actors/payloads/publish-change.ts';
+import { signPayload } from '../../../src/protocol/index.ts';
+import { openStore } from '../../../src/store/index.ts';
+import { examplePayload, leader, noon } from '../../protocol/fixtures.ts';
+import { operator } from '../test-grove.ts';
+
+// g[verify terms.understood]
+it('a payload with a field of a newer program is forwarded, and the leader refuses to publish on top of it', () => {
+  const store = openStore({ directory: ':memory:' });
+  const shelf = createPayloadShelf(store, leader, plainWork);
+  const { signed, digest } = signPayload({ ...examplePayload(), quorum: 3 }, leader);
+  shelf.put(signed, digest);
+  const ports = { store, signer: leader, clock: { now: () => noon } };
+  const publish = publishChange({
+    ports,
+    shelf,
+    work: plainWork,
+    shortWay: { work: null },
+  } as unknown as NodeResources);
+  const request = {
+    requestId: '1',
+    change: { kind: 'republish' as const },
+    expectSeq: null,
+    force: false,
+    actor: operator,
+  };
+  expect(publish({ request, current: { seq: 42, hash: digest.hash } })).toMatchObject({
+    type: 'draft.refused',
+    refusal: { message: expect.stringContaining('quorum'), details: { upgrade_needed: true } },
+  });
+  store.close();
+});
