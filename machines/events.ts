@@ -2,8 +2,8 @@
  * The events between actors, each with one line of documentation. `machines/README.md` lists them with sender and
  * receiver; a test compares the two lists.
  */
-import type { Offer, PayloadVerified } from '../src/protocol/broadcast-tree.ts';
-import type { TermsPins } from '../src/protocol/terms.ts';
+import type { Offer, PayloadVerified } from '../src/protocol/gossip/broadcast-tree.ts';
+import type { TermsPins } from '../src/protocol/leaders/terms.ts';
 import type {
   AbortReason,
   Change,

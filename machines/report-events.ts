@@ -1,5 +1,5 @@
 /** The events that the reports machine receives: reports from wires, changes of links, and changes of the node's state. */
-import type { RelayEvent, RelayTimer } from '../src/protocol/report-relay.ts';
+import type { RelayEvent, RelayTimer } from '../src/protocol/gossip/report-relay.ts';
 import type { ReportsMessage } from '../src/protocol/types.ts';
 
 // Wire → reports.

@@ -1,6 +1,6 @@
 /**
  * The reports of members as an actor: makes this node's own, keeps the newest of each member, and hands them on towards
- * the leader. Its decisions are `src/protocol/report-relay.ts`; here they meet timers, keys, links and the store.
+ * the leader. Its decisions are `src/protocol/gossip/report-relay.ts`; here they meet timers, keys, links and the store.
  */
 import { type AnyActorRef, setup } from 'xstate';
 import {

@@ -1,6 +1,6 @@
 /**
  * The broadcast tree as an actor. It alone knows which links are eager, which peers announced a payload, and what
- * each peer holds. `src/protocol/broadcast-tree.ts` decides; this file connects the decisions to timers and other
+ * each peer holds. `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and other
  * actors.
  */
 import { setup } from 'xstate';

@@ -194,7 +194,7 @@ describe('the checks of documents', () => {
       '# Refusals\n| `not_found` | |\n# Abort reasons\n| `late` | |\n| `gone` | |\n# Close codes\n| 0 | `ok` | |\n# Exit codes\n| 0 | `done` | |\n';
     const tree = treeOf({
       'src/protocol/types.ts': types,
-      'src/protocol/close-codes.ts': 'export const closeCodes = { ok: 0, shuttingDown: 7 } as const;',
+      'src/protocol/wire/close-codes.ts': 'export const closeCodes = { ok: 0, shuttingDown: 7 } as const;',
       'src/cli/exit.ts': 'export const exitCodes = { done: 0, refused: 1 } as const;',
       'docs/reference/errors.md': table,
     });

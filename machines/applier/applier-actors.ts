@@ -1,8 +1,8 @@
 /** The input and output types of the applier's actors. */
 
-import type { Offer } from '../../src/protocol/broadcast-tree.ts';
+import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
+import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { TermsPins } from '../../src/protocol/terms.ts';
 import type { AbortReason, Version, VersionMessage } from '../../src/protocol/types.ts';
 import type { RefusedHash, Standing } from '../events.ts';
 

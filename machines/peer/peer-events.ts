@@ -1,5 +1,5 @@
 /** The events around a link: between its wire, its peer actor, the tree, the applier and the supervisor. */
-import type { TreeEvent } from '../../src/protocol/broadcast-tree.ts';
+import type { TreeEvent } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type {
   AbortMessage,
   AbortReason,

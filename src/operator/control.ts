@@ -4,8 +4,8 @@
  */
 
 import type { AuditEntry, EventDelivery } from '../ports/store.ts';
-import type { Invite } from '../protocol/invite.ts';
-import type { MemberState } from '../protocol/member-standing.ts';
+import type { MemberState } from '../protocol/gossip/member-standing.ts';
+import type { Invite } from '../protocol/joining/invite.ts';
 import type {
   Change,
   HistoryChange,

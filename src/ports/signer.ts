@@ -2,7 +2,7 @@
  * The port for Ed25519 signatures and for keys of secrets. Every implementation follows RFC 8032 strictly: it never accepts
  * small-order or non-canonical keys, or signatures with an unreduced S.
  */
-import type { Sealing } from '../protocol/hpke.ts';
+import type { Sealing } from '../protocol/crypto/hpke.ts';
 
 export interface Signer {
   /** The node's own raw Ed25519 public key, 64 lowercase hex digits. */

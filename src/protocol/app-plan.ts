@@ -3,9 +3,9 @@
  * command has to run, and which mapped params cannot take their value.
  */
 import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
-import { isParamKind, isSecretKind } from './names.ts';
 import { operationSteps } from './operation-steps.ts';
-import { paramValueProblem, plainValue } from './param-values.ts';
+import { isParamKind, isSecretKind } from './payload/names.ts';
+import { paramValueProblem, plainValue } from './payload/param-values.ts';
 import type { ErrorCode, Json, Param, Refusal, Verdict } from './types.ts';
 
 /** A param's value, the generation that set it, and the value that the last successful `on_change` received. */

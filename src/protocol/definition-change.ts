@@ -1,7 +1,7 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import type { AppDefinition, OwedReason } from './app-types.ts';
-import { paramValueProblem } from './param-values.ts';
+import { paramValueProblem } from './payload/param-values.ts';
 import type { Refusal, Verdict } from './types.ts';
 
 export interface DefinitionChange {

@@ -4,7 +4,7 @@
  */
 import { hookVariableBytesMax } from './app-limits.ts';
 import type { AppValues, HookReason, ParamChange } from './app-types.ts';
-import { utf8Length } from './bytes.ts';
+import { utf8Length } from './encoding/bytes.ts';
 
 export interface HookNews {
   readonly app: string;

@@ -8,8 +8,8 @@ import {
   parseMessage,
   patchedVersion,
 } from '../../src/protocol/index.ts';
-import { peekType } from '../../src/protocol/peek-type.ts';
 import type { VersionMessage } from '../../src/protocol/types.ts';
+import { peekType } from '../../src/protocol/wire/peek-type.ts';
 import type { Recording } from './recording.ts';
 
 export function recordLinks(transport: LinkTransport, recording: Recording, name: string): LinkTransport {

@@ -4,9 +4,9 @@ import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { peerName, treeName } from '../../machines/actor-of-node.ts';
 import type { TreeToPeer } from '../../machines/peer/peer-events.ts';
 import { type SupervisorToTree, treeMachine } from '../../machines/tree-machine.ts';
-import { type TreeEvent, treeTimes } from '../../src/protocol/broadcast-tree.ts';
+import { type TreeEvent, treeTimes } from '../../src/protocol/gossip/broadcast-tree.ts';
 import { closeCodes } from '../../src/protocol/index.ts';
-import { brings, greets, opens, says, stores } from '../protocol/tree-fixture.ts';
+import { brings, greets, opens, says, stores } from '../protocol/gossip/tree-fixture.ts';
 import { standingOf } from './grove-fixtures.ts';
 import { ManualClock } from './manual-clock.ts';
 

@@ -3,13 +3,13 @@
  * their own order, derived from the written rules.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import type * as PayloadOrder from '../../src/protocol/payload-order.ts';
+import type * as PayloadOrder from '../../src/protocol/payload/payload-order.ts';
 import type { Version } from '../../src/protocol/types.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 
 type CompareLines = typeof PayloadOrder.compareLines;
 const planted = { order: null as ((real: CompareLines) => CompareLines) | null };
-const orderModule = '../../src/protocol/payload-order.ts';
+const orderModule = '../../src/protocol/payload/payload-order.ts';
 
 let scenarioNamed: typeof import('../../src/simulation/scenarios/index.ts').scenarioNamed;
 let playScenario: typeof import('../../src/simulation/scenarios/play-scenario.ts').playScenario;

@@ -8,7 +8,9 @@ export function checkMachineEvents(tree: Tree): readonly Finding[] {
   const files = [...tree.keys()].filter(
     (path) => /^machines\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
   );
-  const protocol = ['types', 'broadcast-tree', 'report-relay'].map((name) => `src/protocol/${name}.ts`);
+  const protocol = ['types', 'gossip/broadcast-tree', 'gossip/report-relay'].map(
+    (name) => `src/protocol/${name}.ts`,
+  );
   const declared = [...protocol, ...files].flatMap((path) => eventTypes(tree, path));
   return compare(tree, {
     document: 'machines/README.md',
@@ -32,7 +34,7 @@ export function checkOperatorEvents(tree: Tree): readonly Finding[] {
 /** docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of its own. */
 export function checkErrorCodes(tree: Tree): readonly Finding[] {
   const types = 'src/protocol/types.ts';
-  const close = 'src/protocol/close-codes.ts';
+  const close = 'src/protocol/wire/close-codes.ts';
   const exit = 'src/cli/exit.ts';
   const reasons = ['KnownAbortReason', 'OtherAbortReason'].flatMap((name) => unionMembers(tree, types, name));
   const sections = [

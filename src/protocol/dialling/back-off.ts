@@ -1,5 +1,5 @@
 /** How long to leave a peer alone after failures, and how long a round lasts. Random, so that nodes do not march in step. */
-import { type Drawn, jitter, nextFloat, type RandomState } from '../random.ts';
+import { type Drawn, jitter, nextFloat, type RandomState } from '../crypto/random.ts';
 
 export interface DialTimings {
   /** Mean time between two rounds. */

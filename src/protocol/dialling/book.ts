@@ -3,15 +3,16 @@
  * addresses of a row stand in the order they are dialled in: configured, then proven ones (the latest proof first),
  * then hints (the newest first).
  */
-import { normaliseAddress } from '../address.ts';
-import { recordWith } from '../by-fingerprint.ts';
-import { normalisePeerAddress } from '../named-address.ts';
+
+import { recordWith } from '../gossip/by-fingerprint.ts';
+import { normaliseAddress } from './address.ts';
 import {
   configuredPerPeerMax,
   hintsPerPeerFromOneMax,
   hintsPerPeerMax,
   verifiedPerPeerMax,
 } from './dial-limits.ts';
+import { normalisePeerAddress } from './named-address.ts';
 
 export type AddressSource = 'configured' | 'verified' | 'hint';
 

@@ -1,11 +1,12 @@
 /** Selects the addresses of members that a node sends to its peers: proven or first-hand ones only, its own first. */
-import { parseAddress } from '../address.ts';
+
+import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
 import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits.ts';
-import { parseNamedAddress } from '../named-address.ts';
-import { type Drawn, type RandomState, shuffle } from '../random.ts';
 import type { PeerEntry } from '../types.ts';
+import { parseAddress } from './address.ts';
 import type { Book, BookRow } from './book.ts';
 import { isTellable } from './judge-hints.ts';
+import { parseNamedAddress } from './named-address.ts';
 
 export interface PeersView {
   readonly book: Book;

@@ -2,12 +2,13 @@
  * Judges addresses received from peers: which ones are worth storing. Hints are unverified and do not affect
  * membership.
  */
-import { type Address, formatAddress, parseAddress } from '../address.ts';
+
 import { addressesPerPeerMax, peersEntriesMax } from '../limits.ts';
-import { isListed } from '../member-list.ts';
-import { normalisePeerAddress } from '../named-address.ts';
+import { isListed } from '../payload/member-list.ts';
 import type { PeerEntry } from '../types.ts';
+import { type Address, formatAddress, parseAddress } from './address.ts';
 import type { Book } from './book.ts';
+import { normalisePeerAddress } from './named-address.ts';
 
 export interface HintCircumstances {
   readonly own: string;

@@ -1,5 +1,5 @@
 /** Plans which peers to dial and which links to close, from the address book and the open links. */
-import { type Drawn, nextBelow, type RandomState, shuffle } from '../random.ts';
+import { type Drawn, nextBelow, type RandomState, shuffle } from '../crypto/random.ts';
 import type { Book, BookRow } from './book.ts';
 import {
   dialsMax,

@@ -5,7 +5,7 @@
 import type { EventFrom } from 'xstate';
 import type { Standing } from '../../../machines/events.ts';
 import type { applierMachine } from '../../../machines/index.ts';
-import type { Offer } from '../../../src/protocol/broadcast-tree.ts';
+import type { Offer } from '../../../src/protocol/gossip/broadcast-tree.ts';
 import type { Version } from '../../../src/protocol/types.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';

@@ -1,0 +1,15 @@
+/** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
+
+import { decodeHex } from '../encoding/hex.ts';
+import { agreementOfSeed } from '../secrets/secret-values.ts';
+import { type SeedSigner, signerOfSeed } from './ed25519.ts';
+
+/** Fits the signer port. */
+export interface PureSigner extends SeedSigner {
+  agree(publicKey: Uint8Array): Uint8Array | null;
+}
+
+/** `seed`: an RFC 8032 secret seed (64 hex digits). */
+export function createPureSigner(seed: string): PureSigner {
+  return { ...signerOfSeed(seed), agree: agreementOfSeed(decodeHex(seed)) };
+}

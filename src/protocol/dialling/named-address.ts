@@ -1,0 +1,64 @@
+/**
+ * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at each dial.
+ * Peers exchange IP addresses (`address.ts`), and each its own names.
+ */
+
+import { namedAddressCharactersMax } from '../limits.ts';
+import { formatAddress, parseAddress } from './address.ts';
+
+export interface NamedAddress {
+  /** In small letters, without a dot at its end. */
+  readonly name: string;
+  readonly port: number;
+}
+
+const nameCharactersMax = 253;
+const form = 'write it as 192.0.2.7:7891, [2001:db8::7]:7891 or clinic-7.example.org:7891';
+
+// g[impl dial.names]
+/** Reads `name:port`; null when it is anything else, an IP address included. */
+export function parseNamedAddress(text: string): NamedAddress | null {
+  const read = text.length > namedAddressCharactersMax + 1 ? null : /^([^:]+):([1-9][0-9]{0,4})$/.exec(text);
+  const name = (read?.[1] ?? '').toLowerCase().replace(/\.$/, '');
+  const port = Number(read?.[2]);
+  return read !== null && port <= 65_535 && isHostName(name) ? { name, port } : null;
+}
+
+/** The canonical text of an IP address or of a name, with its port; null when it is neither. */
+export function normalisePeerAddress(text: string): string | null {
+  const address = parseAddress(text);
+  if (address !== null) return formatAddress(address);
+  const named = parseNamedAddress(text);
+  return named === null ? null : `${named.name}:${named.port}`;
+}
+
+/** The canonical text of each address and name in the list that can be read. */
+export function normalisePeerAddresses(texts: readonly string[]): readonly string[] {
+  return texts.flatMap((text) => normalisePeerAddress(text) ?? []);
+}
+
+/** Why a text is no address of a peer and what to write instead, to end a sentence; null when it is one. */
+export function peerAddressProblem(text: string): string | null {
+  const address = parseAddress(text);
+  if (address !== null) {
+    const canBeDialled = address.kind === 'unicast' || address.kind === 'loopback';
+    return canBeDialled ? null : 'is no address that others can dial';
+  }
+  if (parseNamedAddress(text) !== null) return null;
+  if (text.includes('/')) return `must be an address and no URL: ${form}`;
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the range is ASCII
+  if (/[^\x00-\x7f]/.test(text)) return 'has letters that names on the network lack: write its xn-- form';
+  const isHost = parseAddress(`${text}:1`) !== null || parseNamedAddress(`${text}:1`) !== null;
+  return isHost ? `lacks a port: write ${text}:7891` : `is no address: ${form}`;
+}
+
+/**
+ * Labels of letters, digits, hyphens and underscores (Docker has them in names). One whose last label is a number would be
+ * read as an IPv4 address by the system: `127.1` and `0x7f000001` are 127.0.0.1 to it.
+ */
+function isHostName(name: string): boolean {
+  if (name.length > nameCharactersMax) return false;
+  const labels = name.split('.');
+  const areLabels = labels.every((label) => /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/.test(label));
+  return areLabels && !/^(?:[0-9]+|0x[0-9a-f]*)$/.test(labels.at(-1) ?? '');
+}

@@ -1,0 +1,20 @@
+/**
+ * Makes text from the network safe for terminals, logs and events: bounded, on one line, and without control or
+ * direction characters.
+ */
+import { invisibleCharacters } from '../payload/names.ts';
+
+const invisibleEverywhere = new RegExp(invisibleCharacters.source, 'gu');
+
+// g[impl read.printable]
+/** At most `charactersMax` characters of `text`, an ellipsis for the rest, invisible ones as `\u{hex}`. */
+export function printable(text: string, charactersMax: number): string {
+  // A character has at most two code units, so later ones cannot be shown and are skipped.
+  const characters = [...text.slice(0, (charactersMax + 1) * 2)];
+  const shown = characters.slice(0, charactersMax).join('').replace(invisibleEverywhere, escaped);
+  return characters.length > charactersMax ? `${shown}…` : shown;
+}
+
+function escaped(character: string): string {
+  return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
+}

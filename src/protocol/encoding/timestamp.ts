@@ -1,0 +1,40 @@
+/**
+ * Parses and prints RFC 3339 timestamps in UTC. Timestamps of signed payloads stay text, because other
+ * implementations may print fractions of a second.
+ */
+import { timestampCharactersMax } from '../limits.ts';
+
+/** Without the 24th hour, which the platform would take for the next day. */
+const pattern = /^\d{4}-\d{2}-\d{2}T(?:[01]\d|2[0-3]):\d{2}:\d{2}(?:\.\d+)?Z$/;
+
+/** Milliseconds since the Unix epoch, or null when the text is not a real moment in UTC. */
+export function parseTimestamp(text: string): number | null {
+  // A payload's date is read when it is validated, and again when it is compared with the clock.
+  if (text !== parsed.text) parsed = { text, milliseconds: readTimestamp(text) };
+  return parsed.milliseconds;
+}
+
+let parsed: { readonly text: string; readonly milliseconds: number | null } = {
+  text: '',
+  milliseconds: null,
+};
+
+function readTimestamp(text: string): number | null {
+  if (text.length > timestampCharactersMax || !pattern.test(text)) return null;
+  const milliseconds = Date.parse(text);
+  if (Number.isNaN(milliseconds)) return null;
+  // The platform rolls the 30th of February over into March.
+  const day = Number(text.slice(8, 10));
+  return day <= 28 || new Date(milliseconds).getUTCDate() === day ? milliseconds : null;
+}
+
+/** Caches the text of the last second, because many timestamps fall into the same one. */
+let printed = { second: Number.NaN, text: '' };
+
+/** Whole seconds, `Z`: the form we emit. */
+export function formatTimestamp(milliseconds: number): string {
+  const second = Math.floor(milliseconds / 1_000);
+  if (second !== printed.second)
+    printed = { second, text: `${new Date(second * 1_000).toISOString().slice(0, 19)}Z` };
+  return printed.text;
+}

@@ -1,0 +1,1050 @@
+/**
+ * The broadcast tree along which payloads travel, after Plumtree (Leitão, Pereira, Rodrigues, "Epidemic Broadcast
+ * Trees", 2007). Payloads are pushed over eager links; over lazy links they are only announced. A peer that misses an
+ * announced payload grafts the link, a peer that gets a second copy prunes it. The announcement is a `hello`.
+ *
+ * Everything a node knows of payloads on their way is here: one function from state and event to state and outputs,
+ * without clock, randomness or IO.
+ */
+
+import { announcersMax, refusedPayloadsMax } from '../limits.ts';
+import { isLater, isSameLine } from '../payload/payload-order.ts';
+import type { HelloMessage, PushMode, Version, Writable } from '../types.ts';
+import { type Claim, helloFrom } from '../wire/hello-from.ts';
+
+/** The newest payload that was verified here, stored or not. */
+export interface Offer {
+  readonly version: Version;
+  /** Of its whole `version` line. */
+  readonly lineBytes: number;
+  /** The payload it can be sent as a patch of, and the bytes of that line; null when there is no patch. */
+  readonly patch: { readonly base: string; readonly lineBytes: number } | null;
+}
+
+/** The tree's state for one link. */
+export interface TreeLink {
+  readonly linkId: string;
+  readonly fingerprint: string;
+  /** The peer's boot number; null until it said hello. */
+  readonly boot: string | null;
+  /** The newest payload the peer is known to hold: it claimed it, or brought it. */
+  readonly theirs: Version;
+  /** Of its last hello. */
+  readonly claimedSeq: number;
+  /**
+   * Whether the peer wants whole payloads (`version`: the link is eager) or announcements (`hello`: it is lazy).
+   * Each peer chooses this for the payloads it receives.
+   */
+  readonly theyWant: PushMode;
+  readonly weWant: PushMode;
+  /** We changed the push mode we want, and no hello has told the peer yet. */
+  readonly wishUnsaid: boolean;
+  /** The link was lazy for us from the start. */
+  readonly beganLazy: boolean;
+  /** The peer grafted the link, which makes it a branch for payloads of any length. */
+  readonly grafted: boolean;
+  /** The peer's program does not know lazy links: it is sent whole payloads. */
+  readonly lacksPush: boolean;
+  readonly readsPatches: boolean;
+  /** The last patch could not be applied, so the peer has to send the next payload whole. */
+  readonly needsWhole: boolean;
+  /** The last payload we sent. */
+  readonly sent: Version | null;
+  /** What our last hello claimed. */
+  readonly told: Version | null;
+  /** No round has announced over this link yet. A new peer needs an announcement to request a long payload. */
+  readonly isNew: boolean;
+  /** The surplus link of two to one peer: it closes in a moment. */
+  readonly retiring: boolean;
+}
+
+/**
+ * How an announced payload should arrive: over the announcing link, which is eager, right after its greeting; over
+ * another eager link, because this one is lazy; over either; or only after a graft.
+ */
+export type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
+
+interface Announcer {
+  readonly linkId: string;
+  readonly version: Version;
+  readonly comes: Coming;
+}
+
+/**
+ * A payload that was announced and has not arrived: the peers that announced it, and the one that was grafted for
+ * it.
+ */
+interface Search {
+  readonly wanted: Version;
+  /** In the order of their announcements. */
+  readonly announcers: readonly Announcer[];
+  readonly asked: Announcer | null;
+}
+
+export interface TreeState {
+  readonly fingerprint: string;
+  /** The process's boot number. */
+  readonly boot: string;
+  /** Whole lines with more bytes are announced before they are sent, unless the link is a branch. */
+  readonly announceFirstBytes: number;
+  /** Null while the node is in no grove. */
+  readonly claim: Claim | null;
+  readonly newest: Offer;
+  /** In the order in which the links were opened. */
+  readonly links: readonly TreeLink[];
+  /** The eager link that is expected to deliver the next payload; null when no open link delivered the newest one. */
+  readonly source: string | null;
+  readonly search: Search | null;
+  /** Hashes of payloads that were refused or set aside: they are not asked for. */
+  readonly refused: readonly string[];
+  /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
+  readonly quietRounds: number;
+  /** How many of the next rounds announce over every link, even in a burst. */
+  readonly fullRounds: number;
+  /** A round of announcements is due. */
+  readonly announcing: boolean;
+  /** The last scheduled round belongs to a burst: its payload was stored before the tree had rested. */
+  readonly isInBurst: boolean;
+  /** No payload was stored for some time, and every peer has been told which payload this node holds. */
+  readonly isRested: boolean;
+  /** The process has just started after a crash, which may have taken its newest payload. */
+  readonly isRecovering: boolean;
+}
+
+export type TreeEvent =
+  /** A link is up; nothing was said on it. `isKnown`: the peer is or was linked since the process started. */
+  | {
+      readonly type: 'link.opened';
+      readonly linkId: string;
+      readonly fingerprint: string;
+      readonly isKnown: boolean;
+    }
+  | { readonly type: 'link.greeted' | 'link.heard'; readonly linkId: string; readonly hello: HelloMessage }
+  /** Another link to the same peer is kept. `isSameProcess`: both lead to one process. */
+  | {
+      readonly type: 'link.replaced';
+      readonly linkId: string;
+      readonly keptId: string;
+      readonly isSameProcess: boolean;
+    }
+  | { readonly type: 'link.gone'; readonly linkId: string }
+  /** The dial loop has more links than it wants and offers this peer's for closing. */
+  | { readonly type: 'link.surplus'; readonly fingerprint: string }
+  /** The payload in force removes the peer. */
+  | {
+      readonly type: 'link.revoked';
+      readonly linkId: string;
+      readonly version: Version;
+      /** The peer was removed before the link came up: it is sent the payload whatever it holds. */
+      readonly isFormer?: boolean;
+    }
+  /** `linkId` and `boot` are null for our own payload and for one that had been set aside. */
+  | {
+      readonly type: 'payload.verified';
+      readonly linkId: string | null;
+      readonly fingerprint: string;
+      readonly boot: string | null;
+      readonly offer: Offer;
+      readonly membersRemoved: readonly string[];
+      /** Links from `pushesOf` that have carried the payload already. */
+      readonly sentOver?: readonly string[] | undefined;
+    }
+  | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
+  | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
+  /** The peer holds another payload under our number, and ours is kept. */
+  | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: Version }
+  | { readonly type: 'payload.refused'; readonly hash: string }
+  | { readonly type: 'refusal.forgotten'; readonly hash: string }
+  /** A patch arrived over this link, and its base payload is missing here. */
+  | { readonly type: 'patch.unreadable'; readonly linkId: string }
+  | { readonly type: 'grove.left' }
+  | { readonly type: 'announcements.due' }
+  | { readonly type: 'search.due' }
+  | { readonly type: 'rest.due' }
+  | { readonly type: 'recovery.due' };
+
+export type TreeOutput =
+  | { readonly do: 'say-hello'; readonly linkId: string; readonly hello: HelloMessage }
+  /** `base`: send the patch of this payload instead of the whole one. */
+  | {
+      readonly do: 'send-payload';
+      readonly linkId: string;
+      readonly version: Version;
+      readonly base: string | null;
+    }
+  | { readonly do: 'close-link'; readonly linkId: string }
+  /** Set the timer anew. */
+  | { readonly do: 'wait'; readonly timer: 'announcements' | 'search' | 'rest'; readonly ms: number }
+  | { readonly do: 'stop-waiting'; readonly timer: 'search' };
+
+export type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
+type SendPayload = Extract<TreeOutput, { do: 'send-payload' }>;
+
+export interface TreeStep {
+  readonly state: TreeState;
+  readonly outputs: readonly TreeOutput[];
+}
+
+/** Milliseconds. */
+export const treeTimes = {
+  /** The first rounds of announcements after a change of the tree come this long after a payload is stored. */
+  announceMin: 30,
+  /** The longest wait: a tree that needed no repair for a while is hardly watched. */
+  announceMax: 1_000,
+  /**
+   * After this long without a payload, the next one is announced soon again: a few extra messages show quickly which
+   * peers have it.
+   */
+  rest: 1_500,
+  /** After the rest and this time, peers that hold the payload are told that this node has it as well. */
+  tellAll: 3_000,
+  /** A payload is requested this long after its announcement if no eager link delivered it. */
+  search: 18,
+  /** A link asked for a payload has this long before the next announcer is asked. */
+  answer: 2_000,
+  /** By this time after a crash, a running peer has sent any payload that the crash took. */
+  recovery: 60_000,
+};
+
+/** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
+const fullRoundsAfter = { repair: 2, relink: 12 };
+/**
+ * How many links a round of a burst announces over, once the full rounds are done. With fewer, the members behind a crashed
+ * node get the payload later than log2(n) + 2 latencies.
+ */
+const steadyLinksMax = 4;
+/** Rounds without a repair after which each next wait is twice as long. */
+const quietRoundsMin = 12;
+/** Rounds without a repair after which announcements have their longest delay. */
+const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
+/** At the longest delay only one of this many rounds announces. A member whose payloads stop says hello by itself. */
+const calmRoundsApart = 4;
+/** A peer that announced none of more than this many versions is taken to announce seldom. */
+const silentVersions = 4;
+
+const nothingHeld: Version = { seq: 0, hash: '' };
+
+export function initialTree(input: {
+  readonly fingerprint: string;
+  readonly boot: string;
+  readonly announceFirstBytes: number;
+  readonly claim: Claim | null;
+  readonly lineBytes: number;
+  readonly isRecovering?: boolean | undefined;
+}): TreeState {
+  const { fingerprint, boot, announceFirstBytes, claim, lineBytes, isRecovering = false } = input;
+  return {
+    fingerprint,
+    boot,
+    announceFirstBytes,
+    claim,
+    newest: { version: claim?.version ?? nothingHeld, lineBytes, patch: null },
+    links: [],
+    source: null,
+    search: null,
+    refused: [],
+    quietRounds: 0,
+    fullRounds: fullRoundsAfter.repair,
+    announcing: false,
+    isInBurst: false,
+    isRested: true,
+    isRecovering,
+  };
+}
+
+export function handleInTree(state: TreeState, event: TreeEvent): TreeStep {
+  const turn = new Turn(state);
+  turn.take(event);
+  return { state: turn.state, outputs: turn.outputs };
+}
+
+/** The links that a verified payload goes out on, as `handleInTree` will select them, without the tree's next state. */
+export function pushesOf(state: TreeState, event: PayloadVerified): readonly SendPayload[] {
+  return new Turn(state).pushesOf(event);
+}
+
+/** How long after it is stored the next payload is announced, in milliseconds. */
+export function nextAnnounceDelay(state: TreeState): number {
+  return announceDelay(state, !state.isRested);
+}
+
+export function linkOf({ links }: Pick<TreeState, 'links'>, linkId: string | null): TreeLink | undefined {
+  return links.find((link) => link.linkId === linkId);
+}
+
+export function sameVersion(left: Version | null, right: Version | null): boolean {
+  return left !== null && right !== null && left.seq === right.seq && left.hash === right.hash;
+}
+
+/** One event on its way through the rules: replaces what changes of the state and collects the outputs. */
+class Turn {
+  readonly state: Writable<TreeState>;
+  readonly outputs: TreeOutput[] = [];
+
+  constructor(state: TreeState) {
+    this.state = copyOfState(state);
+  }
+
+  take(event: TreeEvent): void {
+    switch (event.type) {
+      case 'link.opened':
+        this.#open(event);
+        break;
+      case 'link.greeted':
+        this.#greet(event.linkId, event.hello);
+        break;
+      case 'link.heard':
+        this.#hear(event.linkId, event.hello);
+        break;
+      case 'link.replaced':
+        this.#replace(event);
+        break;
+      case 'link.gone':
+        this.#forget(event.linkId);
+        break;
+      case 'link.surplus':
+        this.#spare(event.fingerprint);
+        break;
+      case 'link.revoked':
+        this.#prove(event.linkId, event.version, event.isFormer === true);
+        break;
+      case 'payload.verified':
+        this.#push(event);
+        break;
+      case 'payload.stored':
+        this.#store(event.claim, event.lineBytes);
+        break;
+      case 'payload.copied':
+        this.#prune(event.linkId, event.seq);
+        break;
+      case 'payload.forked':
+        this.#settleFork(event.linkId, event.version);
+        break;
+      case 'payload.refused':
+        this.#refuse(event.hash);
+        break;
+      case 'refusal.forgotten':
+        this.#change({ refused: this.state.refused.filter((hash) => hash !== event.hash) });
+        break;
+      case 'patch.unreadable':
+        this.#askForWhole(event.linkId);
+        break;
+      case 'grove.left':
+        this.#leave();
+        break;
+      case 'announcements.due':
+        this.#announce();
+        break;
+      case 'rest.due':
+        this.#rest();
+        break;
+      case 'recovery.due':
+        this.#change({ isRecovering: false });
+        break;
+      case 'search.due':
+        this.#askNext();
+        break;
+    }
+  }
+
+  // Links.
+
+  // g[impl gossip.hello]
+  #open({ linkId, fingerprint, isKnown }: Extract<TreeEvent, { type: 'link.opened' }>): void {
+    const weWant = this.#firstWish(fingerprint, isKnown);
+    const link: TreeLink = {
+      linkId,
+      fingerprint,
+      boot: null,
+      theirs: nothingHeld,
+      claimedSeq: 0,
+      theyWant: 'version',
+      weWant,
+      wishUnsaid: false,
+      beganLazy: weWant === 'hello',
+      grafted: false,
+      lacksPush: false,
+      readsPatches: false,
+      needsWhole: false,
+      sent: null,
+      told: null,
+      isNew: true,
+      retiring: false,
+    };
+    this.#change({ links: [...this.state.links, link] });
+    if (isKnown) this.state.fullRounds = fullRoundsAfter.relink;
+    this.#sayHello(linkId);
+  }
+
+  // g[impl gossip.fresh]
+  /** Links to new peers start eager, since a new peer may be nearer to the leader. Links to known peers start lazy. */
+  #firstWish(fingerprint: string, isKnown: boolean): PushMode {
+    const source = this.#source()?.fingerprint;
+    const mayBeNearer =
+      source === undefined || [source, this.state.claim?.leaderFingerprint].includes(fingerprint);
+    return isKnown && !mayBeNearer ? 'hello' : 'version';
+  }
+
+  #greet(linkId: string, hello: HelloMessage): void {
+    const link = this.#note(linkId, hello);
+    if (link === null) return;
+    if (this.#owes(link, 'greeting')) this.#send(linkId);
+    else if (this.#isBehind(link)) this.#hearAnnouncement(linkId, 'over-this-link');
+    else this.#tellHeld(linkId);
+    // g[impl gossip.graft]
+    // Every link that delivered payloads is closed, so the first new link is grafted.
+    if (this.state.source === null && link.beganLazy && !link.retiring) this.#graft(linkId);
+  }
+
+  // g[impl gossip.announcement]
+  #hear(linkId: string, hello: HelloMessage): void {
+    const before = this.#link(linkId);
+    const link = this.#note(linkId, hello);
+    if (before === undefined || link === null) return;
+    if (link.theyWant !== before.theyWant) this.#disturb();
+    if (before.readsPatches && !link.readsPatches) {
+      // It could not apply the patch it was sent.
+      this.#edit(link).sent = null;
+      if (isLater(this.state.newest.version, link.theirs)) this.#send(linkId);
+    } else if (this.#asksAgain(link, hello)) {
+      // Its hello may have crossed the payload. The hello that answers this announcement has not.
+      this.#sayHello(linkId);
+      this.#update(linkId, { sent: null });
+    } else if (this.#owes(link, 'hello')) this.#send(linkId);
+    else if (this.#isBehind(link)) this.#hearAnnouncement(linkId, 'when-asked');
+    else if (this.#wasLeftOut(link)) this.#tellHeld(linkId);
+  }
+
+  // g[impl gossip.burst]
+  /** The peer lacks a stored payload, and the rounds of a burst may not announce it to this peer for a long time. */
+  #wasLeftOut({ theirs }: TreeLink): boolean {
+    const { claim, isInBurst } = this.state;
+    const skipsLinks = roundLinksMax(this.state, isInBurst) !== null;
+    return skipsLinks && claim !== null && claim.version.seq > theirs.seq + 1;
+  }
+
+  // g[impl gossip.once]
+  /**
+   * The peer wants whole payloads and claims an older one than we announced and sent, so it needs the payload again.
+   */
+  #asksAgain({ sent, told, theirs }: TreeLink, hello: HelloMessage): boolean {
+    const { version } = this.state.newest;
+    const isSent = sameVersion(told, sent) && sameVersion(version, sent);
+    return isSent && hello.push === 'version' && isLater(version, theirs);
+  }
+
+  /** Notes what a hello says about the peer. */
+  #note(linkId: string, hello: HelloMessage): TreeLink | null {
+    const link = this.#link(linkId);
+    if (link === undefined) return null;
+    const claimed = this.#claimOf(hello);
+    // A wish for payloads that claims nothing new asks for what was announced, or the peer lost the link that brought it.
+    const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
+    const noted = this.#edit(link);
+    noted.boot = hello.nonce;
+    // A hello claims stored payloads only. The peer may already have sent a newer payload before storing it.
+    if (!isLater(link.theirs, claimed)) noted.theirs = claimed;
+    noted.claimedSeq = claimed.seq;
+    noted.theyWant = hello.push ?? 'version';
+    noted.grafted = hello.push === 'version' && (link.grafted || isGraft);
+    noted.lacksPush = hello.push === undefined;
+    noted.readsPatches = hello.patches === true;
+    return noted;
+  }
+
+  // g[impl gossip.duplicate-links]
+  #replace({ linkId, keptId, isSameProcess }: Extract<TreeEvent, { type: 'link.replaced' }>): void {
+    if (this.#link(linkId) === undefined) return;
+    this.#update(linkId, { retiring: true });
+    if (this.state.source === linkId) {
+      this.#change({ source: keptId });
+      this.#graft(keptId);
+    }
+    if (isSameProcess) this.#wantAnnouncements(linkId);
+  }
+
+  // g[impl gossip.graft]
+  /** When the eager link that brings payloads is gone, another one is grafted at once. */
+  #forget(linkId: string): void {
+    const gone = this.#link(linkId);
+    if (gone === undefined) return;
+    const links = this.state.links.filter((link) => link !== gone);
+    const wasSource = linkId === this.state.source;
+    this.#change({ links });
+    if (wasSource) {
+      this.#disturb();
+      const staying = links.filter(isStaying);
+      const twin = staying.find(({ fingerprint }) => fingerprint === gone.fingerprint);
+      // Graft a link whose peer receives its payloads from another node, if there is one. The other peers may
+      // depend on this node.
+      const other = twin ?? staying.find((link) => !this.#feeds(link)) ?? staying[0];
+      this.#change({ source: twin?.linkId ?? null });
+      if (other !== undefined) this.#graft(other.linkId);
+    }
+    const { search } = this.state;
+    if (search === null) return;
+    const announcers = search.announcers.filter((announcer) => announcer.linkId !== linkId);
+    this.#change({ search: { ...search, announcers } });
+    if (search.asked?.linkId === linkId) this.#askNext();
+  }
+
+  // g[impl dial.surplus]
+  /** Closes surplus links to this peer, unless payloads travel over them and no other link could replace them. */
+  #spare(fingerprint: string): void {
+    const { links, source } = this.state;
+    const isSpare = (link: TreeLink) => link.linkId !== source && !this.#feeds(link);
+    const offered = links.filter((link) => link.fingerprint === fingerprint);
+    if (offered.some(({ linkId }) => linkId === source)) return;
+    if (!offered.filter(isStaying).every(isSpare) && links.filter(isStaying).some(isSpare)) return;
+    for (const { linkId } of offered) this.outputs.push({ do: 'close-link', linkId });
+  }
+
+  /** Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft or a first payload. */
+  #feeds({ theyWant, lacksPush, grafted, sent }: TreeLink): boolean {
+    return theyWant === 'version' && (!hasLongPayloads(this.state) || lacksPush || grafted || sent !== null);
+  }
+
+  // g[impl gossip.revocation]
+  /** Sends the payload that removes the peer, if the peer holds the payload before it or is receiving that one. */
+  #prove(linkId: string, version: Version, isFormer: boolean): void {
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    const before = version.seq - 1;
+    const follows = link.theirs.seq === before || link.sent?.seq === before;
+    const lacksIt = !sameVersion(link.sent, version) && !sameVersion(link.theirs, version);
+    if ((follows || isFormer) && lacksIt) this.#send(linkId, version);
+  }
+
+  // Payloads.
+
+  // g[impl gossip.relay-before-store]
+  #push(event: PayloadVerified): void {
+    const { linkId, offer } = event;
+    if (!this.#takeOffer(offer)) return;
+    if (event.fingerprint !== this.state.fingerprint)
+      this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
+    for (const link of this.state.links) {
+      if (event.sentOver?.includes(link.linkId)) this.#edit(link).sent = offer.version;
+      else if (this.#isPushedOver(link, event)) this.#send(link.linkId);
+      else if (staysInGrove(link, event) && isBringer(link, event))
+        this.#noteHeld(link.linkId, offer.version);
+    }
+    this.#endSearch(offer.version);
+  }
+
+  pushesOf(event: PayloadVerified): readonly SendPayload[] {
+    if (!this.#takeOffer(event.offer)) return [];
+    const eager = this.state.links.filter((link) => this.#isPushedOver(link, event));
+    return eager.map((link) => this.#sending(link, event.offer.version));
+  }
+
+  /** False for a known payload: one that could not be stored is verified a second time. */
+  #takeOffer(offer: Offer): boolean {
+    const { version } = this.state.newest;
+    if (isLater(version, offer.version) || sameVersion(offer.version, version)) return false;
+    this.state.newest = offer;
+    return true;
+  }
+
+  #isPushedOver(link: TreeLink, event: PayloadVerified): boolean {
+    if (isTakenBack(this.state, event)) return false;
+    return this.#owes(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
+  }
+
+  #store(claim: Claim, lineBytes: number): void {
+    const { claim: before, newest, source, announceFirstBytes, isRested } = this.state;
+    const isNewest = !isLater(newest.version, claim.version);
+    const isKnown = sameVersion(claim.version, newest.version);
+    this.#change({
+      claim,
+      newest: isNewest && !isKnown ? { version: claim.version, lineBytes, patch: null } : newest,
+    });
+    // After a fork the other payload with this number is no longer stored, so hellos must stop claiming it.
+    const isReplaced =
+      before?.version.seq === claim.version.seq && before.version.hash !== claim.version.hash;
+    // g[impl gossip.announce-first]
+    const isUrgent = lineBytes > announceFirstBytes && roundLinksMax(this.state, !isRested) === null;
+    if (isReplaced || isUrgent) {
+      for (const { linkId, boot, theyWant } of this.state.links)
+        if (boot !== null && (isReplaced || (linkId !== source && theyWant === 'version')))
+          this.#announceOver(linkId);
+    }
+    if (this.state.announcing) return;
+    this.outputs.push({ do: 'wait', timer: 'announcements', ms: nextAnnounceDelay(this.state) });
+    this.#change({ announcing: true, isInBurst: !this.state.isRested, isRested: false });
+  }
+
+  // g[impl gossip.announcement] g[impl gossip.burst]
+  /**
+   * Announces the stored payload. In a burst over a settled tree the links take turns: a single announcement lets a peer
+   * graft, and its other neighbours announce as well.
+   */
+  #announce(): void {
+    const { quietRounds, fullRounds, isInBurst } = this.state;
+    const linksMax = roundLinksMax(this.state, isInBurst);
+    this.#change({
+      announcing: false,
+      quietRounds: quietRounds + 1,
+      fullRounds: Math.max(0, fullRounds - 1),
+    });
+    if (this.state.claim === null) return;
+    if (linksMax !== 0) {
+      const due = this.#due();
+      for (const { linkId } of linksMax === null ? due : longestUntold(due, linksMax))
+        this.#announceOver(linkId);
+    }
+    this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.rest });
+  }
+
+  /**
+   * After a pause in publishing, announces the stored payload over the skipped links. Later, peers that hold the stored
+   * payload learn that this node has it too, for their operators.
+   */
+  #rest(): void {
+    const { isRested } = this.state;
+    const told = isRested ? this.#untold() : this.#due();
+    for (const { linkId } of told) this.#announceOver(linkId);
+    if (!isRested) this.#probe(told);
+    if (this.#untold().length > 0) this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
+    this.#change({ isRested: true });
+  }
+
+  // g[impl gossip.burst]
+  /**
+   * Repeats the last announcement to one lazy peer, unless a lazy peer was just `told`. If the burst goes on and only this
+   * node's eager link has stopped, the peer answers with its newer version.
+   */
+  #probe(told: readonly TreeLink[]): void {
+    const { links, newest, isInBurst } = this.state;
+    const hasOtherSource = (link: TreeLink) =>
+      isStaying(link) && link.weWant === 'hello' && !this.#feeds(link);
+    if (!isInBurst || told.some(hasOtherSource)) return;
+    const lazy = links.filter(hasOtherSource);
+    const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
+    // In a calm tree even a peer that announced recently may skip this node for many seconds.
+    const probed = silent ?? (isCalm(this.state) ? lazy[0] : undefined);
+    if (probed !== undefined) this.#sayHello(probed.linkId);
+  }
+
+  /** Untold links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */
+  #due(): readonly TreeLink[] {
+    const { claim } = this.state;
+    if (claim === null) return [];
+    const isDue = ({ wishUnsaid, theirs, fingerprint }: TreeLink) =>
+      wishUnsaid || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
+    return this.#untold().filter(isDue);
+  }
+
+  /** Links of greeted peers that were not told what is stored here. */
+  #untold(): readonly TreeLink[] {
+    return this.state.links.filter((link) => link.boot !== null && !this.#isTold(link));
+  }
+
+  /** A link was grafted, pruned or lost: until the tree has settled, announcements follow soon. */
+  #disturb(): void {
+    const { isInBurst, announcing, fullRounds } = this.state;
+    if (announcing && isInBurst && isCalm(this.state))
+      this.outputs.push({ do: 'wait', timer: 'announcements', ms: treeTimes.announceMin });
+    this.state.quietRounds = 0;
+    this.state.fullRounds = Math.max(fullRounds, fullRoundsAfter.repair);
+  }
+
+  #announceOver(linkId: string): void {
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    if (link.isNew) this.#edit(link).isNew = false;
+    if (this.#owes(link, 'verified')) this.#send(linkId);
+    this.#tellHeld(linkId);
+  }
+
+  /** Sends a hello with the stored payload and the push mode we want, unless the peer knows both. */
+  #tellHeld(linkId: string): void {
+    const link = this.#link(linkId);
+    if (link !== undefined && !this.#isTold(link)) this.#sayHello(linkId);
+  }
+
+  #isTold({ told, sent, wishUnsaid }: TreeLink): boolean {
+    const version = this.state.claim?.version ?? nothingHeld;
+    return !wishUnsaid && (sameVersion(told, version) || sameVersion(sent, version));
+  }
+
+  // g[impl gossip.prune]
+  /** A payload came twice: the link that brought the copy becomes lazy, unless the next payload is expected over it. */
+  #prune(linkId: string, seq: number): void {
+    const { links, source, newest } = this.state;
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
+    // Noted for every link to that process: this one may be the duplicate that closes soon, and neither side will mention
+    // a payload again that both have sent.
+    if (seq === newest.version.seq)
+      for (const twin of twins) if (twin.boot === link.boot) this.#noteHeld(twin.linkId, newest.version);
+    // Two links to one peer would carry every payload twice, and the duplicate link closes soon.
+    if (linkId === source || twins.length > 1) return;
+    this.#disturb();
+    this.#wantAnnouncements(linkId);
+  }
+
+  // g[impl gossip.fork]
+  #settleFork(linkId: string, version: Version): void {
+    this.#noteHeld(linkId, version);
+    const link = this.#link(linkId);
+    if (link !== undefined && this.#owes(link, 'verified')) this.#send(linkId);
+  }
+
+  #askForWhole(linkId: string): void {
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    this.#update(linkId, { needsWhole: true, weWant: 'version' });
+    this.#sayHello(linkId);
+    this.#update(linkId, { needsWhole: false });
+  }
+
+  #leave(): void {
+    this.#change({
+      claim: null,
+      newest: { version: nothingHeld, lineBytes: 0, patch: null },
+      source: null,
+      refused: [],
+    });
+    this.#stopSearch();
+  }
+
+  // The newest announced payload that is missing here.
+
+  // g[impl gossip.pull]
+  #hearAnnouncement(linkId: string, ifEager: Coming): void {
+    const { refused, search, newest } = this.state;
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    const { theirs: version } = link;
+    // g[impl gossip.refused]
+    if (!isLater(version, newest.version) || refused.includes(version.hash)) return;
+    const comes = this.#comingOver(linkId, link, ifEager);
+    // g[impl gossip.ask-one]
+    // Announcers are asked in the order of their first announcement, so a peer that announces without sending cannot
+    // block the others.
+    const others = search?.announcers.filter((announcer) => announcer.linkId !== linkId) ?? [];
+    const announcers = [...others, { linkId, version, comes }].slice(0, announcersMax);
+    const wanted = search !== null && !isLater(version, search.wanted) ? search.wanted : version;
+    this.#change({ search: { wanted, announcers, asked: search?.asked ?? null } });
+    if (search?.asked !== undefined && search.asked !== null) return;
+    if (comes === 'when-asked') this.#askNext();
+    else if (search === null) this.outputs.push({ do: 'wait', timer: 'search', ms: treeTimes.search });
+  }
+
+  #comingOver(linkId: string, { weWant }: TreeLink, ifEager: Coming): Coming {
+    const { source } = this.state;
+    const comes = weWant === 'version' ? ifEager : 'over-another';
+    if (source === null) return comes === 'over-another' ? 'when-asked' : comes;
+    return comes === 'when-asked' && linkId !== source ? 'over-either' : comes;
+  }
+
+  #askNext(): void {
+    const { search } = this.state;
+    if (search === null) return;
+    const [next, ...announcers] = search.announcers;
+    if (next === undefined) {
+      this.#stopSearch();
+      return;
+    }
+    this.#change({ search: { ...search, asked: next, announcers } });
+    this.#disturb();
+    this.#graft(this.#stayingTwin(next.linkId));
+    this.outputs.push({ do: 'wait', timer: 'search', ms: treeTimes.answer });
+  }
+
+  /** Returns the given link. If it is retiring, returns the remaining link to the same process. */
+  #stayingTwin(linkId: string): string {
+    const link = this.#link(linkId);
+    if (link?.retiring !== true) return linkId;
+    const isTwin = (other: TreeLink) =>
+      other.fingerprint === link.fingerprint && other.boot === link.boot && isStaying(other);
+    return this.state.links.find(isTwin)?.linkId ?? linkId;
+  }
+
+  #endSearch(arrived: Version): void {
+    const { search } = this.state;
+    if (search === null) return;
+    const announcers = search.announcers.filter(({ version }) => isLater(version, arrived));
+    if (!isLater(search.wanted, arrived)) {
+      const nearer = nearerThanBringer(search, arrived);
+      this.#stopSearch();
+      if (nearer !== undefined) this.#swap(nearer.linkId);
+      return;
+    }
+    this.#change({ search: { ...search, announcers } });
+    // The requested payload arrived, and a newer one was announced meanwhile.
+    if (search.asked !== null && announcers.length > 0) this.#askNext();
+  }
+
+  #stopSearch(): void {
+    if (this.state.search === null) return;
+    this.#change({ search: null });
+    this.outputs.push({ do: 'stop-waiting', timer: 'search' });
+  }
+
+  #refuse(hash: string): void {
+    const { refused, search } = this.state;
+    this.#change({
+      refused: [...refused.filter((known) => known !== hash), hash].slice(-refusedPayloadsMax),
+    });
+    if (search === null) return;
+    const announcers = search.announcers.filter(({ version }) => version.hash !== hash);
+    const wanted = announcers.reduce<Version | null>(newerOf, null);
+    if (search.wanted.hash !== hash) this.#change({ search: { ...search, announcers } });
+    else if (wanted === null) this.#stopSearch();
+    else {
+      this.#change({ search: { ...search, wanted, announcers } });
+      if (search.asked !== null) this.#askNext();
+    }
+  }
+
+  // g[impl gossip.swap]
+  /**
+   * The link that announced the payload before the eager link delivered it takes that one's place. The leader's link
+   * keeps its own: nobody is nearer.
+   */
+  #swap(linkId: string): void {
+    const { source, claim } = this.state;
+    const nearer = this.#link(linkId);
+    const further = this.#source();
+    if (nearer === undefined || further === undefined || source === null || nearer.retiring) return;
+    if ([nearer.fingerprint, claim?.leaderFingerprint].includes(further.fingerprint)) return;
+    this.#change({ source: linkId });
+    this.#disturb();
+    this.#wantLater(linkId, 'version');
+    this.#wantLater(source, 'hello');
+  }
+
+  // What goes out.
+
+  #graft(linkId: string): void {
+    this.#update(linkId, { weWant: 'version' });
+    this.#sayHello(linkId);
+  }
+
+  #wantAnnouncements(linkId: string): void {
+    const link = this.#link(linkId);
+    if (link === undefined || link.lacksPush || (link.weWant === 'hello' && !link.wishUnsaid)) return;
+    this.#update(linkId, { weWant: 'hello' });
+    this.#sayHello(linkId);
+  }
+
+  /** The next hello carries the new push mode, and is sent even if the peer knows which payload we hold. */
+  #wantLater(linkId: string, push: PushMode): void {
+    const link = this.#link(linkId);
+    if (link === undefined || link.lacksPush || link.weWant === push) return;
+    this.#update(linkId, { weWant: push, wishUnsaid: true });
+  }
+
+  #sayHello(linkId: string): void {
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    const hello = helloFrom(this.state, link.weWant, !link.needsWhole);
+    const said = this.#edit(link);
+    said.told = this.state.claim?.version ?? nothingHeld;
+    said.wishUnsaid = false;
+    this.outputs.push({ do: 'say-hello', linkId, hello });
+  }
+
+  #send(linkId: string, version: Version = this.state.newest.version): void {
+    const link = this.#link(linkId);
+    if (link === undefined) return;
+    this.outputs.push(this.#sending(link, version));
+    this.#edit(link).sent = version;
+  }
+
+  #sending(link: TreeLink, version: Version): SendPayload {
+    return { do: 'send-payload', linkId: link.linkId, version, base: this.#patchFor(link)?.base ?? null };
+  }
+
+  // g[impl gossip.patch]
+  /** The patch that the peer can apply: it holds the payload before, or was sent it over this link. */
+  #patchFor({ readsPatches, theirs, sent }: TreeLink): Offer['patch'] {
+    const { patch } = this.state.newest;
+    if (patch === null || !readsPatches) return null;
+    return theirs.hash === patch.base || sent?.hash === patch.base ? patch : null;
+  }
+
+  /**
+   * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a graft,
+   * or in answer to a hello that followed the announcement.
+   */
+  #owes(link: TreeLink, occasion: 'verified' | 'greeting' | 'hello'): boolean {
+    const { version, lineBytes } = this.state.newest;
+    const { theirs, sent, told } = link;
+    if (version.seq === 0 || isLater(theirs, version) || sameVersion(version, theirs)) return false;
+    // g[impl gossip.once]
+    if (sameVersion(version, sent)) return false;
+    // g[impl gossip.fork]
+    if (!isLater(version, theirs)) return true;
+    // g[impl gossip.joiner]
+    if (theirs.seq === 0 && occasion !== 'verified') return true;
+    if (link.lacksPush) return true;
+    if (link.theyWant !== 'version') return false;
+    // g[impl gossip.announce-first]
+    if (lineBytes <= this.state.announceFirstBytes) return true;
+    if (occasion === 'hello') return link.grafted || (told !== null && isLater(told, theirs));
+    // g[impl gossip.branch]
+    return occasion === 'verified' && (sent !== null || link.grafted);
+  }
+
+  #isBehind({ theirs }: TreeLink): boolean {
+    return isLater(theirs, this.state.newest.version);
+  }
+
+  // The state.
+
+  #source(): TreeLink | undefined {
+    return linkOf(this.state, this.state.source);
+  }
+
+  /**
+   * The version that a hello claims. An older program omits `line`, the terms of the payload: when both nodes hold the
+   * same payload, the line is taken from our own version.
+   */
+  #claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): Version {
+    const { version } = this.state.newest;
+    if (hash === version.hash) return version;
+    return line === undefined ? { seq, hash } : { seq, hash, line };
+  }
+
+  /** What a peer holds never becomes less while the link lasts. */
+  #noteHeld(linkId: string, version: Version): void {
+    const link = this.#link(linkId);
+    if (link !== undefined && !isLater(link.theirs, version)) this.#edit(link).theirs = version;
+  }
+
+  #update(linkId: string, changes: Partial<TreeLink>): void {
+    const link = this.#link(linkId);
+    if (link !== undefined) Object.assign(this.#edit(link), changes);
+  }
+
+  #link(linkId: string): TreeLink | undefined {
+    return linkOf(this.state, linkId);
+  }
+
+  /** Replaces the link by a copy, which the caller changes. */
+  #edit(link: TreeLink): Writable<TreeLink> {
+    const copy = copyOfLink(link);
+    this.state.links = this.state.links.map((known) => (known === link ? copy : known));
+    return copy;
+  }
+
+  #change(changes: Partial<TreeState>): void {
+    Object.assign(this.state, changes);
+  }
+}
+
+function hasLongPayloads({ newest, announceFirstBytes }: TreeState): boolean {
+  return newest.lineBytes > announceFirstBytes;
+}
+
+/** The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because new links depend on them. */
+function isCalm(state: TreeState): boolean {
+  return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
+}
+
+/** Over how many links a round announces; null: over all that are due. */
+function roundLinksMax(state: TreeState, isInBurst: boolean): number | null {
+  const { quietRounds, fullRounds } = state;
+  if (!isInBurst || fullRounds > 0) return null;
+  if (!isCalm(state)) return steadyLinksMax;
+  return quietRounds <= quietRoundsMax || quietRounds % calmRoundsApart === 0 ? 1 : 0;
+}
+
+function announceDelay(state: TreeState, isInBurst: boolean): number {
+  if (!isInBurst || !isCalm(state)) return treeTimes.announceMin;
+  const doublings = state.quietRounds - quietRoundsMin;
+  return Math.min(treeTimes.announceMax, treeTimes.announceMin * 2 ** Math.min(doublings, 16));
+}
+
+/** Both sides use the link, and neither gives it up. */
+function isStaying({ boot, retiring }: TreeLink): boolean {
+  return boot !== null && !retiring;
+}
+
+// g[impl leader.recovery]
+/** A member sent the leader its own payload. The leader stores it first, and the next round of announcements sends it. */
+function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
+  if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
+  return isSameLine(event.offer.version, claim.version);
+}
+
+/** The peer has greeted, and the payload does not remove it. */
+function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: PayloadVerified): boolean {
+  return boot !== null && !membersRemoved.includes(fingerprint);
+}
+
+/**
+ * Whether the peer delivered the payload, over this link or another one. The boot number has to match, because a
+ * restarted process may have lost the payload. For a payload that was set aside only the key is known.
+ */
+function isBringer(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
+  return fingerprint === link.fingerprint && (boot === null || boot === link.boot);
+}
+
+// g[impl gossip.swap]
+/**
+ * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or else the
+ * first announcer. An eager link outside the tree would only announce the next long payload as well.
+ */
+function nearerThanBringer({ asked, announcers }: Search, arrived: Version): Announcer | undefined {
+  const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];
+  const known = asked === null ? announcers : [asked];
+  return known.find(({ version, comes }) => sameVersion(version, arrived) && ways.includes(comes));
+}
+
+/** Selects at most `max` of the links: new ones, then those that went longest without an announcement. */
+function longestUntold(links: readonly TreeLink[], max: number): readonly TreeLink[] {
+  const toldSeq = ({ isNew, told }: TreeLink) => (isNew ? 0 : (told?.seq ?? 0));
+  return links.toSorted((left, right) => toldSeq(left) - toldSeq(right)).slice(0, max);
+}
+
+function newerOf(newest: Version | null, { version }: Announcer): Version {
+  return newest !== null && !isLater(version, newest) ? newest : version;
+}
+
+/** Names every field, because V8 copies an object with `...` many times slower once that object is itself such a copy. */
+function copyOfState(state: TreeState): Writable<TreeState> {
+  return {
+    fingerprint: state.fingerprint,
+    boot: state.boot,
+    announceFirstBytes: state.announceFirstBytes,
+    claim: state.claim,
+    newest: state.newest,
+    links: state.links,
+    source: state.source,
+    search: state.search,
+    refused: state.refused,
+    quietRounds: state.quietRounds,
+    fullRounds: state.fullRounds,
+    announcing: state.announcing,
+    isInBurst: state.isInBurst,
+    isRested: state.isRested,
+    isRecovering: state.isRecovering,
+  };
+}
+
+function copyOfLink(link: TreeLink): Writable<TreeLink> {
+  return {
+    linkId: link.linkId,
+    fingerprint: link.fingerprint,
+    boot: link.boot,
+    theirs: link.theirs,
+    claimedSeq: link.claimedSeq,
+    theyWant: link.theyWant,
+    weWant: link.weWant,
+    wishUnsaid: link.wishUnsaid,
+    beganLazy: link.beganLazy,
+    grafted: link.grafted,
+    lacksPush: link.lacksPush,
+    readsPatches: link.readsPatches,
+    needsWhole: link.needsWhole,
+    sent: link.sent,
+    told: link.told,
+    isNew: link.isNew,
+    retiring: link.retiring,
+  };
+}

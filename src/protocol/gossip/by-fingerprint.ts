@@ -1,0 +1,99 @@
+/**
+ * Values by fingerprint, never changed in place. A changed copy shares all parts but those with the changed entries, so
+ * that a grove of thousands costs hardly more than a small one.
+ */
+
+import { hexByteAt } from '../encoding/hex.ts';
+
+/** A map, because V8 makes a hidden class for every set of keys that an object has. */
+type Part<Value> = ReadonlyMap<string, Value>;
+
+/** Entries in a part, on average, before there are more parts. */
+const partEntriesMax = 16;
+
+export class ByFingerprint<Value> {
+  /** The number of parts is a power of two up to 256. The first two digits of a fingerprint choose the part. */
+  readonly parts: readonly Part<Value>[];
+  readonly size: number;
+
+  private constructor(parts: readonly Part<Value>[], size: number) {
+    this.parts = parts;
+    this.size = size;
+  }
+
+  static of<Value>(entries: Iterable<readonly [string, Value]>): ByFingerprint<Value> {
+    return new ByFingerprint<Value>([new Map()], 0).with(entries);
+  }
+
+  get(fingerprint: string): Value | undefined {
+    return this.parts[partOf(fingerprint, this.parts.length)]?.get(fingerprint);
+  }
+
+  with(entries: Iterable<readonly [string, Value]>): ByFingerprint<Value> {
+    const parts = [...this.parts];
+    const copied = new Map<number, Map<string, Value>>();
+    let { size } = this;
+    for (const [fingerprint, value] of entries) {
+      const index = partOf(fingerprint, parts.length);
+      const part = copied.get(index) ?? new Map(parts[index]);
+      if (!part.has(fingerprint)) size += 1;
+      part.set(fingerprint, value);
+      copied.set(index, part);
+      parts[index] = part;
+    }
+    return new ByFingerprint(parts.length < partsFor(size) ? spread(parts, partsFor(size)) : parts, size);
+  }
+
+  filter(keeps: (fingerprint: string, value: Value) => boolean): ByFingerprint<Value> {
+    const kept = [...this].filter(([fingerprint, value]) => keeps(fingerprint, value));
+    return kept.length === this.size ? this : ByFingerprint.of(kept);
+  }
+
+  /** The entries that an earlier copy lacks or has with another value. Shared parts are not read. */
+  changedSince(earlier: ByFingerprint<Value>): readonly [string, Value][] {
+    const changed: [string, Value][] = [];
+    for (const [index, part] of this.parts.entries()) {
+      if (part === earlier.parts[index]) continue;
+      for (const entry of part) if (entry[1] !== earlier.get(entry[0])) changed.push(entry);
+    }
+    return changed;
+  }
+
+  *[Symbol.iterator](): IterableIterator<[string, Value]> {
+    for (const part of this.parts) yield* part;
+  }
+
+  /** A plain record, for the inspector and for bug reports. */
+  toJSON(): { readonly [fingerprint: string]: Value } {
+    return Object.fromEntries(this);
+  }
+}
+
+function partOf(fingerprint: string, parts: number): number {
+  return hexByteAt(fingerprint, 0) & (parts - 1);
+}
+
+function partsFor(size: number): number {
+  let parts = 1;
+  while (parts < 256 && size > parts * partEntriesMax) parts *= 2;
+  return parts;
+}
+
+function spread<Value>(parts: readonly Part<Value>[], count: number): readonly Part<Value>[] {
+  const next = Array.from({ length: count }, () => new Map<string, Value>());
+  for (const part of parts) {
+    for (const [fingerprint, value] of part) next[partOf(fingerprint, count)]?.set(fingerprint, value);
+  }
+  return next;
+}
+
+/** A copy of a plain record with changed entries. Without a prototype V8 keeps it as a hash table and makes no hidden class. */
+export function recordWith<Value>(
+  record: Readonly<Record<string, Value>>,
+  entries: Iterable<readonly [string, Value]>,
+): Readonly<Record<string, Value>> {
+  const copy: Record<string, Value> = Object.create(null);
+  for (const fingerprint of Object.keys(record)) copy[fingerprint] = record[fingerprint] as Value;
+  for (const [fingerprint, value] of entries) copy[fingerprint] = value;
+  return copy;
+}

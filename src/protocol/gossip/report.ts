@@ -1,0 +1,89 @@
+/**
+ * The report that each member sends about itself: its version, the state of its apps, its problems, and members it
+ * lost. The author signs the report, so any member may forward it. Every member can read it, so it holds codes and
+ * numbers but no names, values or addresses.
+ */
+
+import { publicKeyRefusal } from '../crypto/keys.ts';
+import { type PayloadSigner, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
+import { utf8Length } from '../encoding/bytes.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { isHex } from '../encoding/hex.ts';
+import { parseTimestamp } from '../encoding/timestamp.ts';
+import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
+import { isFingerprint, isUuid } from '../payload/names.ts';
+import { isObject } from '../payload/payload.ts';
+import type { Json, Report, ReportFacts } from '../types.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+
+// g[impl report.signed]
+export function signReport(
+  facts: ReportFacts,
+  about: { readonly groveId: string; readonly at: string; readonly count: number },
+  signer: PayloadSigner,
+): Report {
+  const { seq, hash, lost, problems } = facts;
+  const { failing, followed, waiting } = facts.apps;
+  const { groveId: grove_id, at, count } = about;
+  // The fields stand in canonical order, which is quicker to sign and to verify.
+  const apps = { failing, followed, waiting };
+  const said = { apps, at, count, grove_id, hash, key: signer.publicKey, lost, problems, seq };
+  const signature = signBytes(signatureDomains.report, canonicalBytes(said as unknown as Json), signer);
+  return Object.assign(said, { signature });
+}
+
+/** The signed bytes: the canonical form of all parsed fields except the signature. */
+export function reportSignedBytes(report: Report): Uint8Array {
+  const { signature: _signature, ...said } = report;
+  return signedBytes(signatureDomains.report, canonicalBytes(said as unknown as Json));
+}
+
+// g[impl report.form]
+/** Reads a report; null when its form is wrong. The signature is not verified here. */
+export function readReport(value: Json): Report | null {
+  if (!isObject(value)) return null;
+  const { grove_id, key, seq, hash, at, count, lost, apps, problems, signature } = value;
+  const isNamed = typeof grove_id === 'string' && isUuid(grove_id);
+  if (!isNamed || typeof key !== 'string' || publicKeyRefusal(key) !== null) return null;
+  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
+  if (!isCount(seq) || !isCount(count) || typeof hash !== 'string' || !isHex(hash, 32)) return null;
+  if (typeof at !== 'string' || parseTimestamp(at) === null) return null;
+  if (!isListOf(lost, reportLostMax, isLostMember) || !isListOf(problems, reportProblemsMax, isCode))
+    return null;
+  if (!isObject(apps) || ![apps.followed, apps.waiting, apps.failing].every(isCount)) return null;
+  // The canonical form has the same fields in another order, and so the same length.
+  const report = value as unknown as Report;
+  return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
+}
+
+const texts = new WeakMap<Report, string>();
+
+/** The report as JSON. It is printed once, to be measured, handed on and stored. */
+export function reportText(report: Report): string {
+  const known = texts.get(report);
+  if (known !== undefined) return known;
+  const text = JSON.stringify(report);
+  texts.set(report, text);
+  return text;
+}
+
+function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {
+  return Array.isArray(value) && value.length <= most && value.every(isOne);
+}
+
+function isCount(value: Json | undefined): boolean {
+  return typeof value === 'number' && value >= 0;
+}
+
+function isCode(value: Json): boolean {
+  return typeof value === 'string' && /^[a-z][a-z0-9-]{0,31}$/.test(value);
+}
+
+function isLostMember(value: Json): boolean {
+  if (!isObject(value)) return false;
+  const { fp, since }: JsonObject = value;
+  return (
+    typeof fp === 'string' && isFingerprint(fp) && typeof since === 'string' && parseTimestamp(since) !== null
+  );
+}

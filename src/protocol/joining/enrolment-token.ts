@@ -1,0 +1,86 @@
+/**
+ * The token that lets new machines into a grove without a typed fingerprint: `grovetoken1:` + the secret with its
+ * checksum + `.` + the body of an invite. Unlike an invite it is secret.
+ */
+
+import { sha256Hex } from '../crypto/hash.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeHex, encodeHex } from '../encoding/hex.ts';
+import { inviteCharactersMax, pastedCharactersMax } from '../limits.ts';
+import type { Verdict } from '../types.ts';
+import { compactPaste, decodeInvite, encodeInvite, type Invite, invitePrefix, pastedMax } from './invite.ts';
+
+export interface EnrolmentToken {
+  /** 64 hex digits: proves to the leader that the bearer may join. */
+  readonly secret: string;
+  /** Where the leader is, its fingerprint and key, and the grove. */
+  readonly invite: Invite;
+}
+
+export const enrolmentTokenPrefix = 'grovetoken1:';
+const secretBytes = 32;
+const checksumBytes = 4;
+/** Base64url digits of the secret and its checksum. */
+const secretCharacters = ((secretBytes + checksumBytes) * 4) / 3;
+/** Digits of a secret's hash by which operators name its token. */
+const idDigits = 12;
+
+// g[impl enrolment.token]
+/** One line of ASCII without spaces. */
+export function encodeEnrolmentToken({ secret, invite }: EnrolmentToken): string {
+  const checked = decodeHex(secret + checksumOf(secret));
+  return `${enrolmentTokenPrefix}${encodeBase64url(checked)}.${encodeInvite(invite).slice(invitePrefix.length)}`;
+}
+
+// g[impl enrolment.token]
+/** Finds the token in what somebody pasted or saved. The reason of a refusal is a sentence for the operator. */
+export function decodeEnrolmentToken(text: string): Verdict<EnrolmentToken, string> {
+  const compact = text.length > pastedCharactersMax ? '' : compactPaste(text);
+  const found = [...compact.matchAll(/grovetoken1:/gi)]
+    .slice(0, pastedMax)
+    .map(({ index, 0: start }) => readToken(compact.slice(index + start.length)));
+  const [first, ...others] = found.flatMap((one) => (one.ok ? [one.value] : []));
+  if (first === undefined) return found[0] ?? noToken;
+  return others.every((other) => encodeEnrolmentToken(other) === encodeEnrolmentToken(first))
+    ? { ok: true, value: first }
+    : { ok: false, reason: 'there are two enrolment tokens in this: copy one of them' };
+}
+
+/** Reads the token at the beginning of `text`. Its invite ends with a JSON object, and other text may follow. */
+function readToken(text: string): Verdict<EnrolmentToken, string> {
+  const head = text.slice(0, secretCharacters);
+  const bytes = text[secretCharacters] === '.' ? decodeBase64url(head) : null;
+  if (bytes === null) return damaged;
+  const digits = encodeHex(bytes);
+  const secret = digits.slice(0, secretBytes * 2);
+  if (digits.slice(secretBytes * 2) !== checksumOf(secret)) return damaged;
+  const rest = text.slice(secretCharacters + 1, secretCharacters + 1 + inviteCharactersMax);
+  const [body = ''] = /^[A-Za-z0-9_-]*/.exec(rest) ?? [];
+  const invite = decodeInvite(invitePrefix + body);
+  if (!invite.ok || !(invitePrefix + body).startsWith(encodeInvite(invite.value))) return damaged;
+  return { ok: true, value: { secret, invite: invite.value } };
+}
+
+/** SHA-256 of the secret: what the leader keeps instead of it. */
+export function hashOfSecret(secret: string): string {
+  return sha256Hex(decodeHex(secret));
+}
+
+/** The short name of a token in lists and logs. */
+export function enrolmentTokenId(hash: string): string {
+  return hash.slice(0, idDigits);
+}
+
+function checksumOf(secret: string): string {
+  return sha256Hex(new TextEncoder().encode(secret)).slice(0, checksumBytes * 2);
+}
+
+const noToken = {
+  ok: false,
+  reason: `this is no enrolment token: copy what \`grove token create\` printed, from ${enrolmentTokenPrefix} on`,
+} as const;
+
+const damaged = {
+  ok: false,
+  reason: 'the enrolment token is incomplete or was changed on the way: copy it again, whole',
+} as const;

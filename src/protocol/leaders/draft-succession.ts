@@ -1,0 +1,343 @@
+/**
+ * Drafts changes of the present or next leader. A leader signs the grants of its standbys. A standby, a former
+ * leader, or a node with a signed recovery can begin the next term.
+ */
+import { assert } from '../assert.ts';
+import { shortFingerprint } from '../crypto/keys.ts';
+import { digestPayload } from '../crypto/signing.ts';
+import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
+import { standbysMax, termsMax } from '../limits.ts';
+import { toJson } from '../payload/payload.ts';
+import type {
+  FirstTerm,
+  NextTerm,
+  Payload,
+  Refusal,
+  Standby,
+  Succession,
+  SuccessionChange,
+  Verdict,
+  Version,
+} from '../types.ts';
+import { chainHash, type GrantSigner, recoveryBytes, signGrant, successionOf } from './terms.ts';
+
+/** The key of the node that publishes. */
+export interface TermsSigner extends GrantSigner {
+  readonly publicKey: string;
+  readonly fingerprint: string;
+  verify(signature: string, message: Uint8Array, publicKey: string): boolean;
+}
+
+/** Who leads after the change, and the fields about terms. Null: all stays as it is. */
+export type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
+type SuccessionVerdict = Verdict<SuccessionDraft, Refusal>;
+
+/** A hand-over that was not accepted can be withdrawn after this time. */
+export const handOverMs = 60_000;
+
+export function isSuccessionChange(change: { readonly kind: string }): change is SuccessionChange {
+  return ['standby', 'no-standby', 'hand-over', 'take-over', 'recovery-key'].includes(change.kind);
+}
+
+export function draftSuccession(
+  current: Payload,
+  change: SuccessionChange,
+  { signer, now }: { readonly signer: TermsSigner; readonly now: number },
+): SuccessionVerdict {
+  switch (change.kind) {
+    case 'standby':
+      return change.add ? addStandby(current, change.fp, signer) : removeStandby(current, change.fp, signer);
+    case 'no-standby': {
+      const { standby } = current;
+      if (standby?.length === 0) return { ok: true, value: null };
+      const succession = standby === undefined ? successionOf(current) : reissued(current, [], signer);
+      return kept(current, { ...succession, standby: [] });
+    }
+    case 'hand-over':
+      return handOver(current, change, signer);
+    case 'recovery-key':
+      return nameRecoveryKey(current, change.key, signer);
+    case 'take-over':
+      return takeOver(current, change, signer, now);
+  }
+}
+
+// g[impl terms.withdraw]
+/** Standbys that are no members any more lose their grants with the same payload. */
+export function withoutStandbys(
+  current: Payload,
+  fingerprints: readonly string[],
+  signer: TermsSigner,
+): Succession {
+  const { standby = [] } = current;
+  const staying = standby.filter(({ leader_fp }) => !fingerprints.includes(leader_fp));
+  return staying.length === standby.length ? successionOf(current) : reissued(current, staying, signer);
+}
+
+function addStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionVerdict {
+  const { standby = [] } = current;
+  const problem = candidateProblem(current, fingerprint);
+  if (problem !== null) return problem;
+  if (standby.some(({ leader_fp }) => leader_fp === fingerprint)) return { ok: true, value: null };
+  if (standby.length >= standbysMax) {
+    return refuse(
+      'requirements_invalid',
+      `the grove has ${standbysMax} standbys, the most there can be: remove one first`,
+    );
+  }
+  const rank = Math.max(0, ...standby.map((other) => other.rank)) + 1;
+  const granted = grantFor(current, { issue: current.issue ?? 1, rank, fingerprint }, signer);
+  return kept(current, {
+    ...successionOf(current),
+    terms: chainOf(current, signer),
+    standby: [...standby, granted],
+  });
+}
+
+function removeStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionVerdict {
+  const isStandby = current.standby?.some(({ leader_fp }) => leader_fp === fingerprint) === true;
+  if (!isStandby) {
+    return refuse('not_found', `${labelOf(current, fingerprint)} is no standby: see \`grove standby list\``);
+  }
+  return kept(current, withoutStandbys(current, [fingerprint], signer));
+}
+
+// g[impl terms.hand-over]
+function handOver(
+  current: Payload,
+  { fp, recovery }: Extract<SuccessionChange, { kind: 'hand-over' }>,
+  signer: TermsSigner,
+): SuccessionVerdict {
+  const problem = candidateProblem(current, fp);
+  if (problem !== null) return problem;
+  const others = (current.standby ?? []).filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== fp);
+  if (recovery !== undefined) {
+    const wrong = recoveryProblem(current, fp, recovery, signer);
+    if (wrong !== null) return wrong;
+    const granted = { rank: 0, leader_fp: fp, recovery: recovery.number, grant: recovery.grant };
+    return kept(current, handingOver(current, [granted, ...others], signer));
+  }
+  if ((current.terms?.length ?? 1) >= termsMax) return chainIsFull;
+  const granted = grantFor(current, { issue: current.issue ?? 1, rank: 0, fingerprint: fp }, signer);
+  return kept(current, handingOver(current, [granted, ...others], signer));
+}
+
+function handingOver(current: Payload, standby: readonly Standby[], signer: TermsSigner): Succession {
+  return { ...successionOf(current), terms: chainOf(current, signer), standby, now: true };
+}
+
+/**
+ * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because members
+ * that know it refuse their payloads.
+ */
+// g[impl terms.recovery-key]
+function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): SuccessionVerdict {
+  if (current.recovery_key === key) return { ok: true, value: null };
+  if (current.recovery_key !== undefined) {
+    return refuse(
+      'already_installed',
+      'this grove has a recovery key, and it is never replaced: members refuse every other one',
+    );
+  }
+  return kept(current, { ...reissued(current, current.standby ?? [], signer), recovery_key: key });
+}
+
+function takeOver(
+  current: Payload,
+  { recovery }: Extract<SuccessionChange, { kind: 'take-over' }>,
+  signer: TermsSigner,
+  now: number,
+): SuccessionVerdict {
+  const own = signer.fingerprint;
+  if (recovery !== undefined) {
+    const wrong = recoveryProblem(current, own, recovery, signer);
+    if (wrong !== null) return wrong;
+    return begun(
+      current,
+      [recoveryTerm(current, recovery.number, recovery.grant, signer)],
+      undefined,
+      signer,
+    );
+  }
+  if (current.leader_fp === own) return takeBackHandOver(current, signer, now);
+  const granted = current.standby?.find(({ leader_fp }) => leader_fp === own);
+  if (granted?.recovery !== undefined)
+    return begun(
+      current,
+      [recoveryTerm(current, granted.recovery, granted.grant, signer)],
+      undefined,
+      signer,
+    );
+  if (granted !== undefined) return begin(current, granted, signer);
+  const former = (current.terms ?? []).map(({ leader_key }) => leader_key).lastIndexOf(signer.publicKey);
+  if (former >= 0) return leadAgain(current, former, signer);
+  return refuse(
+    'requirements_invalid',
+    'this node is no standby of its grove: run this on one of those in `grove standby list`, or with --recovery-key FILE',
+  );
+}
+
+// g[impl terms.take-over]
+function begin(current: Payload, { rank, grant }: Standby, signer: TermsSigner): SuccessionVerdict {
+  const { terms, issue = 1 } = current;
+  assert(terms !== undefined, 'a leader that names standbys names the terms too');
+  if (terms.length >= termsMax) return chainIsFull;
+  const next: NextTerm = { issue, rank, leader_key: signer.publicKey, grant, after: baseOf(current) };
+  const [first, ...others] = terms;
+  return begun(current, [first, ...others, next], undefined, signer);
+}
+
+// g[impl terms.former-leader]
+/** A former leader ends all later terms by withdrawing the grant on which they are based. */
+function leadAgain(current: Payload, index: number, signer: TermsSigner): SuccessionVerdict {
+  const [first, ...others] = current.terms ?? [];
+  const successor = others[index];
+  assert(first !== undefined && successor !== undefined, 'a former leader has a successor in the chain');
+  return begun(current, [first, ...others.slice(0, index)], successor.issue + 1, signer);
+}
+
+function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): SuccessionVerdict {
+  const [first] = current.standby ?? [];
+  if (current.now !== true || first === undefined) return { ok: true, value: null };
+  const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
+  if (now < until) {
+    return refuse(
+      'operation_in_progress',
+      `${labelOf(current, first.leader_fp)} is just taking over: it can be taken back after ${formatTimestamp(until)}`,
+    );
+  }
+  return kept(current, withoutStandbys(current, [first.leader_fp], signer));
+}
+
+/** Begins a term of this node. The other standbys keep their ranks with grants signed by this node. */
+function begun(
+  current: Payload,
+  terms: readonly [FirstTerm, ...NextTerm[]],
+  issue: number | undefined,
+  signer: TermsSigner,
+): SuccessionVerdict {
+  const { recovery_key, standby = [] } = current;
+  const leading = { grove_id: current.grove_id, terms };
+  const others = standby.filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== signer.fingerprint);
+  const granted = others.map(({ rank, leader_fp }) =>
+    grantFor(leading, { issue: issue ?? 1, rank, fingerprint: leader_fp }, signer),
+  );
+  return {
+    ok: true,
+    value: {
+      leader_fp: signer.fingerprint,
+      succession: {
+        ...(issue === undefined ? {} : { issue, after: baseOf(current) }),
+        ...(granted.length === 0 ? {} : { standby: granted }),
+        terms,
+        ...(recovery_key === undefined ? {} : { recovery_key }),
+      },
+    },
+  };
+}
+
+/** A new issue number withdraws all grants, and the remaining standbys get new ones. */
+function reissued(current: Payload, staying: readonly Standby[], signer: TermsSigner): Succession {
+  const { recovery_key } = current;
+  const issue = (current.issue ?? 1) + 1;
+  const standby = staying
+    .filter(({ rank }) => rank > 0)
+    .map(({ rank, leader_fp }) => grantFor(current, { issue, rank, fingerprint: leader_fp }, signer));
+  return {
+    issue,
+    after: baseOf(current),
+    ...(standby.length === 0 ? {} : { standby }),
+    terms: chainOf(current, signer),
+    ...(recovery_key === undefined ? {} : { recovery_key }),
+  };
+}
+
+function grantFor(
+  { grove_id, terms }: Pick<Payload, 'grove_id' | 'terms'>,
+  {
+    issue,
+    rank,
+    fingerprint,
+  }: { readonly issue: number; readonly rank: number; readonly fingerprint: string },
+  signer: TermsSigner,
+): Standby {
+  const on = chainHash(terms ?? [{ leader_key: signer.publicKey }]);
+  const grant = signGrant({ groveId: grove_id, on, issue, rank, leaderFingerprint: fingerprint }, signer);
+  return { rank, leader_fp: fingerprint, grant };
+}
+
+/** The leader's own chain. The founder's payloads need not name it, but those with standbys do: the next chain begins with it. */
+function chainOf({ terms }: Payload, { publicKey }: TermsSigner): readonly [FirstTerm, ...NextTerm[]] {
+  return terms ?? [{ leader_key: publicKey }];
+}
+
+function recoveryTerm(
+  current: Payload,
+  recovery: number,
+  grant: string,
+  { publicKey }: TermsSigner,
+): FirstTerm {
+  return { recovery, leader_key: publicKey, grant, after: baseOf(current) };
+}
+
+/** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */
+function baseOf(current: Payload): Version {
+  return { seq: current.seq, hash: digestPayload(toJson(current)).hash };
+}
+
+function candidateProblem(current: Payload, fingerprint: string): RefusalVerdict | null {
+  if (fingerprint === current.leader_fp)
+    return refuse('requirements_invalid', 'that is the leader itself: name another member');
+  if (current.members.some(({ fp }) => fp === fingerprint)) return null;
+  return refuse('not_found', `no member has the fingerprint ${fingerprint}: see \`grove members\``);
+}
+
+/** The number a recovery has to have to end the present chain. */
+export function nextRecovery({ terms }: Succession): number {
+  return (terms?.[0].recovery ?? -1) + 1;
+}
+
+function recoveryProblem(
+  current: Payload,
+  fingerprint: string,
+  { number, grant }: { readonly number: number; readonly grant: string },
+  signer: TermsSigner,
+): RefusalVerdict | null {
+  const { recovery_key, grove_id } = current;
+  if (recovery_key === undefined)
+    return refuse(
+      'requirements_invalid',
+      'this grove has no recovery key: `grove recovery-key create` makes one',
+    );
+  const signed = recoveryBytes({ groveId: grove_id, recovery: number, leaderFingerprint: fingerprint });
+  if (!signer.verify(grant, signed, recovery_key)) {
+    return refuse(
+      'requirements_invalid',
+      'this is not the recovery key of this grove: look for the file that was made with it',
+    );
+  }
+  if (number >= nextRecovery(current)) return null;
+  return refuse('requirements_invalid', 'another recovery came first: try again');
+}
+
+function kept(current: Payload, succession: Succession): SuccessionVerdict {
+  return { ok: true, value: { leader_fp: current.leader_fp, succession } };
+}
+
+function labelOf({ members }: Payload, fingerprint: string): string {
+  return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
+}
+
+interface RefusalVerdict {
+  readonly ok: false;
+  readonly reason: Refusal;
+}
+
+function refuse(code: Refusal['code'], message: string): RefusalVerdict {
+  return { ok: false, reason: { code, message } };
+}
+
+const chainIsFull = refuse(
+  'requirements_invalid',
+  `the grove had ${termsMax} leaders one after the other, the most one chain can hold: begin a new one with \`grove take-over --recovery-key FILE\``,
+);

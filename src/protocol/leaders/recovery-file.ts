@@ -1,0 +1,25 @@
+/** The text that keeps a grove's recovery key: a file or a sheet of paper, written by the command line and by the page. */
+import { isHex } from '../encoding/hex.ts';
+
+const keyPrefix = 'grove-recovery:';
+
+/** `seed`: 64 hex digits. */
+export function recoveryFileText(seed: string): string {
+  return [
+    '# The recovery key of a grove. Whoever has it can make any member its leader, whatever happened to the one before:',
+    '#   seedling-ctl grove take-over --recovery-key FILE',
+    '# Keep it on paper or on a stick, on no machine of the grove.',
+    `${keyPrefix}${seed}`,
+    '',
+  ].join('\n');
+}
+
+/** The seed in such a text; null when there is none. Typed from paper it may have capitals, and blanks between its digits. */
+export function seedInRecoveryFile(text: string): string | null {
+  const [, written = ''] = /grove-recovery:([0-9a-f\s-]*)/i.exec(text) ?? [];
+  const [word = ''] = written.toLowerCase().trimStart().split(/\s/, 1);
+  const seed = isHex(word, 32) ? word : written.toLowerCase().replace(/[\s-]/g, '');
+  return isHex(seed, 32) ? seed : null;
+}
+
+export const recoveryFileRule = `a recovery key is a word that begins with ${keyPrefix}`;

@@ -1,0 +1,295 @@
+/**
+ * The terms of a grove: its successive leaders, and the signatures that prove each change. A leader grants members
+ * the right to begin the next term, and the recovery key can start a new chain. A node verifies the whole chain from
+ * the founder's key or the recovery key alone, after any time offline.
+ */
+
+import { sha256Hex } from '../crypto/hash.ts';
+import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import { type SignatureDomain, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { isHex } from '../encoding/hex.ts';
+import { integerMax, standbysMax, termsMax } from '../limits.ts';
+import { isFingerprint } from '../payload/names.ts';
+import { formatLine, type LineStep } from '../payload/payload-order.ts';
+import type { FirstTerm, Json, NextTerm, Standby, Succession, Verdict, Version } from '../types.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+
+/** A malformed field of the succession. */
+export interface MalformedField {
+  readonly field: string;
+  readonly problem: string;
+}
+
+// g[impl terms.optional]
+/** Reads the fields about terms, all of them optional. Checks their form; signatures are checked by `verifyTerms`. */
+export function readSuccession(payload: JsonObject): Verdict<Succession, MalformedField> {
+  const { issue, after, standby, terms, recovery_key, now } = payload;
+  // Most groves have no terms, and their payloads lack all of these fields.
+  if ((issue ?? after ?? standby ?? terms ?? recovery_key ?? now) === undefined) return noSuccession;
+  if (issue !== undefined && !isCount(issue, 1)) return malformed('issue', 'is not a whole number from 1');
+  if (after !== undefined && !isVersion(after)) return malformed('after', 'does not name a payload');
+  if (recovery_key !== undefined && !isKey(recovery_key))
+    return malformed('recovery_key', 'is not a public key');
+  if (now !== undefined && now !== true) return malformed('now', 'is not true');
+  const standbys = readStandbys(standby);
+  if (!standbys.ok) return standbys;
+  const chain = readTerms(terms);
+  if (!chain.ok) return chain;
+  return {
+    ok: true,
+    value: {
+      ...(issue === undefined ? {} : { issue }),
+      ...(after === undefined ? {} : { after }),
+      ...(standbys.value === undefined ? {} : { standby: standbys.value }),
+      ...(chain.value === undefined ? {} : { terms: chain.value }),
+      ...(recovery_key === undefined ? {} : { recovery_key }),
+      ...(now === undefined ? {} : { now }),
+    },
+  };
+}
+
+const noSuccession: Verdict<Succession, MalformedField> = { ok: true, value: {} };
+
+function readStandbys(list: Json | undefined): Verdict<readonly Standby[] | undefined, MalformedField> {
+  if (list === undefined) return { ok: true, value: undefined };
+  if (!Array.isArray(list) || list.length > standbysMax)
+    return malformed('standby', `is not a list of at most ${standbysMax}`);
+  let previous = -1;
+  for (const [index, entry] of list.entries()) {
+    const field = `standby[${index}]`;
+    if (!isObject(entry)) return malformed(field, 'is not an object');
+    const { rank, leader_fp, grant, recovery } = entry;
+    if (!isCount(rank, 0) || rank <= previous) return malformed(`${field}.rank`, 'does not ascend');
+    if (typeof leader_fp !== 'string' || !isFingerprint(leader_fp))
+      return malformed(`${field}.leader_fp`, 'is not a fingerprint');
+    if (!isSignature(grant)) return malformed(`${field}.grant`, 'is not a signature');
+    if (recovery !== undefined && !isCount(recovery, 0))
+      return malformed(`${field}.recovery`, 'is not a whole number');
+    previous = rank;
+  }
+  return { ok: true, value: list as unknown as readonly Standby[] };
+}
+
+function readTerms(
+  list: Json | undefined,
+): Verdict<readonly [FirstTerm, ...NextTerm[]] | undefined, MalformedField> {
+  if (list === undefined) return { ok: true, value: undefined };
+  if (!Array.isArray(list) || list.length === 0 || list.length > termsMax)
+    return malformed('terms', `is not a list of 1 to ${termsMax}`);
+  for (const [index, entry] of list.entries()) {
+    const field = `terms[${index}]`;
+    if (!isObject(entry)) return malformed(field, 'is not an object');
+    const { leader_key, grant, recovery, issue, rank, after } = entry;
+    if (!isKey(leader_key)) return malformed(`${field}.leader_key`, 'is not a public key');
+    if (index === 0) {
+      const isFounder = recovery === undefined && grant === undefined;
+      if (!isFounder && !(isCount(recovery, 0) && isSignature(grant) && isVersion(after)))
+        return malformed(field, 'is neither the founder nor a recovery');
+    } else if (!isCount(issue, 1) || !isCount(rank, 0) || !isVersion(after) || !isSignature(grant)) {
+      return malformed(field, 'is not a term with its grant');
+    }
+  }
+  return { ok: true, value: list as unknown as readonly [FirstTerm, ...NextTerm[]] };
+}
+
+/** The fields about terms alone. */
+export function successionOf({ issue, after, standby, terms, recovery_key, now }: Succession): Succession {
+  return {
+    ...(issue === undefined ? {} : { issue }),
+    ...(after === undefined ? {} : { after }),
+    ...(standby === undefined ? {} : { standby }),
+    ...(terms === undefined ? {} : { terms }),
+    ...(recovery_key === undefined ? {} : { recovery_key }),
+    ...(now === undefined ? {} : { now }),
+  };
+}
+
+/** What orders a payload before its number. The fields were read, and the last of its terms is the leader's. */
+export function lineOf({ issue = 1, terms }: Succession): string | undefined {
+  if (terms === undefined)
+    return issue === 1 ? undefined : formatLine({ recovery: null, steps: [last(issue)] });
+  const [first, ...others] = terms;
+  const steps = others.map(
+    (term): LineStep => ({
+      issue: term.issue,
+      successor: { rank: term.rank, fingerprint: fingerprintOfKey(term.leader_key) },
+    }),
+  );
+  const recovery =
+    first.recovery === undefined
+      ? null
+      : { number: first.recovery, fingerprint: fingerprintOfKey(first.leader_key) };
+  return formatLine({ recovery, steps: [...steps, last(issue)] });
+}
+
+function last(issue: number): LineStep {
+  return { issue, successor: null };
+}
+
+/** The place of a payload in the order of all payloads of its grove. */
+export function versionOf(succession: Succession, seq: number, hash: string): Version {
+  const line = lineOf(succession);
+  return line === undefined ? { seq, hash } : { seq, hash, line };
+}
+
+/** The pinned keys from which a node verifies the right to lead. */
+export interface TermsPins {
+  /** Fingerprint of the founder; null once a recovery began the chain anew, and for a node that joins. */
+  readonly founder: string | null;
+  /** 64 hex digits; null while none is known. */
+  readonly recoveryKey: string | null;
+}
+
+/** Derives from the current payload which keys may sign the next ones. */
+export function pinsOf(leaderFingerprint: string, { terms, recovery_key }: Succession): TermsPins {
+  const [first] = terms ?? [];
+  const founder = first === undefined ? leaderFingerprint : fingerprintOfKey(first.leader_key);
+  return { founder: first?.recovery === undefined ? founder : null, recoveryKey: recovery_key ?? null };
+}
+
+/** The last common payload of two chains of terms; null when they do not branch or when it is unknown. */
+export function branchedFrom(held: Succession, next: Succession): Version | null {
+  const ours = held.terms ?? [];
+  for (const [index, term] of (next.terms ?? []).entries()) {
+    const own = ours[index];
+    const isFounder = index === 0 && term.after === undefined;
+    if (isFounder || (own !== undefined && isSameTerm(own, term))) continue;
+    return term.after ?? null;
+  }
+  return (next.issue ?? 1) > (held.issue ?? 1) || ours.length > (next.terms ?? []).length
+    ? (next.after ?? null)
+    : null;
+}
+
+function isSameTerm(left: FirstTerm | NextTerm, right: FirstTerm | NextTerm): boolean {
+  return left.leader_key === right.leader_key && left.grant === right.grant;
+}
+
+/** Whom a grove is known by: its founder, or after a recovery its recovery key. Both are fingerprints. */
+export function beginnersOf(leaderFingerprint: string, succession: Succession): readonly string[] {
+  const { founder, recoveryKey } = pinsOf(leaderFingerprint, succession);
+  const key = recoveryKey === null ? [] : [fingerprintOfKey(recoveryKey)];
+  return founder === null ? key : [founder, ...key];
+}
+
+type Verify = (signature: string, message: Uint8Array, publicKey: string) => boolean;
+
+// g[impl terms.who-may-sign]
+/** Verifies the whole chain: each leader's term was granted by the previous one, starting from a pinned key. */
+export function verifyTerms(
+  groveId: string,
+  terms: readonly [FirstTerm, ...NextTerm[]],
+  pins: TermsPins,
+  verify: Verify,
+): boolean {
+  const [first, ...others] = terms;
+  if (first.recovery === undefined) {
+    if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
+  } else {
+    const { recovery, leader_key, grant } = first;
+    const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
+    if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))
+      return false;
+  }
+  let granter = first.leader_key;
+  let on = termHash(first, null);
+  for (const term of others) {
+    const { issue, rank, leader_key, grant } = term;
+    const signed = grantBytes({ groveId, on, issue, rank, leaderFingerprint: fingerprintOfKey(leader_key) });
+    if (!verify(grant, signed, granter)) return false;
+    granter = leader_key;
+    on = termHash(term, on);
+  }
+  return true;
+}
+
+/** What a grant stands for: this member may follow this leader, on this chain only. */
+export interface Grant {
+  readonly groveId: string;
+  /** Hash of the granting leader's term, and so of all terms before it. */
+  readonly on: string;
+  readonly issue: number;
+  readonly rank: number;
+  readonly leaderFingerprint: string;
+}
+
+export interface RecoveryGrant {
+  readonly groveId: string;
+  readonly recovery: number;
+  readonly leaderFingerprint: string;
+}
+
+/** What a signer needs to have. */
+export interface GrantSigner {
+  sign(message: Uint8Array): string;
+}
+
+// g[impl terms.grant]
+export function signGrant(grant: Grant, signer: GrantSigner): string {
+  return signBytes(signatureDomains.term, grantJson(grant), signer);
+}
+
+// g[impl terms.recovery]
+/** Signed with the recovery key, which is on no node. */
+export function signRecovery(grant: RecoveryGrant, signer: GrantSigner): string {
+  return signBytes(signatureDomains.recovery, recoveryJson(grant), signer);
+}
+
+function grantBytes(grant: Grant): Uint8Array {
+  return bytesOf(signatureDomains.term, grantJson(grant));
+}
+
+export function recoveryBytes(grant: RecoveryGrant): Uint8Array {
+  return bytesOf(signatureDomains.recovery, recoveryJson(grant));
+}
+
+function bytesOf(domain: SignatureDomain, canonical: Uint8Array): Uint8Array {
+  return signedBytes(domain, canonical);
+}
+
+function grantJson({ groveId, on, issue, rank, leaderFingerprint }: Grant): Uint8Array {
+  return canonicalBytes({ grove_id: groveId, on, issue, rank, leader_fp: leaderFingerprint });
+}
+
+function recoveryJson({ groveId, recovery, leaderFingerprint }: RecoveryGrant): Uint8Array {
+  return canonicalBytes({ grove_id: groveId, recovery, leader_fp: leaderFingerprint });
+}
+
+/** Hashes a term together with all earlier ones, including unknown fields. */
+function termHash(term: FirstTerm | NextTerm, on: string | null): string {
+  const { grant: _grant, ...content } = term as unknown as JsonObject;
+  return sha256Hex(canonicalBytes(on === null ? content : { ...content, on }));
+}
+
+/** The hash that grants of the last leader of a chain name. */
+export function chainHash([first, ...others]: readonly [FirstTerm, ...NextTerm[]]): string {
+  return others.reduce((on, term) => termHash(term, on), termHash(first, null));
+}
+
+function isCount(value: Json | undefined, least: number): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= integerMax;
+}
+
+function isVersion(value: Json | undefined): value is { readonly seq: number; readonly hash: string } {
+  if (!isObject(value)) return false;
+  const { seq, hash } = value;
+  return isCount(seq, 1) && typeof hash === 'string' && isHex(hash, 32);
+}
+
+function isKey(value: Json | undefined): value is string {
+  return typeof value === 'string' && isHex(value, 32) && publicKeyRefusal(value) === null;
+}
+
+function isSignature(value: Json | undefined): value is string {
+  return typeof value === 'string' && isHex(value, 64);
+}
+
+function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function malformed(field: string, problem: string): { ok: false; reason: MalformedField } {
+  return { ok: false, reason: { field, problem } };
+}

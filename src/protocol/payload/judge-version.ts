@@ -1,0 +1,256 @@
+/**
+ * Judges a received payload in two steps: `judgeCandidate` before the expensive hashing and verification,
+ * `judgeVerified` after them.
+ */
+
+import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import { isHex } from '../encoding/hex.ts';
+import { parseTimestamp } from '../encoding/timestamp.ts';
+import { readSuccession, type TermsPins, versionOf } from '../leaders/terms.ts';
+import type { PayloadLimits } from '../limits.ts';
+import { futureToleranceMs, payloadLimits, seqJumpMax, strictWindowMs } from '../limits.ts';
+import type { AbortReason, Json, Payload, Succession, Version, VersionMessage } from '../types.ts';
+import { otherReason } from '../wire/abort-reasons.ts';
+import { isListed, memberFingerprints } from './member-list.ts';
+import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
+import { isLater, isSameLine } from './payload-order.ts';
+
+/** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
+export interface Holding {
+  readonly fingerprint: string;
+  readonly leaderFingerprint: string;
+  /** The leader's public key, 64 hex digits; null until it was received. */
+  readonly leaderKey: string | null;
+  /** The keys from which a valid chain of terms may start. Absent: only the founder's. */
+  readonly pins?: TermsPins;
+  /** Null while joining a grove whose id is not known yet. */
+  readonly groveId: string | null;
+  readonly version: Version;
+  /** Of the payload we hold; null while joining. */
+  readonly signature: string | null;
+}
+
+export type CandidateVerdict =
+  /** An older payload than ours. The sender has an older payload, which is not an error. */
+  | { readonly kind: 'stale'; readonly seq: number }
+  /** What we hold already. */
+  | { readonly kind: 'duplicate'; readonly seq: number }
+  /** Hash it, look the hash up among the refused ones, verify it with this key, then call `judgeVerified`. */
+  | { readonly kind: 'verify'; readonly seq: number; readonly leaderKey: string }
+  | RefusedVerdict;
+
+export interface RefusedVerdict {
+  readonly kind: 'refuse';
+  readonly reason: AbortReason;
+  /** For logs and operators; holds nothing a peer wrote but checked ids and numbers. */
+  readonly detail: string;
+}
+
+export interface Judged {
+  /** The number and hash of the payload. */
+  readonly version: Version;
+  readonly payload: Payload;
+  /** Applying it ends our membership. */
+  readonly revokesUs: boolean;
+}
+
+export type VerifiedVerdict =
+  | ({ readonly kind: 'apply' } & Judged)
+  | { readonly kind: 'stale'; readonly seq: number }
+  | { readonly kind: 'duplicate'; readonly seq: number }
+  /** The leader signed two payloads under one number. Keep both as evidence; hold the one with the smaller hash. */
+  | ({ readonly kind: 'fork'; readonly keep: 'ours' | 'theirs' } & Judged)
+  | ({ readonly kind: 'park'; readonly why: 'created_in_future' | 'seq_jump' } & Judged)
+  /** A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked. */
+  | ({ readonly kind: 'not-listed' } & Judged)
+  /** While joining: older than what this node held of this grove before. */
+  | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & Judged)
+  | RefusedVerdict;
+
+/** Judges a payload as far as possible without hashing it or verifying its signature. */
+export function judgeCandidate(holding: Holding, message: VersionMessage): CandidateVerdict {
+  const { grove_id, seq, leader_fp } = message.payload;
+  if (!isSeq(seq)) return refuse(otherReason('malformed'), 'the payload has no usable seq');
+  // g[impl message.grove-mismatch]
+  if (holding.groveId !== null && grove_id !== holding.groveId) {
+    return refuse('grove_mismatch', 'the payload is of another grove');
+  }
+  const read = readSuccession(message.payload);
+  if (!read.ok)
+    return refuse(otherReason('malformed'), `the payload's ${read.reason.field} ${read.reason.problem}`);
+  const succession = read.value;
+  const candidate = versionOf(succession, seq, '');
+  const isFirst = holding.version.seq === 0;
+  // g[impl terms.recovery]
+  // A payload from before a recovery is older, whatever its signature.
+  const isEnded = !isFirst && pinsOfHolding(holding).founder === null && isLater(holding.version, candidate);
+  if (isEnded) return { kind: 'stale', seq };
+  const stranger = strangerProblem(holding, succession, leader_fp);
+  if (stranger !== null) return refuse('leader_mismatch', stranger);
+  // g[impl message.stale]
+  if (!isFirst && isLater(holding.version, candidate)) return { kind: 'stale', seq };
+  if (
+    seq === holding.version.seq &&
+    message.signature === holding.signature &&
+    isSameLine(holding.version, candidate)
+  )
+    return { kind: 'duplicate', seq };
+  // g[impl terms.recovery-key]
+  const { recoveryKey } = pinsOfHolding(holding);
+  if (recoveryKey !== null && succession.recovery_key !== recoveryKey)
+    return refuse(
+      otherReason('recovery_key_differs'),
+      'the payload names another recovery key than this node knows',
+    );
+  const key = succession.terms?.at(-1)?.leader_key ?? leaderKeyOf(holding, message);
+  return typeof key === 'string' ? { kind: 'verify', seq, leaderKey: key } : key;
+}
+
+export function pinsOfHolding({ pins, leaderFingerprint }: Holding): TermsPins {
+  return pins ?? { founder: leaderFingerprint, recoveryKey: null };
+}
+
+// g[impl terms.who-may-sign]
+/** What is wrong with the chain of leaders, before its signatures are checked; null when nothing is. */
+function strangerProblem(holding: Holding, { terms }: Succession, leader: Json | undefined): string | null {
+  const { founder, recoveryKey } = pinsOfHolding(holding);
+  const isJoining = holding.version.seq === 0;
+  if (terms === undefined) {
+    const expected = isJoining ? holding.leaderFingerprint : founder;
+    return leader === expected ? null : 'the payload names another leader than the one this node follows';
+  }
+  const [first] = terms;
+  if (first.recovery !== undefined)
+    return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
+  const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));
+  if (isJoining)
+    return leaders.includes(holding.leaderFingerprint)
+      ? null
+      : 'the leader that the invite names does not lead this grove, and no leader after it does: ask for a new invite';
+  return leaders[0] === founder ? null : 'the payload is of another founder than the one this node knows';
+}
+
+// g[impl payload.leader-key]
+/** The key to verify with: the message's when it is the pinned leader's, else the one stored at first sight. */
+function leaderKeyOf(
+  { leaderFingerprint, leaderKey }: Holding,
+  message: VersionMessage,
+): string | RefusedVerdict {
+  const sent = message.leader_key;
+  if (sent === undefined) {
+    return (
+      leaderKey ??
+      refuse('signature_invalid', "the leader's public key is not known and did not come with the payload")
+    );
+  }
+  // The stored key was checked when it was stored.
+  if (sent === leaderKey) return sent;
+  const problem = isHex(sent, 32) ? publicKeyRefusal(sent) : 'malformed';
+  if (problem !== null) return refuse('leader_mismatch', `the leader key is refused: ${problem}`);
+  if (fingerprintOfKey(sent) === leaderFingerprint) return sent;
+  return refuse('leader_mismatch', 'the key that came with the payload is not the one of the leader');
+}
+
+export interface VerifiedCandidate {
+  /** As it was parsed, unknown fields included. */
+  readonly payload: { readonly [key: string]: Json };
+  /** From its digest. */
+  readonly hash: string;
+  readonly canonicalBytes: number;
+  readonly signatureValid: boolean;
+}
+
+export interface JudgeOptions {
+  /** The receiver's wall clock, milliseconds since the epoch. */
+  readonly now: number;
+  /** Refuses payloads older than five minutes, as the first draft of the protocol did. Default: age never matters. */
+  readonly strictTimestampWindow?: boolean;
+  /** The newest seq this node held of the grove it joins again; 0 when it held none. */
+  readonly floorSeq?: number;
+  /** The terms it belonged to. */
+  readonly floorLine?: string | undefined;
+  /** The operator accepts less than that. */
+  readonly acceptRollback?: boolean;
+  /** The operator accepted this payload despite its jump of the number. */
+  readonly acceptJump?: boolean;
+  /** Default: the protocol's. */
+  readonly limits?: PayloadLimits | undefined;
+}
+
+/** Decides on a payload whose signature was checked. A leader is judged like any member: it adopts what its key signed. */
+export function judgeVerified(
+  holding: Holding,
+  candidate: VerifiedCandidate,
+  options: JudgeOptions,
+): VerifiedVerdict {
+  if (!candidate.signatureValid)
+    return refuse('signature_invalid', "the signature is not the leader's over this payload");
+  const terms = readSuccession(candidate.payload);
+  const present = terms.ok ? terms.value.terms?.at(-1) : undefined;
+  const leaderFingerprint =
+    present === undefined ? holding.leaderFingerprint : fingerprintOfKey(present.leader_key);
+  const validity = validatePayload(candidate.payload, {
+    leaderFingerprint,
+    groveId: holding.groveId,
+    canonicalBytes: candidate.canonicalBytes,
+    limits: options.limits ?? payloadLimits,
+  });
+  if (!validity.ok) return refuse(abortReasonOf(validity.reason), describePayloadRefusal(validity.reason));
+  const payload = validity.value;
+  const { seq } = payload;
+  const revokesUs = !isListed(memberFingerprints(payload), holding.fingerprint);
+  const judged = { version: versionOf(payload, seq, candidate.hash), payload, revokesUs };
+  if (holding.version.seq > 0) {
+    if (isLater(holding.version, judged.version)) return { kind: 'stale', seq };
+    if (!isLater(judged.version, holding.version)) return judgeSameSeq(holding, judged);
+  }
+  return judgeTime(payload, options, judged) ?? judgeNewer(holding, judged, options);
+}
+
+// g[impl message.fork]
+function judgeSameSeq(holding: Holding, judged: Judged): VerifiedVerdict {
+  const { seq, hash } = judged.version;
+  if (hash === holding.version.hash) return { kind: 'duplicate', seq };
+  return { kind: 'fork', keep: hash < holding.version.hash ? 'theirs' : 'ours', ...judged };
+}
+
+// g[impl payload.future] g[impl payload.age]
+function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): VerifiedVerdict | null {
+  const createdAt = parseTimestamp(payload.created_at) ?? 0;
+  if (createdAt - options.now > futureToleranceMs)
+    return { kind: 'park', why: 'created_in_future', ...judged };
+  if (options.strictTimestampWindow !== true || options.now - createdAt <= strictWindowMs) return null;
+  const ageSeconds = Math.floor((options.now - createdAt) / 1000);
+  return refuse(
+    'version_too_old',
+    `the payload is ${ageSeconds} s old and the strict timestamp window is on`,
+  );
+}
+
+function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): VerifiedVerdict {
+  const { seq } = judged.version;
+  if (holding.version.seq === 0) return judgeJoin(judged, options);
+  // g[impl payload.seq-jump]
+  if (seq - holding.version.seq > seqJumpMax && options.acceptJump !== true) {
+    return { kind: 'park', why: 'seq_jump', ...judged };
+  }
+  return { kind: 'apply', ...judged };
+}
+
+// g[impl message.join-verdict]
+/**
+ * Judges the first payload of a joining node: any number is valid if the payload lists the node and is not a
+ * rollback.
+ */
+function judgeJoin(judged: Judged, options: JudgeOptions): VerifiedVerdict {
+  const { floorSeq = 0, floorLine, acceptRollback } = options;
+  if (judged.revokesUs) return { kind: 'not-listed', ...judged };
+  const floor = { seq: floorSeq, hash: '', ...(floorLine === undefined ? {} : { line: floorLine }) };
+  if (floorSeq > 0 && isLater(floor, judged.version) && acceptRollback !== true)
+    return { kind: 'below-floor', floorSeq, ...judged };
+  return { kind: 'apply', ...judged };
+}
+
+function refuse(reason: AbortReason, detail: string): RefusedVerdict {
+  return { kind: 'refuse', reason, detail };
+}

@@ -1,0 +1,131 @@
+/** Computes the differences between two payloads, for events, history, trust and apps. */
+import { secretsOf } from '../secrets/secrets.ts';
+import type { HistoryChange, Member, Param, Payload, Secret } from '../types.ts';
+
+export interface ParamSet {
+  readonly name: string;
+  readonly kind: Param['kind'];
+  /** Null when the param is new. */
+  readonly oldValue: string | null;
+  readonly newValue: string;
+}
+
+export interface ParamUnset {
+  readonly name: string;
+  readonly kind: Param['kind'];
+  readonly oldValue: string;
+}
+
+export interface PayloadDiff {
+  readonly membersAdded: readonly Member[];
+  readonly membersRemoved: readonly Member[];
+  readonly membersRelabelled: readonly {
+    readonly fp: string;
+    readonly oldLabel: string;
+    readonly newLabel: string;
+  }[];
+  /** New params and those whose value or kind changed. */
+  readonly paramsSet: readonly ParamSet[];
+  readonly paramsUnset: readonly ParamUnset[];
+  /** Secrets with a value that was set since. Secrets that were only sealed again are not listed. */
+  readonly secretsSet: readonly Secret[];
+  readonly secretsUnset: readonly Secret[];
+}
+
+// g[impl payload.diff]
+/** Compares by fingerprint and by name; null stands for a grove that was not there. Each list ascends. */
+export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
+  // A payload that was drafted here or came as a patch shares an unchanged list.
+  const { membersAdded, membersRemoved, membersRelabelled } =
+    previous?.members === next.members ? sameMembers : diffMembers(previous?.members ?? [], next.members);
+  const { paramsSet, paramsUnset } = diffParams(previous?.params ?? [], next.params);
+  const { secretsSet, secretsUnset } = diffSecrets(previous, next);
+  return {
+    membersAdded,
+    membersRemoved,
+    membersRelabelled,
+    paramsSet,
+    paramsUnset,
+    secretsSet,
+    secretsUnset,
+  };
+}
+
+const sameMembers = { membersAdded: [], membersRemoved: [], membersRelabelled: [] };
+const sameSecrets = { secretsSet: [], secretsUnset: [] };
+
+function diffMembers(
+  before: readonly Member[],
+  after: readonly Member[],
+): Pick<PayloadDiff, keyof typeof sameMembers> {
+  const oldLabels = new Map(before.map(({ fp, label }) => [fp, label]));
+  const staying = new Set(after.map(({ fp }) => fp));
+  return {
+    membersAdded: after.filter(({ fp }) => !oldLabels.has(fp)),
+    membersRemoved: before.filter(({ fp }) => !staying.has(fp)),
+    membersRelabelled: after.flatMap(({ fp, label }) => {
+      const oldLabel = oldLabels.get(fp) ?? label;
+      return oldLabel === label ? [] : [{ fp, oldLabel, newLabel: label }];
+    }),
+  };
+}
+
+function diffParams(
+  before: readonly Param[],
+  after: readonly Param[],
+): Pick<PayloadDiff, 'paramsSet' | 'paramsUnset'> {
+  const unmatched = new Map<string, Param>();
+  for (const param of before) unmatched.set(param.name, param);
+  const paramsSet: ParamSet[] = [];
+  for (const { name, kind, value } of after) {
+    const old = unmatched.get(name);
+    unmatched.delete(name);
+    if (old?.kind !== kind || old.value !== value)
+      paramsSet.push({ name, kind, oldValue: old?.value ?? null, newValue: value });
+  }
+  const paramsUnset: ParamUnset[] = [];
+  for (const { name, kind, value } of unmatched.values()) paramsUnset.push({ name, kind, oldValue: value });
+  return { paramsSet, paramsUnset };
+}
+
+function diffSecrets(previous: Payload | null, next: Payload): Pick<PayloadDiff, keyof typeof sameSecrets> {
+  if (next.secrets.length === 0 && previous?.secrets.length === 0) return sameSecrets;
+  const before = previous === null ? [] : secretsOf(previous);
+  const after = secretsOf(next);
+  return {
+    secretsSet: after.filter(({ name, seq }) => !before.some((old) => old.name === name && old.seq === seq)),
+    secretsUnset: before.filter(({ name }) => !after.some((secret) => secret.name === name)),
+  };
+}
+
+/** The differences as a flat list; a new label of a member reads as its removal and addition, and a secret has no values. */
+export function listChanges(diff: PayloadDiff): HistoryChange[] {
+  return [
+    ...diff.membersAdded.map(({ fp, label }) => memberChange('member-added', fp, label)),
+    ...diff.membersRelabelled.flatMap(({ fp, oldLabel, newLabel }) => [
+      memberChange('member-removed', fp, oldLabel),
+      memberChange('member-added', fp, newLabel),
+    ]),
+    ...diff.membersRemoved.map(({ fp, label }) => memberChange('member-removed', fp, label)),
+    ...diff.paramsSet.map(({ name, kind, oldValue, newValue }) => {
+      return { change: 'param-set' as const, name, kind, old_value: oldValue, new_value: newValue };
+    }),
+    ...diff.paramsUnset.map(({ name, kind, oldValue }) => {
+      return { change: 'param-unset' as const, name, kind, old_value: oldValue, new_value: null };
+    }),
+    ...diff.secretsSet.map(({ name, kind }) => secretChange('param-set', name, kind)),
+    ...diff.secretsUnset.map(({ name, kind }) => secretChange('param-unset', name, kind)),
+  ];
+}
+
+function secretChange(change: 'param-set' | 'param-unset', name: string, kind: Param['kind']): HistoryChange {
+  return { change, name, kind, old_value: null, new_value: null };
+}
+
+function memberChange(
+  change: 'member-added' | 'member-removed',
+  fingerprint: string,
+  label: string,
+): HistoryChange {
+  return { change, fingerprint, label };
+}

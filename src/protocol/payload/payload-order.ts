@@ -1,0 +1,122 @@
+/**
+ * The order of payloads, shared by candidates, hellos, the store, parked payloads, floors and revocations. It is
+ * total and does not depend on the order of arrival, so all nodes end with the same payload.
+ *
+ * The leaders' terms count before the number. The **line** of a payload describes them as text: the start of the
+ * chain, one part for each change of leaders, and the issue of the present leader's grants. For example,
+ * `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2 under grants of
+ * issue 1, and a leader whose grants have issue 4. Payloads of the founder have no line until a grant is withdrawn.
+ */
+import { assert } from '../assert.ts';
+import { integerMax, termsMax } from '../limits.ts';
+import type { Version } from '../types.ts';
+
+/** One leader of the chain: the issue of its grants, and who followed it. */
+export interface LineStep {
+  readonly issue: number;
+  readonly successor: { readonly rank: number; readonly fingerprint: string } | null;
+}
+
+export interface Line {
+  /** Null when the founder began the chain. */
+  readonly recovery: { readonly number: number; readonly fingerprint: string } | null;
+  /** The chain's steps, at least one. Every step except the last names its successor. */
+  readonly steps: readonly LineStep[];
+}
+
+// g[impl terms.order]
+/** Positive when `left` is newer, negative when `right` is, zero for the same payload. */
+export function compareVersions(left: Version, right: Version): number {
+  if (left.line !== right.line) {
+    const byTerms = compareLines(left.line, right.line);
+    if (byTerms !== 0) return byTerms;
+  }
+  if (left.seq !== right.seq) return left.seq - right.seq;
+  if (left.hash === right.hash) return 0;
+  return left.hash < right.hash ? 1 : -1;
+}
+
+/** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
+export function isLater(left: Version, right: Version): boolean {
+  const byTerms = left.line === right.line ? 0 : compareLines(left.line, right.line);
+  return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
+}
+
+/** The same terms, maybe under different numbers. */
+export function isSameLine(left: Version, right: Version): boolean {
+  return left.line === right.line || compareLines(left.line, right.line) === 0;
+}
+
+/** As `compareVersions`, by the terms alone. */
+export function compareLines(left: string | undefined, right: string | undefined): number {
+  const one = parseLine(left);
+  const other = parseLine(right);
+  assert(one !== null && other !== null, 'a line is checked before it is compared');
+  const byRecovery = (one.recovery?.number ?? -1) - (other.recovery?.number ?? -1);
+  if (byRecovery !== 0) return byRecovery;
+  const byBeginner = smallerWins(one.recovery?.fingerprint, other.recovery?.fingerprint);
+  if (byBeginner !== 0) return byBeginner;
+  for (const [index, step] of one.steps.entries()) {
+    const against = other.steps[index];
+    // While all earlier steps are equal, neither chain has ended.
+    assert(against !== undefined, 'a chain goes on as long as there are successors');
+    const decided = compareSteps(step, against);
+    if (decided !== 0) return decided;
+  }
+  return 0;
+}
+
+function compareSteps(one: LineStep, other: LineStep): number {
+  if (one.issue !== other.issue) return one.issue - other.issue;
+  if (one.successor === null || other.successor === null)
+    return Number(one.successor !== null) - Number(other.successor !== null);
+  if (one.successor.rank !== other.successor.rank) return other.successor.rank - one.successor.rank;
+  return smallerWins(one.successor.fingerprint, other.successor.fingerprint);
+}
+
+function smallerWins(one = '', other = ''): number {
+  if (one === other) return 0;
+  return one < other ? 1 : -1;
+}
+
+const foundersLine: Line = { recovery: null, steps: [{ issue: 1, successor: null }] };
+
+/** The line as text; undefined for a grove without changes of leaders. */
+export function formatLine({ recovery, steps }: Line): string | undefined {
+  if (recovery === null && steps.length === 1 && steps[0]?.issue === 1) return undefined;
+  const head = recovery === null ? '' : `${recovery.number}.${recovery.fingerprint}`;
+  const parts = steps.map(({ issue, successor }) =>
+    successor === null ? `${issue}` : `${issue}.${successor.rank}.${successor.fingerprint}`,
+  );
+  return [head, ...parts].join('/');
+}
+
+const numberPattern = '(?:0|[1-9][0-9]{0,15})';
+const headPattern = new RegExp(`^(?:(${numberPattern})\\.([0-9a-f]{64}))?$`);
+const stepPattern = new RegExp(`^(${numberPattern})\\.(${numberPattern})\\.([0-9a-f]{64})$`);
+const lastPattern = new RegExp(`^${numberPattern}$`);
+/** Every number with its dots and slash, and a fingerprint. */
+export const lineCharactersMax = 64 + 18 + termsMax * (64 + 2 * 17 + 1);
+
+/** Reads a line, also one from a peer. Null when it is none. */
+export function parseLine(text: string | undefined): Line | null {
+  if (text === undefined) return foundersLine;
+  if (text.length > lineCharactersMax) return null;
+  const [head = '', ...parts] = text.split('/');
+  const last = parts.pop();
+  const began = headPattern.exec(head);
+  if (began === null || last === undefined || !lastPattern.test(last) || parts.length >= termsMax)
+    return null;
+  const steps: LineStep[] = [];
+  for (const part of parts) {
+    const [, issue, rank, fingerprint] = stepPattern.exec(part) ?? [];
+    if (issue === undefined || rank === undefined || fingerprint === undefined) return null;
+    steps.push({ issue: Number(issue), successor: { rank: Number(rank), fingerprint } });
+  }
+  steps.push({ issue: Number(last), successor: null });
+  const numbers = steps.flatMap(({ issue, successor }) => [issue, successor?.rank ?? 0]);
+  if (!numbers.every((number) => number <= integerMax)) return null;
+  const [, number, fingerprint] = began;
+  const isFounders = number === undefined || fingerprint === undefined;
+  return { recovery: isFounders ? null : { number: Number(number), fingerprint }, steps };
+}

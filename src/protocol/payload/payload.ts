@@ -1,0 +1,306 @@
+/**
+ * Validates the content of a payload. The leader calls it before signing and every member after verifying, so that a
+ * leader cannot publish what members refuse.
+ */
+
+import { assert } from '../assert.ts';
+import { fingerprintOfKey } from '../crypto/keys.ts';
+import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { parseTimestamp } from '../encoding/timestamp.ts';
+import { readSuccession, successionOf } from '../leaders/terms.ts';
+import {
+  integerMax,
+  labelCharactersMax,
+  type PayloadLimits,
+  paramsMax,
+  paramValueBytesMax,
+  payloadLimits,
+} from '../limits.ts';
+import { readSecrets } from '../secrets/secrets.ts';
+import type { AbortReason, Json, Member, NewerKind, Param, Payload, Succession, Verdict } from '../types.ts';
+import {
+  isFingerprint,
+  isKindWord,
+  isName,
+  isParamKind,
+  isSecretKind,
+  isUuid,
+  isWellFormed,
+  labelProblem,
+} from './names.ts';
+
+export type PayloadRefusal =
+  | { readonly code: 'payload_too_large'; readonly bytes: number; readonly bytesMax: number }
+  | { readonly code: 'leader_mismatch'; readonly expected: string; readonly found: string }
+  | { readonly code: 'grove_mismatch'; readonly expected: string; readonly found: string }
+  /** `field` is a path such as `members[3].label`; `problem` completes the sentence that begins with it. */
+  | { readonly code: 'malformed'; readonly field: string; readonly problem: string };
+
+export interface PayloadExpectation {
+  readonly leaderFingerprint: string;
+  /** Null accepts any: a node that joins without knowing the grove's id. */
+  readonly groveId: string | null;
+  /** Length of the canonical JSON, from the digest. */
+  readonly canonicalBytes: number;
+  /** Default: the protocol's. */
+  readonly limits?: Pick<PayloadLimits, 'membersMax' | 'payloadBytesMax'>;
+}
+
+type JsonObject = { readonly [key: string]: Json };
+
+// g[impl payload.one-validity] g[impl payload.unknown-fields]
+/**
+ * Judges a parsed payload. The value is a typed view of it, without unknown fields: work with the view, but
+ * verify, store and hand on what was parsed.
+ */
+export function validatePayload(
+  parsed: JsonObject,
+  expectation: PayloadExpectation,
+): Verdict<Payload, PayloadRefusal> {
+  const { membersMax, payloadBytesMax } = expectation.limits ?? payloadLimits;
+  // g[impl payload.size]
+  if (expectation.canonicalBytes > payloadBytesMax) {
+    return {
+      ok: false,
+      reason: { code: 'payload_too_large', bytes: expectation.canonicalBytes, bytesMax: payloadBytesMax },
+    };
+  }
+  const { grove_id, leader_fp } = parsed;
+  if (typeof grove_id !== 'string' || !isUuid(grove_id))
+    return malformed('grove_id', 'is not a lowercase UUID');
+  if (expectation.groveId !== null && grove_id !== expectation.groveId) {
+    return { ok: false, reason: { code: 'grove_mismatch', expected: expectation.groveId, found: grove_id } };
+  }
+  if (typeof leader_fp !== 'string' || !isFingerprint(leader_fp))
+    return malformed('leader_fp', 'is not a fingerprint');
+  if (leader_fp !== expectation.leaderFingerprint) {
+    return {
+      ok: false,
+      reason: { code: 'leader_mismatch', expected: expectation.leaderFingerprint, found: leader_fp },
+    };
+  }
+  const { members } = parsed;
+  if (Array.isArray(members) && members.length > membersMax)
+    return malformed('members', `has ${members.length} entries, at most ${membersMax} are allowed`);
+  return contentOf(parsed, grove_id, leader_fp);
+}
+
+/**
+ * What was said of payloads, by the object they were parsed into: a payload is judged several times on its way through
+ * a node, and reading two thousand members is most of the work. What was parsed is never changed.
+ */
+const judgedContents = new WeakMap<JsonObject, Verdict<Payload, PayloadRefusal>>();
+
+function contentOf(parsed: JsonObject, groveId: string, leader: string): Verdict<Payload, PayloadRefusal> {
+  const known = judgedContents.get(parsed);
+  if (known !== undefined) return known;
+  const verdict = readContent(parsed, groveId, leader);
+  judgedContents.set(parsed, verdict);
+  return verdict;
+}
+
+/** The same cache for member and param lists, which a patched payload shares with its base if they did not change. */
+const judgedMembers = new WeakMap<object, Verdict<Member[], PayloadRefusal>>();
+const judgedParams = new WeakMap<object, Verdict<Param[], PayloadRefusal>>();
+
+function judgedList<Entry>(
+  judged: WeakMap<object, Verdict<Entry[], PayloadRefusal>>,
+  list: Json | undefined,
+  read: (list: Json | undefined) => Verdict<Entry[], PayloadRefusal>,
+): Verdict<Entry[], PayloadRefusal> {
+  if (!Array.isArray(list)) return read(list);
+  const known = judged.get(list);
+  if (known !== undefined) return known;
+  const verdict = read(list);
+  judged.set(list, verdict);
+  return verdict;
+}
+
+/** The part of the judgement that does not depend on the expected grove and leader. */
+function readContent(
+  parsed: JsonObject,
+  grove_id: string,
+  leader_fp: string,
+): Verdict<Payload, PayloadRefusal> {
+  const { seq, created_at, secrets } = parsed;
+  if (!isSeq(seq)) return malformed('seq', `is not a whole number from 1 to ${integerMax}`);
+  if (typeof created_at !== 'string' || parseTimestamp(created_at) === null) {
+    return malformed('created_at', 'is not an RFC 3339 time in UTC');
+  }
+  if (!Array.isArray(secrets)) return malformed('secrets', 'is not a list');
+  const members = judgedList(judgedMembers, parsed.members, readMembers);
+  if (!members.ok) return members;
+  if (!members.value.some((member) => member.fp === leader_fp)) {
+    return malformed('members', 'does not list the leader');
+  }
+  const params = judgedList(judgedParams, parsed.params, readParams);
+  if (!params.ok) return params;
+  const succession = readSuccession(parsed);
+  if (!succession.ok) return malformed(succession.reason.field, succession.reason.problem);
+  const misplaced = successionProblem(succession.value, leader_fp, members.value);
+  if (misplaced !== null) return misplaced;
+  return {
+    ok: true,
+    value: {
+      grove_id,
+      seq,
+      created_at,
+      leader_fp,
+      members: members.value,
+      params: params.value,
+      secrets: readSecrets(secrets, members.value.length),
+      ...succession.value,
+    },
+  };
+}
+
+/** The last term is the leader's, and only other members can follow it. */
+function successionProblem(
+  { terms, standby = [] }: Succession,
+  leader: string,
+  members: readonly Member[],
+): ReturnType<typeof malformed> | null {
+  const present = terms?.at(-1);
+  if (present !== undefined && fingerprintOfKey(present.leader_key) !== leader)
+    return malformed('terms', 'does not end with the leader');
+  const isMember = (fingerprint: string) => members.some(({ fp }) => fp === fingerprint);
+  const outsider = standby.findIndex(({ leader_fp }) => leader_fp === leader || !isMember(leader_fp));
+  return outsider === -1 ? null : malformed(`standby[${outsider}].leader_fp`, 'is not another member');
+}
+
+/** The payload as JSON: its seven fields and those about terms that it has, nothing else that the object may carry. */
+export function toJson(payload: Payload): { readonly [key: string]: Json } {
+  return {
+    // The fields stand in canonical order, which is quicker to print.
+    created_at: payload.created_at,
+    grove_id: payload.grove_id,
+    leader_fp: payload.leader_fp,
+    members: membersJson(payload.members),
+    params: payload.params.map(({ name, kind, value }) => ({ kind, name, value })),
+    secrets: payload.secrets as unknown as Json,
+    seq: payload.seq,
+    ...(successionOf(payload) as { readonly [key: string]: Json }),
+  };
+}
+
+/** A list that `readMembers` made has no other fields, and a draft that keeps it need not judge it again. */
+function membersJson(members: readonly Member[]): Json {
+  const judged = judgedMembers.get(members);
+  if (judged?.ok === true && judged.value === members) return members as unknown as Json;
+  return members.map(({ fp, label }) => ({ fp, label }));
+}
+
+const unlimited = { membersMax: Infinity, payloadBytesMax: Infinity };
+
+/** The typed view of a payload that this node accepted before. Throws when the payload is not valid. */
+export function payloadView(accepted: JsonObject): Payload {
+  const { leader_fp } = accepted;
+  const expectation = {
+    leaderFingerprint: String(leader_fp),
+    groveId: null,
+    canonicalBytes: 0,
+    limits: unlimited,
+  };
+  const verdict = validatePayload(accepted, expectation);
+  assert(
+    verdict.ok,
+    verdict.ok ? '' : `an accepted payload is valid, but ${describePayloadRefusal(verdict.reason)}`,
+  );
+  return verdict.value;
+}
+
+/** Sequence numbers begin at 1. */
+export function isSeq(value: Json | undefined): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 1;
+}
+
+/** What the sender of a refused payload is told. */
+export function abortReasonOf(refusal: PayloadRefusal): AbortReason {
+  return refusal.code === 'malformed' ? { other: 'malformed' } : refusal.code;
+}
+
+/** The refusal as one sentence for a log or an operator. Holds nothing a peer wrote but checked ids. */
+export function describePayloadRefusal(refusal: PayloadRefusal): string {
+  switch (refusal.code) {
+    case 'payload_too_large':
+      return `the payload has ${refusal.bytes} bytes, at most ${refusal.bytesMax} are allowed`;
+    case 'leader_mismatch':
+      return `the payload names the leader ${refusal.found}, this grove's is ${refusal.expected}`;
+    case 'grove_mismatch':
+      return `the payload is of grove ${refusal.found}, this one is ${refusal.expected}`;
+    case 'malformed':
+      return `the payload's ${refusal.field} ${refusal.problem}`;
+  }
+}
+
+// g[impl payload.order]
+function readMembers(value: Json | undefined): Verdict<Member[], PayloadRefusal> {
+  if (!Array.isArray(value)) return malformed('members', 'is not a list');
+  const members: Member[] = [];
+  let previous = '';
+  for (const [index, entry] of value.entries()) {
+    const field = `members[${index}]`;
+    if (!isObject(entry)) return malformed(field, 'is not an object');
+    const { fp, label } = entry;
+    if (typeof fp !== 'string' || !isFingerprint(fp)) return malformed(`${field}.fp`, 'is not a fingerprint');
+    if (fp <= previous) return malformed(`${field}.fp`, 'does not follow the one before it');
+    if (typeof label !== 'string')
+      return malformed(`${field}.label`, `is not text of 1 to ${labelCharactersMax} characters`);
+    const problem = labelProblem(label);
+    if (problem !== null) return malformed(`${field}.label`, problem);
+    members.push({ fp, label });
+    previous = fp;
+  }
+  const verdict = { ok: true, value: members } as const;
+  judgedMembers.set(members, verdict);
+  return verdict;
+}
+
+function readParams(value: Json | undefined): Verdict<Param[], PayloadRefusal> {
+  if (!Array.isArray(value)) return malformed('params', 'is not a list');
+  if (value.length > paramsMax)
+    return malformed('params', `has ${value.length} entries, at most ${paramsMax} are allowed`);
+  const params: Param[] = [];
+  let previous = '';
+  for (const [index, entry] of value.entries()) {
+    const field = `params[${index}]`;
+    if (!isObject(entry)) return malformed(field, 'is not an object');
+    const param = readParam(entry, field);
+    if (!param.ok) return param;
+    if (param.value.name <= previous) return malformed(`${field}.name`, 'does not follow the one before it');
+    params.push(param.value);
+    previous = param.value.name;
+  }
+  return { ok: true, value: params };
+}
+
+// g[impl payload.secrets] g[impl payload.newer-kind]
+function readParam(entry: JsonObject, field: string): Verdict<Param, PayloadRefusal> {
+  const { name, kind, value } = entry;
+  if (typeof name !== 'string' || !isName(name)) return malformed(`${field}.name`, 'is not a name');
+  if (typeof kind !== 'string' || !isKindWord(kind)) return malformed(`${field}.kind`, 'is not a kind');
+  const isKnown = isParamKind(kind);
+  if (isKnown && isSecretKind(kind))
+    return malformed(`${field}.kind`, 'is secret, and grove params never are');
+  const text = isKnown || typeof value === 'string' ? value : textOf(value);
+  if (typeof text !== 'string' || !isWellFormed(text)) return malformed(`${field}.value`, 'is not text');
+  if (exceedsBytes(text, paramValueBytesMax)) {
+    const bytes = utf8Length(text);
+    return malformed(`${field}.value`, `has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`);
+  }
+  return { ok: true, value: { name, kind: isKnown ? kind : (kind as NewerKind), value: text } };
+}
+
+/** A newer kind may have values that are no text: they are shown as JSON. */
+function textOf(value: Json | undefined): string {
+  return value === undefined ? '' : new TextDecoder().decode(canonicalBytes(value));
+}
+
+export function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function malformed(field: string, problem: string): { ok: false; reason: PayloadRefusal } {
+  return { ok: false, reason: { code: 'malformed', field, problem } };
+}

@@ -1,0 +1,86 @@
+/**
+ * Lists fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and forward such
+ * a payload; a leader would lose those parts when it drafts the next payload from its own view, so it must not
+ * publish.
+ */
+
+import { printable } from '../encoding/printable.ts';
+import { readSecrets } from '../secrets/secrets.ts';
+import type { Json } from '../types.ts';
+import { isParamKind } from './names.ts';
+import { isObject } from './payload.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+
+const payloadFields = [
+  'grove_id',
+  'seq',
+  'created_at',
+  'leader_fp',
+  'members',
+  'params',
+  'secrets',
+  'issue',
+  'after',
+  'standby',
+  'terms',
+  'recovery_key',
+  'now',
+];
+const entryFields = {
+  members: ['fp', 'label'],
+  params: ['name', 'kind', 'value'],
+  standby: ['rank', 'leader_fp', 'grant', 'recovery'],
+  terms: ['leader_key', 'recovery', 'grant', 'after', 'issue', 'rank'],
+} as const;
+
+const secretFields = ['name', 'kind', 'seq', 'value', 'for', 'keys'];
+
+/** Parts that one message names. */
+const namedMax = 5;
+const partCharactersMax = 64;
+
+/** Results by payload object, which never changes: the status asks each time it is read. */
+const listed = new WeakMap<JsonObject, readonly string[]>();
+
+// g[impl payload.upgrade-needed]
+/** The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all is known. */
+export function unknownParts(payload: JsonObject): readonly string[] {
+  const known = listed.get(payload);
+  if (known !== undefined) return known;
+  const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));
+  for (const [list, fields] of Object.entries(entryFields)) {
+    const entries = payload[list];
+    if (!Array.isArray(entries)) continue;
+    for (const entry of entries as readonly Json[]) {
+      if (!isObject(entry)) continue;
+      for (const field of unknownFields(entry, fields)) parts.add(`field ${field} of ${list}`);
+      if (list === 'params' && typeof entry.kind === 'string' && !isParamKind(entry.kind))
+        parts.add(`kind ${entry.kind}`);
+    }
+  }
+  for (const part of unknownSecrets(payload)) parts.add(part);
+  const texts = [...parts].map((part) => printable(part, partCharactersMax));
+  listed.set(payload, texts);
+  return texts;
+}
+
+/** The parts as the end of a sentence, at most five of them by name. */
+export function describeUnknownParts(parts: readonly string[]): string {
+  const named = parts.slice(0, namedMax).join(', ');
+  return parts.length > namedMax ? `${named} and ${parts.length - namedMax} more` : named;
+}
+
+function unknownSecrets({ secrets, members }: JsonObject): readonly string[] {
+  if (!Array.isArray(secrets) || !Array.isArray(members)) return [];
+  const known = new Set<unknown>(readSecrets(secrets, members.length));
+  return (secrets as readonly Json[]).flatMap((entry) => {
+    if (!known.has(entry))
+      return isObject(entry) && typeof entry.name === 'string' ? [`secret ${entry.name}`] : ['secrets'];
+    return unknownFields(entry as JsonObject, secretFields).map((field) => `field ${field} of secrets`);
+  });
+}
+
+function unknownFields(object: JsonObject, known: readonly string[]): readonly string[] {
+  return Object.keys(object).filter((field) => !known.includes(field));
+}

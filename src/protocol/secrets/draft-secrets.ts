@@ -1,0 +1,356 @@
+/**
+ * Drafts the secrets of the next payload: a changed secret, keys for members that can have them now, and a new grove key
+ * when a member leaves, so that a removed member cannot read what is set later.
+ */
+import { assert } from '../assert.ts';
+import { pureSealing } from '../crypto/hpke.ts';
+import { utf8Length } from '../encoding/bytes.ts';
+import { printable } from '../encoding/printable.ts';
+import { paramValueBytesMax } from '../limits.ts';
+import { isName, nameRule } from '../payload/names.ts';
+import { paramValueProblem, plainValue } from '../payload/param-values.ts';
+import type {
+  Change,
+  ErrorCode,
+  Member,
+  ParamKind,
+  Payload,
+  Refusal,
+  Secret,
+  SecretEntry,
+  Standby,
+  Verdict,
+  WrappedKey,
+} from '../types.ts';
+import { groveKeyName, type KeyPlace, sealSecretValue, valueKeyBytes, wrapKeys } from './secret-values.ts';
+import { groveKeyOf, type OwnKey, openKey, openSecret, openWith, secretsOf, wrappedFor } from './secrets.ts';
+
+/** What sealing needs: the leader's key, the known keys of members, and randomness. */
+export interface SecretSealer {
+  readonly own: OwnKey;
+  /** 64 hex digits; null for a member that was not heard with a program that knows secrets. */
+  keyOf(fingerprint: string): string | null;
+  randomBytes(length: number): Uint8Array;
+  /** Keys that were wrapped before the change, see `planKeys`. */
+  readonly prepared?: PreparedKeys | undefined;
+}
+
+/** A grove key, wrapped for members in advance. It serves one change. */
+export interface PreparedKeys {
+  readonly key: Uint8Array;
+  /** Not the grove key in force. */
+  readonly isNew: boolean;
+  /** By fingerprint. */
+  readonly wrapped: ReadonlyMap<string, string>;
+}
+
+export type SecretChange = Extract<Change, { kind: 'secret' }>;
+
+/** The payload that is being drafted. */
+export interface NextReaders {
+  readonly members: readonly Member[];
+  readonly leader_fp: string;
+  readonly standby: readonly Standby[];
+  readonly seq: number;
+}
+
+/** The secrets of a payload, with the grove key opened when it is needed first. */
+class SecretDraft {
+  readonly #current: Payload;
+  readonly #next: NextReaders;
+  readonly #sealer: SecretSealer;
+  #secrets: readonly Secret[];
+  #groveKey: Uint8Array | null;
+  /** By fingerprint. */
+  #wrapped: ReadonlyMap<string, string>;
+
+  constructor(current: Payload, next: NextReaders, sealer: SecretSealer) {
+    this.#current = current;
+    this.#next = next;
+    this.#sealer = sealer;
+    this.#secrets = secretsOf(current);
+    this.#groveKey = openGroveKey(current, sealer.own);
+    const keys = groveKeyOf(current)?.keys ?? [];
+    this.#wrapped = new Map(
+      current.members.flatMap(({ fp }, index) => {
+        const key = keys[index] ?? null;
+        return key === null ? [] : [[fp, key] as const];
+      }),
+    );
+    const { prepared } = sealer;
+    if (prepared?.isNew === false && isSame(prepared.key, this.#groveKey))
+      this.#wrapped = new Map([...prepared.wrapped, ...this.#wrapped]);
+  }
+
+  // g[impl secret.revoked]
+  /** Removed members lose their keys. Secrets for all members are sealed again with a new grove key. */
+  dropRemoved(): void {
+    const staying = new Set(this.#next.members.map(({ fp }) => fp));
+    if (this.#current.members.every(({ fp }) => staying.has(fp))) return;
+    this.#secrets = this.#secrets.map((secret) =>
+      secret.for === undefined ? secret : { ...secret, for: secret.for.filter(({ fp }) => staying.has(fp)) },
+    );
+    const old = this.#groveKey;
+    // A leader that cannot open the grove key, after a recovery, passes the secrets on as they are.
+    if (old === null) return;
+    const shared = this.#secrets.filter((secret) => secret.for === undefined);
+    this.#groveKey = this.#newGroveKey();
+    if (shared.length === 0) return;
+    this.#secrets = this.#secrets.map((secret) => {
+      const value = secret.for === undefined ? openWith(this.#current.grove_id, secret, old) : null;
+      return value === null ? secret : { ...secret, value: this.#seal(secret, value, this.#groveKey) };
+    });
+  }
+
+  remove(names: readonly string[]): void {
+    this.#secrets = this.#secrets.filter(({ name }) => !names.includes(name));
+  }
+
+  // g[impl secret.for]
+  /** Null when the secret has this value and these readers already. */
+  set({ name, secretKind: kind, for: named }: SecretChange, value: string): Verdict<true, Refusal> | null {
+    const before = this.#secrets.find((secret) => secret.name === name);
+    const seq = this.#next.seq;
+    if (named === null) {
+      if (before?.kind === kind && before.for === undefined && this.#valueOf(before) === value) return null;
+      this.#groveKey ??= this.#newGroveKey();
+      const secret = { name, kind, seq };
+      this.#put({ ...secret, value: this.#seal(secret, value, this.#groveKey) });
+      return { ok: true, value: true };
+    }
+    const readers = this.#withLeaders(named);
+    const unknown = named.filter((fp) => this.#sealer.keyOf(fp) === null);
+    if (unknown.length > 0) return keysUnknown(unknown.map((fp) => labelOf(this.#next.members, fp)));
+    const hasReaders = before?.for?.map(({ fp }) => fp).join() === readers.join();
+    if (before !== undefined && before.kind === kind && hasReaders && this.#valueOf(before) === value)
+      return null;
+    const key = this.#sealer.randomBytes(valueKeyBytes);
+    const secret = { name, kind, seq, for: this.#wrapFor(readers, key, name) };
+    this.#put({ ...secret, value: this.#seal(secret, value, key) });
+    return { ok: true, value: true };
+  }
+
+  // g[impl secret.keys]
+  entries(): readonly SecretEntry[] {
+    const secrets = this.#secrets.map((secret) => this.#forLeaders(secret));
+    if (secrets.every((secret) => secret.for !== undefined)) return secrets;
+    const members = this.#next.members.map(({ fp }) => fp);
+    const lacking = members.filter((fp) => !this.#wrapped.has(fp) && this.#sealer.keyOf(fp) !== null);
+    const added = this.#groveKey === null ? [] : this.#wrapFor(lacking, this.#groveKey, groveKeyName);
+    const wrapped = new Map([...this.#wrapped, ...added.map(({ fp, key }) => [fp, key] as const)]);
+    return [{ name: groveKeyName, keys: members.map((fp) => wrapped.get(fp) ?? null) }, ...secrets];
+  }
+
+  #newGroveKey(): Uint8Array {
+    const { prepared } = this.#sealer;
+    this.#wrapped = prepared?.isNew === true ? prepared.wrapped : new Map();
+    return prepared?.isNew === true ? prepared.key : this.#sealer.randomBytes(valueKeyBytes);
+  }
+
+  #put(secret: Secret): void {
+    const others = this.#secrets.filter(({ name }) => name !== secret.name);
+    this.#secrets = [...others, secret].sort((left, right) => (left.name < right.name ? -1 : 1));
+  }
+
+  #seal({ name, kind }: Pick<Secret, 'name' | 'kind'>, value: string, key: Uint8Array | null): string {
+    assert(key !== null, 'a secret is sealed with a key');
+    const place = { groveId: this.#current.grove_id, name, kind };
+    return sealSecretValue(value, key, place, this.#sealer.randomBytes(32));
+  }
+
+  #valueOf(secret: Secret): string | null {
+    const key = secret.for === undefined ? this.#groveKey : this.#ownKeyOf(secret);
+    return key === null ? null : openWith(this.#current.grove_id, secret, key);
+  }
+
+  #ownKeyOf(secret: Secret): Uint8Array | null {
+    const { own } = this.#sealer;
+    const wrapped = secret.for?.find(({ fp }) => fp === own.fingerprint)?.key;
+    return wrapped === undefined ? null : openKey(this.#current.grove_id, secret, wrapped, own);
+  }
+
+  /** The leader and the standbys can open every secret: whoever leads next has to seal it again. */
+  #withLeaders(named: readonly string[]): readonly string[] {
+    const { leader_fp, standby } = this.#next;
+    const leaders = [leader_fp, ...standby.map((next) => next.leader_fp)];
+    const known = leaders.filter((fp) => this.#sealer.keyOf(fp) !== null);
+    return [...new Set([...named, ...known])].sort();
+  }
+
+  #forLeaders(secret: Secret): Secret {
+    if (secret.for === undefined) return secret;
+    const present = secret.for.map(({ fp }) => fp);
+    const missing = this.#withLeaders(present).filter((fp) => !present.includes(fp));
+    const key = missing.length === 0 ? null : this.#ownKeyOf(secret);
+    if (key === null) return secret;
+    const added = this.#wrapFor(missing, key, secret.name);
+    return { ...secret, for: [...secret.for, ...added].sort((left, right) => (left.fp < right.fp ? -1 : 1)) };
+  }
+
+  #wrapFor(members: readonly string[], key: Uint8Array, secret: string): readonly WrappedKey[] {
+    return wrapFor(members, key, { groveId: this.#current.grove_id, secret }, this.#sealer);
+  }
+}
+
+/** `members`: fingerprints whose keys are known. */
+function wrapFor(
+  members: readonly string[],
+  key: Uint8Array,
+  place: KeyPlace,
+  { own, keyOf, randomBytes }: SecretSealer,
+): readonly WrappedKey[] {
+  const recipients = members.map((fp) => {
+    const publicKey = keyOf(fp);
+    assert(publicKey !== null, 'a key is wrapped for a known key');
+    return { fp, publicKey };
+  });
+  return wrapKeys(key, recipients, place, own.sealing ?? pureSealing(() => randomBytes(32)));
+}
+
+function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
+  return left.length === right?.length && left.every((byte, index) => byte === right[index]);
+}
+
+// g[impl secret.prepared]
+/**
+ * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
+ * Null when the change itself can wrap them in one step.
+ */
+export function planKeys(
+  current: Payload,
+  change: Change,
+  sealer: SecretSealer,
+  stepMembers: number,
+): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
+  const keys = groveKeyOf(current);
+  const isFirst = keys === null && change.kind === 'secret' && change.for === null;
+  if (keys === null && !isFirst) return null;
+  const isNew = isFirst || removesMembers(change);
+  const lacking = current.members.filter(
+    ({ fp }, index) =>
+      (isNew || keys?.keys[index] === null) &&
+      !(change.kind === 'revoke' && change.fp === fp) &&
+      sealer.keyOf(fp) !== null,
+  );
+  if (lacking.length <= stepMembers) return null;
+  const key = isNew ? sealer.randomBytes(valueKeyBytes) : openGroveKey(current, sealer.own);
+  if (key === null) return null;
+  const wrapped = new Map<string, string>();
+  const place = { groveId: current.grove_id, secret: groveKeyName };
+  const steps = Array.from({ length: Math.ceil(lacking.length / stepMembers) }, (_, step) => () => {
+    const members = lacking.slice(step * stepMembers, (step + 1) * stepMembers).map(({ fp }) => fp);
+    for (const { fp, key: sealed } of wrapFor(members, key, place, sealer)) wrapped.set(fp, sealed);
+  });
+  return { steps, prepared: { key, isNew, wrapped } };
+}
+
+function removesMembers(change: Change): boolean {
+  return change.kind === 'revoke' || ('replace' in change && change.replace === true);
+}
+
+function openGroveKey(current: Payload, own: OwnKey): Uint8Array | null {
+  const wrapped = wrappedFor(current, {}, own.fingerprint);
+  return wrapped === null ? null : openKey(current.grove_id, { name: groveKeyName }, wrapped, own);
+}
+
+/** The secrets that go on with the changed members, leader and standbys, without those that are unset. */
+export function draftSecrets(
+  current: Payload,
+  next: NextReaders,
+  sealer: SecretSealer | undefined,
+  unset: readonly string[] = [],
+): readonly SecretEntry[] {
+  if (current.secrets.length === 0) return current.secrets;
+  assert(sealer !== undefined, 'a grove with secrets is changed with a key');
+  const draft = new SecretDraft(current, next, sealer);
+  draft.remove(unset);
+  draft.dropRemoved();
+  return draft.entries();
+}
+
+/** Sets one secret. Null when the secret already has this value and these readers. */
+export function draftSecret(
+  current: Payload,
+  next: NextReaders,
+  sealer: SecretSealer | undefined,
+  change: SecretChange,
+  given: string,
+): Verdict<readonly SecretEntry[] | null, Refusal> {
+  assert(sealer !== undefined, 'a secret is set with a key');
+  const value = plainValue(change.secretKind, given);
+  const problem = secretProblem(change, value);
+  if (problem !== null) return problem;
+  const draft = new SecretDraft(current, next, sealer);
+  const set = draft.set(change, value);
+  if (set === null) return { ok: true, value: null };
+  return set.ok ? { ok: true, value: draft.entries() } : set;
+}
+
+/** A secret that the operator has to set anew in a grove that replaces another one. */
+export interface SecretToSet {
+  readonly name: string;
+  readonly kind: ParamKind;
+  /** Fingerprints of the members that the secret is for; null for all. */
+  readonly for: readonly string[] | null;
+  /** The new grove contains the secret, but the keys of some members are still unknown. */
+  readonly isCarried: boolean;
+}
+
+// g[impl secret.carried]
+/**
+ * The secrets of a grove without a leader, sealed again for the grove that replaces it. The lost leader gets no keys: whoever
+ * has its machine would have them too.
+ */
+export function carrySecrets(
+  from: Payload,
+  { groveId: grove_id, leader_fp }: { readonly groveId: string; readonly leader_fp: string },
+  sealer: SecretSealer,
+): { readonly secrets: readonly SecretEntry[]; readonly toSet: readonly SecretToSet[] } {
+  const isLost = (fp: string) => fp === from.leader_fp && fp !== leader_fp;
+  const keyOf = (fp: string) => (isLost(fp) ? null : sealer.keyOf(fp));
+  const empty = { ...from, grove_id, secrets: [] };
+  const next = { members: from.members, leader_fp, standby: [], seq: 1 };
+  const draft = new SecretDraft(empty, next, { ...sealer, keyOf });
+  const toSet = secretsOf(from).flatMap(({ name, kind, for: sealedFor }): SecretToSet[] => {
+    const readers = sealedFor?.map(({ fp }) => fp) ?? null;
+    const staying = readers?.filter((fp) => !isLost(fp)) ?? null;
+    const opened = openSecret(from, name, sealer.own);
+    if (!opened.ok) return [{ name, kind, for: staying?.length === 0 ? readers : staying, isCarried: false }];
+    const known = staying?.filter((fp) => keyOf(fp) !== null) ?? null;
+    const change: SecretChange = { kind: 'secret', name, secretKind: kind, for: known };
+    const set = draft.set(change, opened.value);
+    assert(set?.ok === true, 'a new secret for members with known keys can be set');
+    return staying?.length === known?.length ? [] : [{ name, kind, for: staying, isCarried: true }];
+  });
+  return { secrets: draft.entries(), toSet };
+}
+
+function secretProblem({ name }: SecretChange, value: string): Refused | null {
+  const shown = printable(name, 64);
+  if (!isName(name)) return refuse('requirements_invalid', `${shown} is not a name: ${nameRule}`);
+  if (utf8Length(value) > paramValueBytesMax)
+    return refuse('requirements_invalid', `the value of ${name} has more than ${paramValueBytesMax} bytes`);
+  // g[impl secret.lines]
+  const problem = paramValueProblem('multiline', value);
+  return problem === null ? null : refuse('requirements_invalid', `the value of ${name} ${problem}`);
+}
+
+function keysUnknown(labels: readonly string[]): Refused {
+  return refuse(
+    'requirements_invalid',
+    `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked and runs a program that knows secrets`,
+  );
+}
+
+function labelOf(members: readonly Member[], fingerprint: string): string {
+  return members.find(({ fp }) => fp === fingerprint)?.label ?? fingerprint.slice(0, 8);
+}
+
+interface Refused {
+  readonly ok: false;
+  readonly reason: Refusal;
+}
+
+function refuse(code: ErrorCode, message: string): Refused {
+  return { ok: false, reason: { code, message } };
+}

@@ -1,0 +1,153 @@
+/**
+ * Encrypts the values of secret params and wraps the keys of these values for members. A member's Ed25519 key serves in
+ * its Montgomery form, so members need no second key.
+ */
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import { FpInvertBatch } from '@noble/curves/abstract/modular.js';
+import { ed25519 } from '@noble/curves/ed25519.js';
+import { hkdf } from '@noble/hashes/hkdf.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { concatBytes } from '@noble/hashes/utils.js';
+import { assert } from '../assert.ts';
+import { type Agree, agreeWith, hpkeKeyBytes, hpkeOpen, hpkeSeal, type Sealing } from '../crypto/hpke.ts';
+import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { decodeHex } from '../encoding/hex.ts';
+import type { ParamKind, WrappedKey } from '../types.ts';
+
+/** The name in the context of the key that all members share. No param can have it. */
+export const groveKeyName = '*';
+
+const encoder = new TextEncoder();
+const wrapDomain = encoder.encode('bes.grove/secret/v1\0');
+const valueDomain = encoder.encode('bes.grove/secret-value/v1\0');
+const saltBytes = 32;
+const lengthBytes = 4;
+/** Padding to a multiple of 64 bytes hides the exact length of a value. */
+const paddedBytes = 64;
+/** The nonce may be constant, because each key encrypts a single value. */
+const nonce = new Uint8Array(12);
+
+export const valueKeyBytes = 32;
+/** Characters of a wrapped key in base64url: the ephemeral key, the key and the tag. */
+export const wrappedKeyCharacters = Math.ceil(((hpkeKeyBytes + valueKeyBytes + 16) * 4) / 3);
+
+/** Whose key is wrapped for what. */
+export interface KeyPlace {
+  readonly groveId: string;
+  /** The name of the secret, or `groveKeyName`. */
+  readonly secret: string;
+}
+
+/** The private half of the Montgomery form of an Ed25519 seed. */
+export function agreementSecret(seed: Uint8Array): Uint8Array {
+  return ed25519.utils.toMontgomerySecret(seed);
+}
+
+export function agreementOfSeed(seed: Uint8Array): Agree {
+  return agreeWith(agreementSecret(seed));
+}
+
+export interface Recipient {
+  readonly fp: string;
+  /** The raw Ed25519 key in hex. */
+  readonly publicKey: string;
+}
+
+// g[impl secret.wrap]
+/** Wraps one key for several members, in their order. `sealing`: a library, or 32 fresh random bytes. */
+export function wrapKeys(
+  key: Uint8Array,
+  recipients: readonly Recipient[],
+  place: KeyPlace,
+  sealing: Sealing | Uint8Array,
+): readonly WrappedKey[] {
+  const publicKeys = montgomery(recipients.map(({ publicKey }) => publicKey));
+  return recipients.map(({ fp }, index) => {
+    const sealed = hpkeSeal(publicKeys[index] as Uint8Array, key, { info: contextOf(fp, place) }, sealing);
+    assert(sealed !== null, 'no key of a member has a small order');
+    return { fp, key: encodeBase64url(sealed) };
+  });
+}
+
+/** Null when the key was wrapped for another member or another secret. */
+export function unwrapKey(
+  wrapped: string,
+  own: { readonly publicKey: string; readonly agree: Agree },
+  place: KeyPlace,
+): Uint8Array | null {
+  const sealed = decodeBase64url(wrapped);
+  if (sealed === null) return null;
+  const info = contextOf(fingerprintOfKey(own.publicKey), place);
+  const [publicKey = sealed] = montgomery([own.publicKey]);
+  const key = hpkeOpen(publicKey, sealed, { info }, own.agree);
+  return key?.length === valueKeyBytes ? key : null;
+}
+
+function contextOf(recipient: string, { groveId, secret }: KeyPlace): Uint8Array {
+  const context = { grove_id: groveId, recipient, secret };
+  return concatBytes(wrapDomain, canonicalBytes(context));
+}
+
+/**
+ * Ed25519 keys in Montgomery form, u = (1 + y) / (1 - y). One division serves all of them, because it takes longer than the rest of
+ * wrapping a key.
+ */
+function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
+  const { Fp } = ed25519.Point;
+  const points = publicKeys.map((publicKey) => {
+    assert(publicKeyRefusal(publicKey) === null, 'the keys of members were checked');
+    const bytes = decodeHex(publicKey);
+    // The highest bit is the sign of x.
+    bytes[31] = (bytes[31] ?? 0) & 0x7f;
+    return Fp.fromBytes(bytes);
+  });
+  const inverses = FpInvertBatch(
+    Fp,
+    points.map((y) => Fp.sub(Fp.ONE, y)),
+    true,
+  );
+  return points.map((y, index) => Fp.toBytes(Fp.mul(Fp.add(Fp.ONE, y), inverses[index] ?? Fp.ZERO)));
+}
+
+/** What is authenticated with a value. */
+export interface ValuePlace {
+  readonly groveId: string;
+  readonly name: string;
+  readonly kind: ParamKind;
+}
+
+// g[impl secret.value]
+/** `salt`: 32 fresh random bytes. */
+export function sealSecretValue(value: string, key: Uint8Array, place: ValuePlace, salt: Uint8Array): string {
+  assert(salt.length === saltBytes, 'a salt has 32 bytes');
+  const text = encoder.encode(value);
+  const length = Math.ceil((lengthBytes + text.length) / paddedBytes) * paddedBytes;
+  const padded = new Uint8Array(length);
+  new DataView(padded.buffer).setUint32(0, text.length);
+  padded.set(text, lengthBytes);
+  return encodeBase64url(concatBytes(salt, cipherOf(key, salt, place).encrypt(padded)));
+}
+
+/** Null when it was sealed with another key, for another place, or altered. */
+export function openSecretValue(sealed: string, key: Uint8Array, place: ValuePlace): string | null {
+  const bytes = decodeBase64url(sealed);
+  if (bytes === null || bytes.length < saltBytes) return null;
+  try {
+    const padded = cipherOf(key, bytes.subarray(0, saltBytes), place).decrypt(bytes.subarray(saltBytes));
+    const length = new DataView(padded.buffer, padded.byteOffset).getUint32(0);
+    if (length > padded.length - lengthBytes) return null;
+    return new TextDecoder('utf-8', { fatal: true }).decode(
+      padded.subarray(lengthBytes, lengthBytes + length),
+    );
+  } catch {
+    return null; // The tag or the text is wrong.
+  }
+}
+
+function cipherOf(key: Uint8Array, salt: Uint8Array, { groveId, name, kind }: ValuePlace) {
+  const valueKey = hkdf(sha256, key, salt, valueDomain, valueKeyBytes);
+  const aad = concatBytes(valueDomain, canonicalBytes({ grove_id: groveId, name, kind }));
+  return chacha20poly1305(valueKey, nonce, aad);
+}

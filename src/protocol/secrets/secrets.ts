@@ -1,0 +1,178 @@
+/**
+ * The secret params in a payload. `secrets` has one entry for the grove key, wrapped for each member in the order of
+ * `members`, and one for each secret: sealed with the grove key, or with a key of its own for the members it names.
+ */
+
+import { sha256Hex } from '../crypto/hash.ts';
+import type { Agree, Sealing } from '../crypto/hpke.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { isFingerprint, isName, isParamKind, isSecretKind } from '../payload/names.ts';
+import type { GroveKey, Json, Param, Payload, Secret, SecretEntry, Verdict } from '../types.ts';
+import { groveKeyName, openSecretValue, unwrapKey, wrappedKeyCharacters } from './secret-values.ts';
+
+/** The node's own key, as far as opening secrets needs it. */
+export interface OwnKey {
+  readonly publicKey: string;
+  readonly fingerprint: string;
+  readonly agree: Agree;
+  /** Default: the plain one. */
+  readonly sealing?: Sealing | undefined;
+}
+
+// g[impl secret.entries]
+/** The entries that this program understands. Others are stored and forwarded with the payload. */
+export function readSecrets(list: Json | undefined, membersCount: number): readonly SecretEntry[] {
+  if (!Array.isArray(list) || list.length === 0) return [];
+  const entries: SecretEntry[] = [];
+  let previous = '';
+  for (const entry of list as readonly Json[]) {
+    if (!isGroveKey(entry, membersCount) && !isSecret(entry)) continue;
+    if (entry.name <= previous) continue;
+    entries.push(entry);
+    previous = entry.name;
+  }
+  return entries;
+}
+
+function isGroveKey(entry: Json, membersCount: number): entry is Json & GroveKey {
+  if (!isObject(entry)) return false;
+  const { name, keys } = entry;
+  return (
+    name === groveKeyName &&
+    Array.isArray(keys) &&
+    keys.length === membersCount &&
+    (keys as readonly Json[]).every((key) => key === null || isWrapped(key))
+  );
+}
+
+function isSecret(entry: Json): entry is Json & Secret {
+  if (!isObject(entry)) return false;
+  const { name, kind, seq, value, for: readers } = entry;
+  const isNamed = typeof name === 'string' && isName(name);
+  const isOfKind = typeof kind === 'string' && isParamKind(kind) && isSecretKind(kind);
+  const isSealed = typeof seq === 'number' && seq >= 1 && typeof value === 'string';
+  if (!isNamed || !isOfKind || !isSealed) return false;
+  return readers === undefined || (Array.isArray(readers) && (readers as readonly Json[]).every(isReader));
+}
+
+function isReader(reader: Json): boolean {
+  return (
+    isObject(reader) && typeof reader.fp === 'string' && isFingerprint(reader.fp) && isWrapped(reader.key)
+  );
+}
+
+function isWrapped(key: Json | undefined): boolean {
+  return typeof key === 'string' && key.length === wrappedKeyCharacters;
+}
+
+function isObject(value: Json): value is { readonly [key: string]: Json } {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function groveKeyOf({ secrets }: Pick<Payload, 'secrets'>): GroveKey | null {
+  const [first] = secrets;
+  return first !== undefined && 'keys' in first ? first : null;
+}
+
+export function secretsOf({ secrets }: Pick<Payload, 'secrets'>): readonly Secret[] {
+  return secrets.filter((entry) => 'value' in entry);
+}
+
+/** Fingerprints of the members that can open the secret. */
+export function readersOf(payload: Pick<Payload, 'secrets' | 'members'>, secret: Secret): readonly string[] {
+  if (secret.for !== undefined) return secret.for.map(({ fp }) => fp);
+  const keys = groveKeyOf(payload)?.keys ?? [];
+  return payload.members.filter((_, index) => (keys[index] ?? null) !== null).map(({ fp }) => fp);
+}
+
+// g[impl secret.rows]
+/**
+ * The rows for the table of params. Instead of its value a secret has a hash of the sealed value and its keys, which changes
+ * whenever opening it may have another result.
+ */
+export function paramRows(payload: Pick<Payload, 'params' | 'secrets'>): readonly Param[] {
+  const secrets = secretsOf(payload);
+  if (secrets.length === 0) return payload.params;
+  const keys = groveKeyOf(payload);
+  const sealed = secrets.map((secret): Param => {
+    const parts = [secret, secret.for === undefined ? keys : null] as unknown as Json;
+    return { name: secret.name, kind: secret.kind, value: sha256Hex(canonicalBytes(parts)) };
+  });
+  return [...payload.params, ...sealed].sort((left, right) => (left.name < right.name ? -1 : 1));
+}
+
+/** Names of secrets that may open to another value than before, or for other members. */
+export function changedSecrets(
+  previous: Pick<Payload, 'params' | 'secrets'> | null,
+  next: Pick<Payload, 'params' | 'secrets'>,
+): readonly string[] {
+  if (next.secrets.length === 0 && (previous?.secrets.length ?? 0) === 0) return [];
+  const rowsOf = (payload: Pick<Payload, 'secrets'> | null) =>
+    payload === null ? [] : paramRows({ params: [], secrets: payload.secrets });
+  const [before, after] = [rowsOf(previous), rowsOf(next)];
+  const isIn = (rows: readonly Param[], row: Param) =>
+    rows.some(({ name, value }) => name === row.name && value === row.value);
+  const changed = [
+    ...after.filter((row) => !isIn(before, row)),
+    ...before.filter((row) => !isIn(after, row)),
+  ];
+  return [...new Set(changed.map(({ name }) => name))];
+}
+
+// g[impl secret.open]
+/** The value for a member, or why it cannot have it, to end a sentence that begins with the param. */
+export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict<string, string> {
+  const secret = secretsOf(payload).find((entry) => entry.name === name);
+  if (secret === undefined) return { ok: false, reason: 'is no secret of the grove any more' };
+  const wrapped = wrappedFor(payload, secret, own.fingerprint);
+  if (wrapped === null) {
+    const reason =
+      secret.for === undefined
+        ? 'is a secret whose key this node has not received yet: the leader sends it within a minute of hearing this node'
+        : 'is a secret for other members: the leader can name this one with --for';
+    return { ok: false, reason };
+  }
+  const key = openKey(payload.grove_id, secret, wrapped, own);
+  const value = key === null ? null : openWith(payload.grove_id, secret, key);
+  return value === null
+    ? {
+        ok: false,
+        reason: 'is a secret that does not open with the key of this node: set it again on the leader',
+      }
+    : { ok: true, value };
+}
+
+/** The secret is for every member, and the leader has not published the grove key for this one yet. */
+export function isKeyAwaited(payload: Payload, name: string, fingerprint: string): boolean {
+  const secret = secretsOf(payload).find((entry) => entry.name === name);
+  return (
+    secret !== undefined && secret.for === undefined && wrappedFor(payload, secret, fingerprint) === null
+  );
+}
+
+export function openWith(groveId: string, { name, kind, value }: Secret, key: Uint8Array): string | null {
+  return openSecretValue(value, key, { groveId, name, kind });
+}
+
+/** The key that seals the value of the secret. */
+export function openKey(
+  groveId: string,
+  secret: Pick<Secret, 'name' | 'for'>,
+  wrapped: string,
+  own: OwnKey,
+): Uint8Array | null {
+  return unwrapKey(wrapped, own, {
+    groveId,
+    secret: secret.for === undefined ? groveKeyName : secret.name,
+  });
+}
+
+export function wrappedFor(
+  payload: Pick<Payload, 'secrets' | 'members'>,
+  secret: Pick<Secret, 'for'>,
+  fingerprint: string,
+): string | null {
+  if (secret.for !== undefined) return secret.for.find(({ fp }) => fp === fingerprint)?.key ?? null;
+  const place = payload.members.findIndex(({ fp }) => fp === fingerprint);
+  return groveKeyOf(payload)?.keys[place] ?? null;
+}

@@ -1,0 +1,47 @@
+/** Builds the `hello` message of a node from its stored payload and its wishes for the link. */
+
+import { nilUuid } from '../payload/names.ts';
+import type { HelloMessage, PushMode, Role, Version, Writable } from '../types.ts';
+import { protocolVersion } from './judge-hello.ts';
+
+/** What a hello claims: the payload that this node has stored. */
+export interface Claim {
+  readonly groveId: string;
+  readonly leaderFingerprint: string;
+  /** Null until the leader's key was received. Patches come without it. */
+  readonly leaderKey: string | null;
+  readonly role: Role;
+  readonly version: Version;
+}
+
+// g[impl gossip.hello]
+/** Claims what is stored; a node without a grove claims nothing. */
+export function helloFrom(
+  self: {
+    readonly fingerprint: string;
+    readonly boot: string;
+    readonly claim: Claim | null;
+    readonly isRecovering?: boolean;
+  },
+  push: PushMode,
+  patches: boolean,
+): HelloMessage {
+  const { claim } = self;
+  const hello: Writable<HelloMessage> = {
+    type: 'hello',
+    grove_id: claim?.groveId ?? nilUuid,
+    our_seq: claim?.version.seq ?? 0,
+    our_payload_hash: claim?.version.hash ?? '',
+    our_role: claim?.role ?? 'follower',
+    our_fingerprint: self.fingerprint,
+    protocol_version: protocolVersion,
+    nonce: self.boot,
+    push,
+    reports: true,
+  };
+  if (claim?.version.line !== undefined) hello.line = claim.version.line;
+  if (patches && claim?.leaderKey != null) hello.patches = true;
+  // g[impl gossip.recovering]
+  if (self.isRecovering === true && claim?.role === 'follower') hello.recovering = true;
+  return hello;
+}

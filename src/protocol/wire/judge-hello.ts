@@ -1,0 +1,74 @@
+/** Judges a peer's hello: whether the link continues, and which protocol version both nodes speak. */
+
+import { nilUuid } from '../payload/names.ts';
+import { isLater } from '../payload/payload-order.ts';
+import type { AbortReason, HelloMessage, Version } from '../types.ts';
+import { otherReason } from './abort-reasons.ts';
+
+/** The version of the protocol this implementation speaks. */
+export const protocolVersion = 2;
+/** From this version on a leader can change. */
+export const termsVersion = 2;
+
+/** Whom we follow when the hello arrives. */
+export interface OurStanding {
+  readonly fingerprint: string;
+  readonly leaderFingerprint: string;
+  /** Null while joining a grove whose id is not known yet. */
+  readonly groveId: string | null;
+  readonly protocolVersion: number;
+}
+
+export type HelloVerdict =
+  | {
+      readonly kind: 'accept';
+      /** The protocol version both sides speak. */
+      readonly speak: number;
+    }
+  /** Answer with an `abort` and close as `aborted`. */
+  | { readonly kind: 'abort'; readonly reason: AbortReason }
+  /** Close as `protocol_error`. */
+  | { readonly kind: 'protocol-error'; readonly detail: string }
+  /** The peer proved our own key: a copy of this node, or a dial that led back to us. */
+  | { readonly kind: 'ourselves' };
+
+/**
+ * Judges any hello of a link. The result depends on the arguments only. `claimed` is the newest payload that the
+ * peer claimed on this link before.
+ */
+export function judgeHello(
+  ours: OurStanding,
+  theirFingerprint: string,
+  hello: HelloMessage,
+  claimed: Pick<HelloMessage, 'our_seq' | 'line'> = { our_seq: 0 },
+): HelloVerdict {
+  if (theirFingerprint === ours.fingerprint) return { kind: 'ourselves' };
+  // g[impl message.hello-identity]
+  if (hello.our_fingerprint !== theirFingerprint) {
+    return {
+      kind: 'protocol-error',
+      detail: 'the hello names another fingerprint than the connection proved',
+    };
+  }
+  // g[impl message.protocol-version]
+  if (hello.protocol_version < 1)
+    return { kind: 'abort', reason: otherReason('unsupported_protocol_version') };
+  // g[impl message.grove-mismatch]
+  if (hello.grove_id !== nilUuid && ours.groveId !== null && hello.grove_id !== ours.groveId) {
+    return { kind: 'abort', reason: 'grove_mismatch' };
+  }
+  // g[impl message.leader-role]
+  // In a grove with terms the payload names the leader, and a replaced leader may not know its successor yet.
+  const knowsTerms = hello.protocol_version >= termsVersion;
+  if (hello.our_role === 'leader' && theirFingerprint !== ours.leaderFingerprint && !knowsTerms) {
+    return { kind: 'abort', reason: 'leader_mismatch' };
+  }
+  // g[impl message.seq-regression]
+  // What it says is stored, and one process stores rising numbers only.
+  if (isLater(versionOf(claimed), versionOf(hello))) return { kind: 'abort', reason: 'seq_regression' };
+  return { kind: 'accept', speak: Math.min(ours.protocolVersion, hello.protocol_version) };
+}
+
+function versionOf({ our_seq: seq, line }: Pick<HelloMessage, 'our_seq' | 'line'>): Version {
+  return line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
+}

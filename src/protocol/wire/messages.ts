@@ -1,0 +1,403 @@
+/**
+ * The five messages between nodes, as one JSON object a line. Reading gives a verdict and never throws;
+ * writing throws on a message that no peer would accept, since it would be our own mistake.
+ */
+
+import { assert } from '../assert.ts';
+import { parseNamedAddress } from '../dialling/named-address.ts';
+import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
+import { canonicalBytes, rememberCanonical } from '../encoding/canonical.ts';
+import { isHex } from '../encoding/hex.ts';
+import { printable } from '../encoding/printable.ts';
+import { readCanonicalObject, readCompactObject } from '../encoding/read-canonical.ts';
+import { type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
+import { parseTimestamp } from '../encoding/timestamp.ts';
+import { readReport, reportText } from '../gossip/report.ts';
+import {
+  addressBytesMax,
+  addressesPerPeerMax,
+  namesPerPeerMax,
+  nonceDigitsMax,
+  type PayloadLimits,
+  payloadLimits,
+  payloadSplicesMax,
+  peersEntriesMax,
+  peersLineBytesMax,
+  peerTextCharactersMax,
+  reportRankMax,
+  reportsEntriesMax,
+  shortLineBytesMax,
+  versionLineBytesMax,
+} from '../limits.ts';
+import { isFingerprint, isUuid, nilUuid } from '../payload/names.ts';
+import { isObject } from '../payload/payload.ts';
+import { parseLine } from '../payload/payload-order.ts';
+import { applySplices, patchedPayload, readSplices } from '../payload/payload-patch.ts';
+import type {
+  AbortMessage,
+  GroveMessage,
+  HelloMessage,
+  Json,
+  PatchMessage,
+  PeerEntry,
+  PeersMessage,
+  Report,
+  ReportsMessage,
+  Splice,
+  Verdict,
+  VersionMessage,
+  Writable,
+} from '../types.ts';
+import { parseAbortReason } from './abort-reasons.ts';
+
+/** A message of a type nobody told us about: counted and otherwise ignored. Its name is printable. */
+export interface UnknownMessage {
+  readonly type: 'unknown';
+  readonly name: string;
+}
+
+/** Why a line closes the link. `detail` is for logs and holds nothing the peer wrote. */
+export interface MalformedLine {
+  readonly code: JsonRefusalCode | 'line_too_long' | 'not_a_message' | 'field';
+  readonly detail: string;
+}
+
+export type MessageVerdict = Verdict<GroveMessage | PatchMessage | UnknownMessage, MalformedLine>;
+
+type JsonObject = { readonly [key: string]: Json };
+type Read<Message> = Verdict<Message, MalformedLine>;
+
+/** The optional fields of a `reports` message. */
+const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
+
+// g[impl read.line-limits]
+/** How many bytes a line of this type may have, without its newline. */
+export function lineBytesMaxOf(type: string): number {
+  if (type === 'version') return versionLineBytesMax;
+  return type === 'peers' ? peersLineBytesMax : shortLineBytesMax;
+}
+
+// g[impl message.one-object-a-line]
+/** Reads one line without its newline. */
+export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLimits): MessageVerdict {
+  if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);
+  const whole = readWholeVersion(line, limits) ?? readShortPatch(line);
+  if (whole !== null) return { ok: true, value: whole };
+  const listing = readListing(line);
+  if (listing !== null) return listing;
+  const read = parseStrictJsonWithNonce(line);
+  if (!read.ok) {
+    const { code, message, at } = read.reason;
+    return refuse(code, at === null ? message : `${message} (at ${at})`);
+  }
+  const { value, nonce } = read.value;
+  if (!isObject(value) || typeof value.type !== 'string')
+    return refuse('not_a_message', 'no object with a type');
+  const bytesMax = value.type === 'version' ? limits.lineBytesMax : lineBytesMaxOf(value.type);
+  if (line.length > bytesMax) return tooLong(line.length, bytesMax);
+  switch (value.type) {
+    case 'hello':
+      return readHello(value, nonce);
+    case 'version':
+      return readVersion(value);
+    case 'peers':
+      return readPeers(value);
+    case 'reports':
+      return readReports(value);
+    case 'abort':
+      return readAbort(value);
+    default:
+      // g[impl message.unknown]
+      return { ok: true, value: { type: 'unknown', name: printable(value.type, peerTextCharactersMax) } };
+  }
+}
+
+const versionHead = '{"type":"version","payload":';
+const signatureTail = ',"signature":"';
+const keyTail = '","leader_key":"';
+const versionTailBytes = signatureTail.length + 128 + keyTail.length + 64 + '"}'.length;
+
+/** A version line as this program writes it, read without looking at each letter; null for any other line. */
+function readWholeVersion(line: Uint8Array, limits: PayloadLimits): VersionMessage | null {
+  const end = line.length - versionTailBytes;
+  if (end <= versionHead.length || !beginsWith(line, versionHead)) return null;
+  const tail = String.fromCharCode(...line.subarray(end));
+  const signature = tail.slice(signatureTail.length, signatureTail.length + 128);
+  const leader_key = tail.slice(-66, -2);
+  if (tail !== `${signatureTail}${signature}${keyTail}${leader_key}"}`) return null;
+  if (!isHex(signature, 64) || !isHex(leader_key, 32)) return null;
+  const canonical = line.subarray(versionHead.length, end);
+  const payload = readCanonicalObject(canonical, limits);
+  if (payload === null) return null;
+  rememberCanonical(payload, canonical);
+  return { type: 'version', payload, signature, leader_key };
+}
+
+/** A splice with numbers of up to nine digits, and printable ASCII without escapes. */
+const plainSplice = String.raw`\[(?:(?:0|[1-9]\d{0,8}),){2}"[ !#-[\]-~]*"\]`;
+const plainPatch = new RegExp(
+  String.raw`^\{"type":"version","base":"[0-9a-f]{64}","patch":\[${plainSplice}(?:,${plainSplice}){0,${payloadSplicesMax - 1}}\],"signature":"[0-9a-f]{128}"\}$`,
+);
+const patchHead = '{"type":"version","base"';
+const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** A short patch line that can be read in one way only, read by the platform's parser; null for any other line. */
+function readShortPatch(line: Uint8Array): PatchMessage | null {
+  if (line.length > shortLineBytesMax || !beginsWith(line, patchHead)) return null;
+  const text = lenientDecoder.decode(line);
+  if (!plainPatch.test(text)) return null;
+  const { base, patch, signature } = JSON.parse(text) as { base: string; patch: Splice[]; signature: string };
+  return { type: 'patch', base, splices: patch, signature };
+}
+
+/** A `reports` or `peers` line as this program writes it, read by the platform's parser; null for any other line. */
+function readListing(line: Uint8Array): Read<ReportsMessage | PeersMessage> | null {
+  const isReports = line.length <= shortLineBytesMax && beginsWith(line, '{"type":"reports"');
+  const isPeers = line.length <= peersLineBytesMax && beginsWith(line, '{"type":"peers"');
+  const value = isReports || isPeers ? readCompactObject(line) : null;
+  // The strict reader has a rule of its own for a nonce.
+  if (value === null || value.nonce !== undefined) return null;
+  return isReports ? readReports(value) : readPeers(value);
+}
+
+function beginsWith(line: Uint8Array, ascii: string): boolean {
+  // From the end, where the heads of lines differ.
+  for (let index = ascii.length - 1; index >= 0; index -= 1)
+    if (line[index] !== ascii.charCodeAt(index)) return false;
+  return true;
+}
+
+// g[impl message.patch]
+/** The message that a patch stands for; null when the patch does not fit the base or gives no payload. */
+export function patchedVersion(
+  { splices, signature }: PatchMessage,
+  base: { readonly canonical: Uint8Array; readonly payload: JsonObject },
+  limits: PayloadLimits = payloadLimits,
+): VersionMessage | null {
+  const canonical = applySplices(base.canonical, splices, limits);
+  const payload = canonical === null ? null : patchedPayload(base, splices, canonical, limits);
+  if (canonical === null || payload === null) return null;
+  rememberCanonical(payload, canonical);
+  return { type: 'version', payload, signature };
+}
+
+/** One line without its newline, fields in the documented order. */
+export function encodeMessage(message: GroveMessage): Uint8Array {
+  const line = message.type === 'version' ? encodeVersion(message) : utf8Bytes(textOf(message));
+  assert(
+    line.length <= lineBytesMaxOf(message.type),
+    `a ${message.type} line of ${line.length} bytes is too long`,
+  );
+  return line;
+}
+
+/** Bytes of the version line around canonical bytes. */
+export function versionLineBytes(canonical: Uint8Array, hasKey: boolean): number {
+  const keyBytes = hasKey ? keyTail.length - 1 + 64 + 1 : 0;
+  return versionHead.length + canonical.length + signatureTail.length + 128 + '"}'.length + keyBytes;
+}
+
+/** A version line around canonical bytes that are already there: a payload is serialised once, however many peers get it. */
+export function encodeVersionLine(canonical: Uint8Array, signature: string, leaderKey?: string): Uint8Array {
+  assert(isHex(signature, 64), 'a signature is 128 hex digits');
+  assert(leaderKey === undefined || isHex(leaderKey, 32), 'a leader key is 64 hex digits');
+  const key = leaderKey === undefined ? '' : `,"leader_key":"${leaderKey}"`;
+  return joinBytes([utf8Bytes(versionHead), canonical, utf8Bytes(`,"signature":"${signature}"${key}}`)]);
+}
+
+// g[impl message.patch]
+/** A version line that tells the payload as a patch of the one with the hash `base`. */
+export function encodePatchLine(base: string, splices: readonly Splice[], signature: string): Uint8Array {
+  assert(isHex(base, 32), 'a payload hash is 64 hex digits');
+  assert(isHex(signature, 64), 'a signature is 128 hex digits');
+  return utf8Bytes(JSON.stringify({ type: 'version', base, patch: splices, signature }));
+}
+
+// g[impl message.version]
+function encodeVersion(message: VersionMessage): Uint8Array {
+  return encodeVersionLine(canonicalBytes(message.payload), message.signature, message.leader_key);
+}
+
+function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
+  switch (message.type) {
+    case 'hello':
+      return helloText(message);
+    case 'peers': {
+      assert(message.entries.length <= peersEntriesMax, 'too many peer entries');
+      const entries = message.entries.map(({ fingerprint, addresses, names, last_seen }) => {
+        assert(addresses.length <= addressesPerPeerMax, 'too many addresses for one peer');
+        assert((names?.length ?? 0) <= namesPerPeerMax, 'too many names for one peer');
+        return { fingerprint, addresses, last_seen, names };
+      });
+      return JSON.stringify({ type: 'peers', entries });
+    }
+    case 'reports': {
+      assert(message.entries.length <= reportsEntriesMax, 'too many reports');
+      let text = `{"type":"reports","rank":${message.rank},"entries":[${message.entries.map(reportText).join()}]`;
+      for (const name of reportsNumbers)
+        if (message[name] !== undefined) text += `,"${name}":${message[name]}`;
+      return `${text}}`;
+    }
+    case 'abort':
+      return JSON.stringify({ type: 'abort', reason: message.reason });
+  }
+}
+
+// g[impl message.hello-nonce]
+/** The boot number goes out as the bare digits it is kept as: a JSON library would round large ones. */
+function helloText(message: HelloMessage): string {
+  assert(isNonce(message.nonce), 'a nonce is a whole number in decimal digits');
+  const fields = JSON.stringify({
+    type: 'hello',
+    grove_id: message.grove_id,
+    our_seq: message.our_seq,
+    our_payload_hash: message.our_payload_hash,
+    our_role: message.our_role,
+    our_fingerprint: message.our_fingerprint,
+    protocol_version: message.protocol_version,
+  });
+  const push = message.push === undefined ? '' : `,"push":"${message.push}"`;
+  const patches = message.patches === undefined ? '' : `,"patches":${message.patches}`;
+  const line = message.line === undefined ? '' : `,"line":"${message.line}"`;
+  const reports = message.reports === undefined ? '' : `,"reports":${message.reports}`;
+  const recovering = message.recovering === true ? ',"recovering":true' : '';
+  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}}`;
+}
+
+function isNonce(digits: string): boolean {
+  return digits.length <= nonceDigitsMax && /^(?:0|[1-9][0-9]*)$/.test(digits);
+}
+
+// g[impl message.hello]
+function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> {
+  const { grove_id, our_seq, our_payload_hash, our_role, our_fingerprint, protocol_version, push } = value;
+  if (typeof grove_id !== 'string' || !isUuid(grove_id)) return badField('hello', 'grove_id');
+  if (typeof our_seq !== 'number' || our_seq < 0) return badField('hello', 'our_seq');
+  // g[impl message.joining-hello]
+  if (
+    typeof our_payload_hash !== 'string' ||
+    !(our_seq === 0 ? our_payload_hash === '' : isHex(our_payload_hash, 32))
+  ) {
+    return badField('hello', 'our_payload_hash');
+  }
+  if (grove_id === nilUuid && our_seq !== 0) return badField('hello', 'our_seq');
+  if (our_role !== 'leader' && our_role !== 'follower') return badField('hello', 'our_role');
+  if (typeof our_fingerprint !== 'string' || !isFingerprint(our_fingerprint))
+    return badField('hello', 'our_fingerprint');
+  if (typeof protocol_version !== 'number') return badField('hello', 'protocol_version');
+  if (nonce === null) return badField('hello', 'nonce');
+  if (push !== undefined && typeof push !== 'string') return badField('hello', 'push');
+  // g[impl terms.hello]
+  const { line } = value;
+  if (line !== undefined && (typeof line !== 'string' || parseLine(line) === null))
+    return badField('hello', 'line');
+  const hello: Writable<HelloMessage> = {
+    type: 'hello',
+    grove_id,
+    our_seq,
+    our_payload_hash,
+    our_fingerprint,
+    our_role,
+    protocol_version,
+    nonce,
+  };
+  // g[impl message.push]
+  // An unknown push mode counts as none, and the peer is sent whole payloads.
+  if (push === 'version' || push === 'hello') hello.push = push;
+  if (value.patches === true) hello.patches = true;
+  if (line !== undefined) hello.line = line;
+  if (value.reports === true) hello.reports = true;
+  if (value.recovering === true) hello.recovering = true;
+  return { ok: true, value: hello };
+}
+
+function readVersion(value: JsonObject): Read<VersionMessage | PatchMessage> {
+  const { payload, signature, leader_key } = value;
+  if (payload === undefined && value.patch !== undefined) return readPatch(value);
+  if (!isObject(payload)) return badField('version', 'payload');
+  if (typeof signature !== 'string' || !isHex(signature, 64)) return badField('version', 'signature');
+  if (leader_key === undefined) return { ok: true, value: { type: 'version', payload, signature } };
+  if (typeof leader_key !== 'string' || !isHex(leader_key, 32)) return badField('version', 'leader_key');
+  return { ok: true, value: { type: 'version', payload, signature, leader_key } };
+}
+
+function readPatch({ base, patch, signature }: JsonObject): Read<PatchMessage> {
+  if (typeof base !== 'string' || !isHex(base, 32)) return badField('version', 'base');
+  const splices = readSplices(patch);
+  if (splices === null) return badField('version', 'patch');
+  if (typeof signature !== 'string' || !isHex(signature, 64)) return badField('version', 'signature');
+  return { ok: true, value: { type: 'patch', base, splices, signature } };
+}
+
+// g[impl message.peers]
+function readPeers(value: JsonObject): Read<PeersMessage> {
+  const { entries } = value;
+  if (!Array.isArray(entries) || entries.length > peersEntriesMax) return badField('peers', 'entries');
+  const read: PeerEntry[] = [];
+  for (const entry of entries) {
+    const peer = readPeerEntry(entry);
+    if (peer === null) return badField('peers', 'entries');
+    read.push(peer);
+  }
+  return { ok: true, value: { type: 'peers', entries: read } };
+}
+
+/** Checks the form of an entry only. Code that uses an address decides whether it may be dialled. */
+function readPeerEntry(entry: Json): PeerEntry | null {
+  if (!isObject(entry)) return null;
+  const { fingerprint, addresses, names, last_seen } = entry;
+  if (typeof fingerprint !== 'string' || !isFingerprint(fingerprint)) return null;
+  if (!Array.isArray(addresses) || addresses.length > addressesPerPeerMax) return null;
+  const texts = addresses.filter(
+    (address) => typeof address === 'string' && address.length <= addressBytesMax,
+  );
+  if (texts.length !== addresses.length) return null;
+  const isTime = typeof last_seen === 'string' && parseTimestamp(last_seen) !== null;
+  if (!isTime && last_seen !== null) return null;
+  const plain = { fingerprint, addresses: texts, last_seen };
+  if (names === undefined) return plain;
+  const areNames = Array.isArray(names) && names.length <= namesPerPeerMax && names.every(isNamedAddress);
+  return areNames ? { ...plain, names: names as string[] } : null;
+}
+
+function isNamedAddress(value: Json): boolean {
+  return typeof value === 'string' && parseNamedAddress(value) !== null;
+}
+
+// g[impl message.reports]
+function readReports(value: JsonObject): Read<ReportsMessage> {
+  const { rank, entries } = value;
+  if (typeof rank !== 'number' || rank < 0 || rank > reportRankMax) return badField('reports', 'rank');
+  if (!Array.isArray(entries) || entries.length > reportsEntriesMax) return badField('reports', 'entries');
+  const read: Report[] = [];
+  for (const entry of entries) {
+    const report = readReport(entry);
+    if (report === null) return badField('reports', 'entries');
+    read.push(report);
+  }
+  const message: Writable<ReportsMessage> = { type: 'reports', rank, entries: read };
+  for (const name of reportsNumbers) {
+    const count = value[name];
+    if (count === undefined) continue;
+    if (typeof count !== 'number' || count < 0) return badField('reports', name);
+    message[name] = count;
+  }
+  return { ok: true, value: message };
+}
+
+function readAbort(value: JsonObject): Read<AbortMessage> {
+  const reason = parseAbortReason(value.reason);
+  return reason === null ? badField('abort', 'reason') : { ok: true, value: { type: 'abort', reason } };
+}
+
+function badField(type: GroveMessage['type'], field: string): { ok: false; reason: MalformedLine } {
+  return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);
+}
+
+function tooLong(bytes: number, bytesMax: number): { ok: false; reason: MalformedLine } {
+  return refuse('line_too_long', `a line of ${bytes} bytes, at most ${bytesMax} are allowed`);
+}
+
+function refuse(code: MalformedLine['code'], detail: string): { ok: false; reason: MalformedLine } {
+  return { ok: false, reason: { code, detail } };
+}

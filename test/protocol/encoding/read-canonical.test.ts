@@ -1,0 +1,140 @@
+/** The fast reader of canonical JSON returns the same values as the strict one. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
+import {
+  canonicalText,
+  jsonDepthMax,
+  jsonValuesMax,
+  parseMessage,
+  parseStrictJson,
+} from '../../../src/protocol/index.ts';
+import type { Json } from '../../../src/protocol/types.ts';
+import { examplePayload, wireJson } from '../fixtures.ts';
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+/** Null where the strict reader refuses the text, too. */
+function readStrictly(text: Uint8Array): Json {
+  const verdict = parseStrictJson(text);
+  return verdict.ok ? verdict.value : null;
+}
+
+/** An object with nested arrays of this depth. */
+function nested(depth: number): string {
+  return `{"a":${'['.repeat(depth - 1)}${']'.repeat(depth - 1)}}`;
+}
+
+describe('the quick reader', () => {
+  // g[verify read.canonical]
+  it('reads payloads in canonical form as the strict reader does', () => {
+    const known = bytes(canonicalText(examplePayload()));
+    expect(readCanonicalObject(known)).toEqual(examplePayload());
+    fc.assert(
+      fc.property(wireJson, (content) => {
+        const text = bytes(canonicalText({ ...examplePayload(), content }));
+        // Keys that are numbers come in another order from the platform's parser: those are left to the strict reader.
+        const quick = readCanonicalObject(text);
+        if (quick !== null) expect(quick).toEqual(readStrictly(text));
+      }),
+      { seed: 20_260_507, numRuns: 200 },
+    );
+  });
+
+  // g[verify read.canonical]
+  it('takes no text that the strict reader refuses or reads otherwise', () => {
+    const piece = fc.constantFrom(
+      ...['{', '}', '[', ']', ',', ':', '"a"', '"b"', '""', '1', '-0', '0.5', '1e2', '9007199254740993'],
+      ...['"__proto__"', '"\\ud800"', '"\\u0041"', '"\\ud83d\\ude00"', '"é"', ' ', 'null', 'true'],
+    );
+    const text = fc.array(piece, { maxLength: 8 }).map((pieces) => bytes(`{"a":${pieces.join('')}}`));
+    fc.assert(
+      fc.property(text, (line) => {
+        const quick = readCanonicalObject(line);
+        if (quick !== null) expect(quick).toEqual(readStrictly(line));
+      }),
+      { seed: 20_260_507, numRuns: 1_000 },
+    );
+  });
+
+  // g[verify read.canonical]
+  it.each([
+    ['no object', '[1]'],
+    ['a space', '{"a": 1}'],
+    ['keys in another order', '{"b":1,"a":2}'],
+    ['a key twice', '{"a":1,"a":1}'],
+    ['a key that could change the prototype', '{"__proto__":1}'],
+    ['such a key further in', '{"a":[{"constructor":1}]}'],
+    ['an escape that is not needed', '{"a":"\\u0041"}'],
+    ['half a surrogate pair', '{"a":"\\ud800"}'],
+    ['half a surrogate pair in a key', '{"\\udfff":1}'],
+    ['a fraction', '{"a":0.5}'],
+    ['a number that is rounded', '{"a":9007199254740993}'],
+    ['a large number that is not rounded', '{"a":9007199254740992}'],
+    ['minus zero', '{"a":-0}'],
+    ['a byte order mark', '\ufeff{"a":1}'],
+    ['one level too many', nested(jsonDepthMax + 1)],
+    [
+      'one value too many',
+      `{"a":[${Array(jsonValuesMax - 1)
+        .fill('1')
+        .join(',')}]}`,
+    ],
+    ['nothing', ''],
+  ])('returns null for %s', (_title, text) => {
+    expect(readCanonicalObject(bytes(text))).toBeNull();
+  });
+
+  // g[verify read.canonical]
+  it('returns null for bytes that are not UTF-8', () => {
+    expect(readCanonicalObject(Uint8Array.of(0x7b, 0x22, 0xff, 0x22, 0x3a, 0x31, 0x7d))).toBeNull();
+  });
+
+  // g[verify read.canonical]
+  it.each([
+    ['as many levels as the strict reader', nested(jsonDepthMax)],
+    [
+      'as many values as the strict reader',
+      `{"a":[${Array(jsonValuesMax - 2)
+        .fill('1')
+        .join(',')}]}`,
+    ],
+    ['a backslash before the letters `ud`, as in a Windows path', JSON.stringify({ a: 'C:\\udata' })],
+    ['characters of four bytes', '{"a":"😀"}'],
+  ])('takes %s', (_title, text) => {
+    expect(parseStrictJson(bytes(text)).ok).toBe(true);
+    expect(readCanonicalObject(bytes(text))).toEqual(JSON.parse(text));
+  });
+});
+
+// g[verify read.canonical]
+describe('a message line with the prefix of the quick reader', () => {
+  const deep = nested(30_000);
+
+  it.each([
+    ['peers', `{"type":"peers","entries":[],"a":${deep}}`],
+    [
+      'version',
+      `{"type":"version","payload":${deep},"signature":"${'a'.repeat(128)}","leader_key":"${'b'.repeat(64)}"}`,
+    ],
+  ])('is refused when its %s message is nested deeper than the stack allows', (_type, line) => {
+    expect(parseMessage(bytes(line)).ok).toBe(false);
+  });
+
+  it.each([
+    '"a":1',
+    '"rank":2',
+    '"batch":0.5',
+    '"batch":-0',
+    '"asks":9007199254740992',
+    '"nonce":-1',
+    '"__proto__":1',
+    '"a":"\\ud800"',
+  ])('with the field %s gets the verdict of the strict reader', (field) => {
+    for (const type of ['reports', 'peers']) {
+      const line = `{"type":"${type}","rank":1,"entries":[],${field}}`;
+      // The quick reader takes no line with a space.
+      expect(parseMessage(bytes(line))).toEqual(parseMessage(bytes(`${line} `)));
+    }
+  });
+});

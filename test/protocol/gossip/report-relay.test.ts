@@ -1,0 +1,495 @@
+/** How reports find their way to the leader: one function, given state and event. */
+import { describe, expect, it } from 'vitest';
+import { travelMsMax } from '../../../src/protocol/gossip/member-standing.ts';
+import {
+  ByFingerprint,
+  createPureSigner,
+  handleInRelay,
+  initialRelay,
+  type RelayEvent,
+  type RelayOutput,
+  type RelayState,
+  relayTimes,
+  signReport,
+} from '../../../src/protocol/index.ts';
+import type { Report } from '../../../src/protocol/types.ts';
+import { groveId, leader } from '../fixtures.ts';
+
+const signers = ['02', '03', '04', '05'].map((byte) => createPureSigner(byte.repeat(32)));
+const [own, one, other, far] = signers.map(({ fingerprint }) => fingerprint) as [
+  string,
+  string,
+  string,
+  string,
+];
+const everybody = [leader.fingerprint, own, one, other, far].sort();
+const standing = {
+  groveId,
+  leaderFingerprint: leader.fingerprint,
+  version: { seq: 7, hash: 'ab'.repeat(32) },
+  members: everybody,
+};
+const now = Date.UTC(2026, 4, 7, 12, 0, 0);
+
+function reportOf(fingerprint: string, count: number): Report {
+  const signer = [leader, ...signers].find((known) => known.fingerprint === fingerprint) ?? leader;
+  const apps = { followed: 0, waiting: 0, failing: 0 };
+  const facts = { ...standing.version, lost: [], apps, problems: [] };
+  return signReport(facts, { groveId, at: '2026-05-07T12:00:00Z', count }, signer);
+}
+
+function run(state: RelayState, ...events: readonly RelayEvent[]) {
+  const outputs: RelayOutput[] = [];
+  for (const event of events) {
+    const step = handleInRelay(state, event);
+    state = step.state;
+    outputs.push(...step.outputs);
+  }
+  return { state, outputs };
+}
+
+const greeted = (linkId: string, fingerprint: string, readsReports = true): RelayEvent => {
+  return { type: 'link.greeted', linkId, fingerprint, readsReports };
+};
+/** The peer of this link has the leader's report, so many links from the leader. */
+const leaderFrom = (linkId: string, rank: number, count = 10): RelayEvent => {
+  const reports = [{ fingerprint: leader.fingerprint, report: reportOf(leader.fingerprint, count) }];
+  return { type: 'reports.verified', linkId, rank, leaderCount: count, reports, repeated: [], now };
+};
+const reportsFrom = (linkId: string, ...authors: readonly string[]): RelayEvent => {
+  const reports = authors.map((fingerprint) => ({ fingerprint, report: reportOf(fingerprint, 5) }));
+  return { type: 'reports.verified', linkId, rank: 9, leaderCount: null, reports, repeated: [], now };
+};
+/** A message without new reports. */
+const numbersFrom = (
+  linkId: string,
+  numbers: Partial<Extract<RelayEvent, { type: 'reports.verified' }>>,
+): RelayEvent => {
+  return {
+    type: 'reports.verified',
+    ...{ linkId, rank: 1, leaderCount: null, reports: [], repeated: [], now },
+    ...numbers,
+  };
+};
+
+const member = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
+  type: 'standing.changed',
+  standing,
+}).state;
+
+function sent(outputs: readonly RelayOutput[]) {
+  return outputs.flatMap((output) =>
+    output.do === 'send' ? [[output.linkId, output.message.entries.map(({ key }) => nameOf(key))]] : [],
+  );
+}
+
+function nameOf(key: string): string {
+  if (key === leader.publicKey) return 'leader';
+  return ['own', 'one', 'other', 'far'][signers.findIndex(({ publicKey }) => publicKey === key)] ?? '';
+}
+
+// g[verify report.leader]
+it('the leader’s report goes on over every link but the one that brought it, and to links that come later', () => {
+  const linked = run(member, greeted('a', one), greeted('b', other), greeted('old', far, false)).state;
+  const { state, outputs } = run(linked, leaderFrom('a', 1));
+  expect([sent(outputs), state.rank]).toEqual([[['b', ['leader']]], 2]);
+  expect(sent(run(state, leaderFrom('b', 1)).outputs)).toEqual([]);
+  expect(sent(run(state, greeted('c', far)).outputs)).toEqual([['c', ['leader']]]);
+});
+
+// g[verify report.leader]
+it('the leader sends new links the report of its last round, until the next round with a newer report', () => {
+  const made = (count: number): RelayEvent => {
+    return { type: 'report.made', report: reportOf(leader.fingerprint, count), now };
+  };
+  const alone = initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) });
+  const told = run(alone, { type: 'standing.changed', standing }, greeted('a', one), made(10), made(20));
+  const counts = ({ outputs }: Pick<typeof told, 'outputs'>) =>
+    outputs.flatMap((output) =>
+      output.do === 'send' ? [[output.linkId, ...output.message.entries.map(({ count }) => count)]] : [],
+    );
+  expect(counts(told)).toEqual([['a', 10]]);
+  const later = run(told.state, greeted('b', other));
+  expect(counts(later)).toEqual([['b', 10]]);
+  expect(counts(run(later.state, { type: 'telling.due' }, greeted('c', far)))).toEqual([
+    ['a', 20],
+    ['b', 20],
+    ['c', 20],
+  ]);
+});
+
+// g[verify report.reminder] g[verify report.rank]
+it('a leader that hears an unknown report of its own reports again, and keeps its rank', () => {
+  const alone = initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) });
+  const linked = run(
+    alone,
+    { type: 'standing.changed', standing },
+    { type: 'report.due' },
+    greeted('a', one),
+  );
+  const { state, outputs } = run(linked.state, leaderFrom('a', 1), { type: 'report.due' });
+  expect(state.rank).toBe(0);
+  expect(outputs).toContainEqual({ do: 'make-report', isForced: true });
+});
+
+// g[verify report.leader]
+it('a node that is linked with a new leader passes on the report that came before the change', () => {
+  const linked = run(member, greeted('a', one), greeted('b', other), reportsFrom('a', one)).state;
+  const next = { ...standing, leaderFingerprint: one, version: { ...standing.version, seq: 9 } };
+  const { state, outputs } = run(linked, { type: 'standing.changed', standing: next });
+  expect([sent(outputs), state.rank]).toEqual([[['b', ['one']]], 1]);
+});
+
+describe('reports of members', () => {
+  // g[verify report.relay] g[verify report.rank]
+  it('go to the neighbour that is nearest to the leader, many in one line', () => {
+    const { state } = run(
+      member,
+      greeted('a', one),
+      greeted('b', other),
+      leaderFrom('a', 3),
+      leaderFrom('b', 2),
+    );
+    const { outputs } = run(state, reportsFrom('a', one, far), { type: 'relay.due' });
+    expect(sent(outputs)).toEqual([['b', ['one', 'far']]]);
+  });
+
+  // g[verify report.rank]
+  it('ignore the rank of a neighbour that still follows another leader, and hands on the new leader’s report', () => {
+    const state = run(member, greeted('a', one), greeted('b', other), leaderFrom('a', 1)).state;
+    const stillFollows = { ...leaderFrom('b', 0, 11), batch: 3 } as RelayEvent;
+    const { outputs } = run(state, stillFollows, reportsFrom('b', far), { type: 'relay.due' });
+    expect(sent(outputs)).toContainEqual(['a', ['far']]);
+    expect(sent(outputs)).not.toContainEqual(['b', ['far']]);
+  });
+
+  // g[verify report.around]
+  it('go around a neighbour that does not announce the newest version, because it may have vanished', () => {
+    const { state } = run(
+      member,
+      greeted('a', one),
+      greeted('b', other),
+      leaderFrom('a', 1),
+      leaderFrom('b', 2),
+    );
+    const holdings = [
+      { linkId: 'a', theirs: { seq: standing.version.seq - 1, hash: '' } },
+      { linkId: 'b', theirs: standing.version },
+    ];
+    const { outputs } = run({ ...state, rank: 3 }, reportsFrom('b', far), { type: 'relay.due', holdings });
+    expect(sent(outputs)).toEqual([['b', ['far']]]);
+  });
+
+  // g[verify report.rank]
+  it('wait while no neighbour is nearer to the leader than this node', () => {
+    const { state } = run(
+      member,
+      greeted('a', one),
+      greeted('b', other),
+      leaderFrom('a', 1),
+      leaderFrom('b', 5),
+    );
+    const alone = run(
+      state,
+      reportsFrom('b', far),
+      { type: 'link.gone', linkId: 'a', lostAt: null },
+      { type: 'relay.due' },
+    );
+    expect(sent(alone.outputs)).toEqual([]);
+    const found = run(alone.state, greeted('c', leader.fingerprint), { type: 'relay.due' });
+    expect(sent(found.outputs).at(-1)).toEqual(['c', ['far']]);
+  });
+
+  // g[verify report.relay]
+  it('that wait go out when the leader’s report shows which neighbour is nearer to the leader', () => {
+    const waiting = run(member, greeted('a', one), reportsFrom('a', far), { type: 'relay.due' });
+    expect(sent(waiting.outputs)).toEqual([]);
+    const found = run(waiting.state, leaderFrom('a', 1));
+    expect(found.outputs).toContainEqual({ do: 'wait', timer: 'relay', ms: relayTimes.relay });
+    expect(sent(run(found.state, { type: 'relay.due' }).outputs)).toEqual([['a', ['far']]]);
+  });
+
+  // g[verify report.step-back]
+  it('take a way round when the nearer neighbour is gone, and other neighbours learn first that this node is farther', () => {
+    const linked = run(
+      member,
+      ...[greeted('a', one), greeted('b', other), greeted('c', far)],
+      ...[leaderFrom('a', 1), leaderFrom('b', 2), leaderFrom('c', 3)],
+    ).state;
+    const { state, outputs } = run(
+      linked,
+      { type: 'link.gone', linkId: 'a', lostAt: null },
+      reportsFrom('c', far),
+      { type: 'relay.due' },
+    );
+    expect(state.rank).toBe(3);
+    expect(sent(outputs)).toEqual([
+      ['b', ['leader']],
+      ['c', ['leader']],
+      ['b', ['far']],
+    ]);
+  });
+
+  // g[verify report.step-back]
+  it('wait when every way round is longer than a grove of this size can need', () => {
+    const linked = run(
+      member,
+      greeted('a', one),
+      greeted('b', other),
+      leaderFrom('a', 8),
+      leaderFrom('b', 9),
+    );
+    const { outputs } = run(
+      linked.state,
+      { type: 'link.gone', linkId: 'a', lostAt: null },
+      reportsFrom('b', far),
+      { type: 'relay.due' },
+    );
+    expect(sent(outputs)).toEqual([]);
+  });
+
+  // g[verify report.resend]
+  it('are sent again over the next link when the one that carried them ends', () => {
+    const { state } = run(member, greeted('a', leader.fingerprint), greeted('b', one), leaderFrom('b', 1));
+    const handedOn = run(state, reportsFrom('b', far), { type: 'relay.due' });
+    expect(sent(handedOn.outputs)).toEqual([['a', ['far']]]);
+    const again = run(
+      handedOn.state,
+      { type: 'link.gone', linkId: 'a', lostAt: null },
+      { type: 'relay.due' },
+    );
+    expect(sent(again.outputs)).toEqual([['b', expect.arrayContaining(['far'])]]);
+  });
+
+  // g[verify report.resend]
+  it('are sent again, though confirmed, unless the link ended in good order and no other way is left', () => {
+    const { state } = run(member, greeted('a', leader.fingerprint), reportsFrom('b', far));
+    const confirmed = run(state, { type: 'relay.due' }, numbersFrom('a', { confirms: 1 })).state;
+    const sentAfter = (lostAt: string | null, ...events: readonly RelayEvent[]) => {
+      const { outputs } = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', lostAt });
+      expect(sent(outputs)).toEqual([]);
+      const gone = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', lostAt }).state;
+      return sent(run(gone, greeted('c', leader.fingerprint), { type: 'relay.due' }).outputs);
+    };
+    expect(sentAfter('2026-05-07T12:00:30Z')).toEqual([['c', ['far']]]);
+    expect(sentAfter(null)).toEqual([]);
+    // The leader may have started again.
+    expect(sentAfter(null, greeted('b', leader.fingerprint))).toEqual([['b', ['far']]]);
+  });
+
+  // g[verify report.resend]
+  it('are sent again when a member that confirmed them leaves, because it may not have reached the leader', () => {
+    const handed = run(member, greeted('a', one), leaderFrom('a', 1), reportsFrom('b', far), {
+      type: 'relay.due',
+    });
+    const left = run(handed.state, numbersFrom('a', { confirms: 1 }), {
+      type: 'link.gone',
+      linkId: 'a',
+      lostAt: null,
+    });
+    const { outputs } = run(left.state, greeted('c', leader.fingerprint), { type: 'relay.due' });
+    expect(sent(outputs)).toContainEqual(['c', ['far']]);
+  });
+
+  // g[verify report.newest]
+  it('are stored once: an older or repeated report is ignored', () => {
+    const { state } = run(
+      member,
+      greeted('a', leader.fingerprint),
+      greeted('b', one),
+      reportsFrom('b', far),
+      {
+        type: 'relay.due',
+      },
+    );
+    const again = run(state, reportsFrom('b', far), { type: 'relay.due' });
+    expect([again.state.known, sent(again.outputs)]).toEqual([state.known, []]);
+  });
+});
+
+describe('a neighbour that does not confirm what it was handed', () => {
+  const near = run(member, greeted('a', one), greeted('b', other), leaderFrom('a', 1), leaderFrom('b', 2));
+  const [two, handOn, wait] = [
+    { ...near.state, rank: 3 },
+    { type: 'relay.due' },
+    { type: 'watch.due' },
+  ] as const;
+  const numbers = (outputs: readonly RelayOutput[]) =>
+    outputs.flatMap((output) => {
+      if (output.do !== 'send') return [];
+      const { batch, confirms, asks } = output.message;
+      return [{ to: output.linkId, batch, confirms, asks }];
+    });
+
+  // g[verify report.confirmed]
+  it('gets no more reports: waiting and later reports go to the next neighbour', () => {
+    const handed = run(two, reportsFrom('b', far), handOn);
+    expect(sent(handed.outputs)).toEqual([['a', ['far']]]);
+    const late = run(handed.state, wait, wait, handOn);
+    expect(sent(late.outputs)).toEqual([['b', ['far']]]);
+    expect(sent(run(late.state, reportsFrom('b', other), handOn).outputs)).toEqual([['b', ['other']]]);
+    const answered = run(late.state, numbersFrom('a', { confirms: 1 }), reportsFrom('b', other), handOn);
+    expect(sent(answered.outputs)).toEqual([['a', ['other']]]);
+  });
+
+  // g[verify report.confirmed]
+  it('is distinguished from a neighbour that confirms: reports to that one are not sent again', () => {
+    const handed = run(two, reportsFrom('b', far), handOn, wait, numbersFrom('a', { confirms: 1 }));
+    expect(sent(run(handed.state, wait, wait, handOn).outputs)).toEqual([]);
+  });
+
+  // g[verify report.confirmed]
+  it('may have returned reports: its late confirmation does not remove them from the outbox', () => {
+    const late = run(two, reportsFrom('b', far), handOn, wait, wait, handOn);
+    const back = numbersFrom('b', { repeated: [far], batch: 9 });
+    const { outputs } = run(late.state, back, numbersFrom('a', { confirms: 1 }), handOn);
+    expect(sent(outputs)[0]).toEqual(['a', ['far']]);
+  });
+
+  // g[verify report.confirmed]
+  it('may have no way itself: a node confirms only what it has handed on, also what it knew before', () => {
+    const batch = { ...reportsFrom('c', far), batch: 4 } as RelayEvent;
+    const stuck = run(member, greeted('a', one), greeted('c', far), batch, handOn);
+    expect(numbers(stuck.outputs)).toEqual([]);
+    const again = numbersFrom('c', { repeated: [far], batch: 5 });
+    const found = run(stuck.state, again, leaderFrom('a', 1), handOn);
+    expect(numbers(found.outputs).slice(-2)).toEqual([
+      { to: 'a', batch: 1 },
+      { to: 'c', confirms: 5 },
+    ]);
+  });
+
+  // g[verify report.way-lost]
+  it('leaves the node without a way when it was the last one: every node asks once for the leader’s next report', () => {
+    const lost = run(two, reportsFrom('b', far), handOn, wait, wait, handOn, wait, wait);
+    const question = [
+      { to: 'a', asks: 10 },
+      { to: 'b', asks: 10 },
+    ];
+    expect(numbers(lost.outputs).slice(-2)).toEqual(question);
+    const passed = run(near.state, numbersFrom('a', { asks: 10 }), numbersFrom('b', { asks: 10 }));
+    expect(numbers(passed.outputs)).toEqual([{ to: 'b', asks: 10 }]);
+    // An invented number would keep the node from passing on the next question.
+    expect(numbers(run(near.state, numbersFrom('a', { asks: 99 })).outputs)).toEqual([]);
+    const { outputs } = run(lost.state, leaderFrom('b', 2, 11), handOn);
+    expect(sent(outputs).at(-1)).toEqual(['b', ['far']]);
+  });
+
+  // g[verify report.way-lost]
+  it('is no reason to ask when it is gone and another neighbour has the leader’s report', () => {
+    const handed = run(near.state, reportsFrom('b', far), handOn);
+    const gone = run(handed.state, { type: 'link.gone', linkId: 'a', lostAt: null }, wait);
+    expect(numbers(gone.outputs).filter(({ asks }) => asks !== undefined)).toEqual([]);
+    expect(sent(run(gone.state, handOn).outputs)).toEqual([['b', ['far']]]);
+  });
+
+  // g[verify report.way-lost]
+  it('makes the leader report again, once for each of its reports and at most once a second', () => {
+    const leads = {
+      ...initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) }),
+      rank: 0,
+    };
+    const own: RelayEvent = { type: 'report.made', report: reportOf(leader.fingerprint, 10), now };
+    const begun = run(leads, { type: 'standing.changed', standing }, greeted('a', one), own);
+    const asked = { asks: 10, now: now + 400 };
+    const { state, outputs } = run(begun.state, numbersFrom('a', asked), numbersFrom('a', asked));
+    expect(outputs).toEqual([{ do: 'wait', timer: 'telling', ms: relayTimes.answerRest - 400 }]);
+    const due = run(state, { type: 'telling.due' });
+    expect(due.outputs).toEqual([{ do: 'make-report', isForced: true }]);
+    const next: RelayEvent = { type: 'report.made', report: reportOf(leader.fingerprint, 11), now };
+    const told = run(due.state, next);
+    expect(sent(told.outputs)).toEqual([['a', ['leader']]]);
+    expect(run(told.state, numbersFrom('a', asked)).outputs).toEqual([]);
+  });
+});
+
+// g[verify report.when]
+describe('a node’s own report', () => {
+  const made = (count: number): RelayEvent => ({ type: 'report.made', report: reportOf(own, count), now });
+  const waits = (outputs: readonly RelayOutput[]) =>
+    outputs.flatMap((output) => (output.do === 'wait' && output.timer === 'report' ? [output.ms] : []));
+
+  it('comes a moment after a publish, and is made whether or not anything else changed', () => {
+    const begun = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
+      type: 'standing.changed',
+      standing,
+    });
+    expect(waits(begun.outputs)[0]).toBeLessThan(relayTimes.afterPublish + 10);
+    expect(run(begun.state, { type: 'report.due' }).outputs).toContainEqual({
+      do: 'make-report',
+      isForced: true,
+    });
+  });
+
+  // g[verify report.wave]
+  it('is delayed by rank: nodes near the leader report last, and add their report to those from farther away', () => {
+    const members = Array.from({ length: 200 }, (_, index) => index.toString(16).padStart(64, '0'));
+    const inLargeGrove = { ...standing, members: [...members, ...everybody].sort() };
+    const delayAt = (rank: number, ...before: readonly RelayEvent[]) => {
+      const linked = run(member, greeted('a', one), leaderFrom('a', rank - 1), ...before, {
+        type: 'report.due',
+      });
+      const rested = run(linked.state, made(1), { type: 'report.due' }).state;
+      return waits(run(rested, { type: 'standing.changed', standing: inLargeGrove }).outputs)[0];
+    };
+    const { afterPublish, perRank } = relayTimes;
+    expect([1, 2, 3, 4].map((rank) => delayAt(rank))).toEqual([
+      ...[afterPublish + 2 * perRank, afterPublish + perRank],
+      ...[afterPublish, afterPublish],
+    ]);
+    // A link with the leader may be younger than the leader's last report.
+    expect(delayAt(3, greeted('b', leader.fingerprint))).toBe(delayAt(1));
+  });
+
+  it('comes a second time soon after the start, later than a report from before the start could arrive', () => {
+    const begun = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
+      type: 'standing.changed',
+      standing,
+    });
+    expect(begun.outputs).toContainEqual({ do: 'wait', timer: 'pulse', ms: travelMsMax + 1_000 });
+    const { state } = run(begun.state, { type: 'report.due' }, made(1), { type: 'report.due' });
+    const again = run(state, { type: 'pulse.due' }, { type: 'report.due' });
+    expect(again.outputs).toContainEqual({ do: 'make-report', isForced: true });
+    expect(again.outputs).toContainEqual({ do: 'wait', timer: 'pulse', ms: relayTimes.pulse });
+  });
+
+  it('comes more and more seldom while things change all the time, and soon again after a publish', () => {
+    let { state } = run(member, { type: 'report.due' }, made(1));
+    const rests: (number | undefined)[] = [];
+    for (let count = 2; count < 10; count += 1) {
+      const next = run(state, { type: 'facts.changed' }, { type: 'report.due' }, made(count));
+      rests.push(waits(next.outputs).at(-1));
+      state = next.state;
+    }
+    expect(rests).toEqual([2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000, 60_000]);
+    const published = run(state, { type: 'standing.changed', standing });
+    expect(waits(published.outputs)[0]).toBeLessThan(1_000);
+  });
+});
+
+// g[verify report.lost-links]
+it('a member counts as lost when its last link broke, and not when the link ended in good order', () => {
+  const lostAt = '2026-05-07T12:00:00Z';
+  const { state } = run(member, greeted('a', one), greeted('b', one), greeted('c', other));
+  const broken = run(
+    state,
+    { type: 'link.gone', linkId: 'a', lostAt },
+    { type: 'link.gone', linkId: 'c', lostAt: null },
+  );
+  expect(broken.state.lost).toEqual([]);
+  const lost = run(broken.state, { type: 'link.gone', linkId: 'b', lostAt }).state;
+  expect(lost.lost).toEqual([{ fp: one, since: lostAt }]);
+  expect(run(lost, greeted('d', one)).state.lost).toEqual([]);
+});
+
+// g[verify report.burst]
+it.each(['pause.due', 'burst.due'] as const)(
+  'a burst of publishes holds a report back until %s, also when apps changed meanwhile',
+  (type) => {
+    const resting = run(member, { type: 'report.due' }, { type: 'facts.changed' }).state;
+    const held = run(resting, { type: 'standing.changed', standing }, { type: 'report.due' });
+    const report = { do: 'make-report', isForced: true };
+    expect(held.outputs).not.toContainEqual(report);
+    expect(run(held.state, { type }).outputs).toContainEqual(report);
+  },
+);

@@ -1,0 +1,94 @@
+/** The format and the signature of the reports that members send about themselves. */
+import { expect, it } from 'vitest';
+import {
+  canonicalBytes,
+  fingerprintOfKey,
+  type Json,
+  type Report,
+  type ReportFacts,
+  readReport,
+  reportBytesMax,
+  reportLostMax,
+  reportProblemsMax,
+  reportSignedBytes,
+  signReport,
+  verifyEd25519,
+} from '../../../src/protocol/index.ts';
+import { fingerprints, groveId, leader, stranger } from '../fixtures.ts';
+
+const facts: ReportFacts = {
+  seq: 42,
+  hash: 'ab'.repeat(32),
+  lost: [{ fp: '11'.repeat(32), since: '2026-05-07T11:59:00Z' }],
+  apps: { followed: 3, waiting: 0, failing: 1 },
+  problems: ['app-failing'],
+};
+const about = { groveId, at: '2026-05-07T12:00:00Z', count: 1_778_155_200_000 };
+const report = signReport(facts, about, leader);
+
+function isGenuine(said: Report): boolean {
+  return verifyEd25519(said.signature, reportSignedBytes(said), said.key);
+}
+
+// g[verify report.signed]
+it('a report is signed by its author, and no field of it can be changed', () => {
+  expect(fingerprintOfKey(report.key)).toBe(leader.fingerprint);
+  expect(isGenuine(report)).toBe(true);
+  for (const change of [
+    { seq: 43 },
+    { count: about.count + 1 },
+    { problems: [] },
+    { key: stranger.publicKey },
+  ])
+    expect(isGenuine({ ...report, ...change })).toBe(false);
+});
+
+// g[verify report.form]
+it('fields of a later program are covered by the signature and stay', () => {
+  const { signature: _signature, ...said } = report;
+  const more = { ...said, battery: 80 };
+  const signed = { ...signReport(facts, about, leader), battery: 80 };
+  expect(canonicalBytes(more as unknown as Json)).not.toEqual(canonicalBytes(said as unknown as Json));
+  expect(readReport(signed as unknown as Json)).toEqual(signed);
+  expect(isGenuine(signed)).toBe(false);
+});
+
+// g[verify report.form]
+it('refuses an incomplete or altered report', () => {
+  const spoilt: readonly { readonly [field: string]: Json | undefined }[] = [
+    { seq: -1 },
+    { count: '7' },
+    { hash: 'ab' },
+    { at: 'yesterday' },
+    { grove_id: 'mine' },
+    { key: '00'.repeat(32) },
+    { signature: undefined },
+    { apps: { followed: 1, waiting: 0 } },
+    { problems: ['A message with words'] },
+    { problems: Array.from({ length: reportProblemsMax + 1 }, () => 'full') },
+    { lost: Array.from({ length: reportLostMax + 1 }, () => facts.lost[0] as unknown as Json) },
+    { lost: [{ fp: 'me', since: about.at }] },
+    { note: 'x'.repeat(reportBytesMax) },
+  ];
+  for (const change of spoilt)
+    expect([change, readReport({ ...report, ...change } as unknown as Json)]).toEqual([change, null]);
+  expect([readReport(null), readReport([]), readReport('report')]).toEqual([null, null, null]);
+});
+
+// g[verify report.form]
+it('accepts a report with every optional field', () => {
+  const full = signReport(
+    {
+      ...facts,
+      seq: Number.MAX_SAFE_INTEGER,
+      lost: Array.from({ length: reportLostMax }, (_, index) => {
+        return { fp: fingerprints[index % fingerprints.length] ?? '', since: about.at };
+      }),
+      apps: { followed: 999_999, waiting: 999_999, failing: 999_999 },
+      problems: Array.from({ length: reportProblemsMax }, () => 'a'.repeat(32)),
+    },
+    { ...about, count: Number.MAX_SAFE_INTEGER },
+    leader,
+  );
+  expect(readReport(full as unknown as Json)).toEqual(full);
+});

@@ -1,0 +1,210 @@
+/** Standbys, hand-overs, takeovers and recoveries: what a grove's next payload says of its leaders, and who wins. */
+import { describe, expect, it } from 'vitest';
+import {
+  type Change,
+  compareVersions,
+  createPureSigner,
+  digestPayload,
+  draftPayload,
+  handOverMs,
+  nextRecovery,
+  type Payload,
+  type PureSigner,
+  pinsOf,
+  signRecovery,
+  toJson,
+  verifyTerms,
+  versionOf,
+} from '../../../src/protocol/index.ts';
+import { example, groveId, noon } from '../fixtures.ts';
+
+const [founder, second, third, paper] = ['a1', 'a2', 'a3', 'a4'].map((byte) =>
+  createPureSigner(byte.repeat(32)),
+);
+if (founder === undefined || second === undefined || third === undefined || paper === undefined)
+  throw new Error('four keys');
+
+const start = example({
+  leader_fp: founder.fingerprint,
+  members: [founder, second, third]
+    .map(({ fingerprint }, index) => ({ fp: fingerprint, label: `clinic-${index}` }))
+    .sort((left, right) => (left.fp < right.fp ? -1 : 1)),
+});
+
+function publish(current: Payload, change: Change, signer: PureSigner, now = noon): Payload {
+  const draft = draftPayload(current, change, { now, signer });
+  if (!draft.ok) throw new Error(draft.reason.message);
+  if (draft.value.unchanged) return current;
+  return draft.value.payload;
+}
+
+function refusal(current: Payload, change: Change, signer: PureSigner, now = noon): string {
+  const draft = draftPayload(current, change, { now, signer });
+  return draft.ok ? 'not refused' : draft.reason.message;
+}
+
+const version = (payload: Payload) => versionOf(payload, payload.seq, digestPayload(toJson(payload)).hash);
+const isNewer = (left: Payload, right: Payload) => compareVersions(version(left), version(right)) > 0;
+const isProven = ({ terms }: Payload) =>
+  terms !== undefined && verifyTerms(groveId, terms, pinsOf(founder.fingerprint, named), founder.verify);
+
+const add = (signer: PureSigner): Change => ({ kind: 'standby', add: true, fp: signer.fingerprint });
+const remove = (signer: PureSigner): Change => ({ kind: 'standby', add: false, fp: signer.fingerprint });
+const param: Change = { kind: 'params', set: [{ name: 'greeting', kind: 'text', value: 'hi' }], unset: [] };
+const takeOver: Change = { kind: 'take-over' };
+const recoveryFor = (payload: Payload, signer: PureSigner) => {
+  const number = nextRecovery(payload);
+  const grant = signRecovery({ groveId, recovery: number, leaderFingerprint: signer.fingerprint }, paper);
+  return { number, grant };
+};
+
+const named = publish(start, { kind: 'recovery-key', key: paper.publicKey }, founder);
+const guarded = publish(publish(named, add(second), founder), add(third), founder);
+
+const labelOf = ({ fingerprint }: PureSigner) =>
+  guarded.members.find(({ fp }) => fp === fingerprint)?.label ?? '';
+
+describe('a grove that names no standby', () => {
+  // g[verify terms.optional]
+  it('has payloads with the same seven fields as before', () => {
+    expect(Object.keys(toJson(publish(start, param, founder)))).toEqual(Object.keys(toJson(start)));
+    expect(version(start).line).toBeUndefined();
+  });
+});
+
+describe('a standby', () => {
+  // g[verify terms.take-over]
+  it('a standby begins the next term on its own with a proof, and its payloads win over later ones of the old leader', () => {
+    const taken = publish(guarded, takeOver, second);
+    expect(taken).toMatchObject({
+      leader_fp: second.fingerprint,
+      seq: guarded.seq + 1,
+      params: guarded.params,
+    });
+    expect(isProven(taken)).toBe(true);
+    let old = guarded;
+    for (let more = 0; more < 3; more += 1) old = publish(old, { kind: 'republish' }, founder);
+    expect(isNewer(taken, old)).toBe(true);
+  });
+
+  // g[verify terms.order]
+  it('of two simultaneous takeovers the one with the lower rank wins', () => {
+    expect(isNewer(publish(guarded, takeOver, second), publish(guarded, takeOver, third))).toBe(true);
+  });
+
+  // g[verify terms.withdraw]
+  it('a withdrawn grant invalidates all payloads of that standby and its successors', () => {
+    const withdrawn = publish(guarded, remove(second), founder);
+    const taken = publish(publish(guarded, takeOver, second), takeOver, third);
+    expect(isProven(taken)).toBe(true);
+    expect(isNewer(withdrawn, taken)).toBe(true);
+    expect(refusal(withdrawn, takeOver, second)).toContain('no standby');
+    expect(isNewer(publish(withdrawn, takeOver, third), withdrawn)).toBe(true);
+    // Named again, its earlier takeover is still undone.
+    expect(isNewer(publish(withdrawn, add(second), founder), taken)).toBe(true);
+  });
+
+  // g[verify terms.withdraw]
+  it.each([
+    ['revoked', () => ({ kind: 'revoke' as const, fp: second.fingerprint })],
+    [
+      'replaced by a new machine of its label',
+      () => ({
+        kind: 'invite' as const,
+        member: { fp: 'ab'.repeat(32), label: labelOf(second) },
+        replace: true,
+      }),
+    ],
+  ])('that is %s loses its grant in the same payload', (_how, change) => {
+    const revoked = publish(guarded, change(), founder);
+    expect(revoked.standby?.map(({ leader_fp }) => leader_fp)).toEqual([third.fingerprint]);
+    expect(isNewer(revoked, publish(guarded, takeOver, second))).toBe(true);
+  });
+
+  it('is another member, and one of eight at most', () => {
+    expect(refusal(start, add(founder), founder)).toContain('leader itself');
+    expect(refusal(start, add(paper), founder)).toContain('no member');
+    expect(refusal(start, remove(second), founder)).toContain('no standby');
+    expect(publish(guarded, add(second), founder)).toBe(guarded);
+  });
+});
+
+describe('a leader that hears of a higher number of other terms', () => {
+  // g[verify terms.numbers]
+  it('a leader republishes above a given number, and only once', () => {
+    const above = publish(guarded, { kind: 'republish', above: guarded.seq + 40 }, founder);
+    expect(above.seq).toBe(guarded.seq + 41);
+    expect(publish(above, { kind: 'republish', above: guarded.seq + 40 }, founder)).toBe(above);
+  });
+});
+
+describe('a former leader', () => {
+  // g[verify terms.former-leader]
+  it('a former leader leads again by withdrawing its grant, whichever members led meanwhile', () => {
+    const third_ = publish(publish(guarded, takeOver, second), takeOver, third);
+    const again = publish(third_, takeOver, founder);
+    expect(again).toMatchObject({ leader_fp: founder.fingerprint, seq: third_.seq + 1 });
+    expect(isProven(again)).toBe(true);
+    expect(isNewer(again, third_)).toBe(true);
+  });
+});
+
+describe('a hand-over', () => {
+  const handing = publish(guarded, { kind: 'hand-over', fp: third.fingerprint }, founder);
+
+  // g[verify terms.hand-over]
+  it('a hand-over names the next leader, which takes over at once, and blocks other changes until then', () => {
+    expect(handing).toMatchObject({ now: true, leader_fp: founder.fingerprint });
+    const taken = publish(handing, takeOver, third);
+    expect(isNewer(taken, publish(handing, takeOver, second))).toBe(true);
+    expect(taken.now).toBeUndefined();
+    expect(taken.standby?.map(({ leader_fp }) => leader_fp)).toEqual([second.fingerprint]);
+    expect(refusal(handing, param, founder)).toContain('handed over');
+  });
+
+  // g[verify terms.recovery]
+  it('with the recovery key ends the right of all earlier leaders to come back', () => {
+    const recovery = recoveryFor(guarded, third);
+    const ending = publish(guarded, { kind: 'hand-over', fp: third.fingerprint, recovery }, founder);
+    const taken = publish(ending, takeOver, third);
+    expect(taken.terms).toHaveLength(1);
+    expect(isProven(taken)).toBe(true);
+    expect(isNewer(taken, publish(ending, takeOver, founder, noon + handOverMs))).toBe(true);
+    expect(refusal(taken, takeOver, founder)).toContain('no standby');
+  });
+
+  // g[verify terms.hand-over]
+  it('a hand-over can be withdrawn after a minute', () => {
+    expect(refusal(handing, takeOver, founder, noon + handOverMs - 1)).toContain('taking over');
+    const back = publish(handing, takeOver, founder, noon + handOverMs);
+    expect(back.now).toBeUndefined();
+    expect(isNewer(back, publish(handing, takeOver, third))).toBe(true);
+  });
+});
+
+describe('the recovery key', () => {
+  // g[verify terms.recovery]
+  it('begins the chain anew, and no former leader comes back after it', () => {
+    const recovery = recoveryFor(guarded, third);
+    const recovered = publish(guarded, { kind: 'take-over', recovery }, third);
+    expect(isProven(recovered)).toBe(true);
+    expect(isNewer(recovered, publish(guarded, takeOver, second))).toBe(true);
+    expect(refusal(recovered, takeOver, founder)).toContain('no standby');
+    const again = publish(recovered, { kind: 'take-over', recovery: recoveryFor(recovered, second) }, second);
+    expect(isNewer(again, recovered)).toBe(true);
+    expect(refusal(recovered, { kind: 'take-over', recovery }, third)).toContain('came first');
+  });
+
+  // g[verify terms.recovery-key]
+  it('a recovery key is named once, and ends earlier takeovers by members that do not know it', () => {
+    const early = publish(start, add(second), founder);
+    const late = publish(early, { kind: 'recovery-key', key: paper.publicKey }, founder);
+    expect(isNewer(late, publish(early, takeOver, second))).toBe(true);
+    expect(refusal(named, { kind: 'recovery-key', key: second.publicKey }, founder)).toContain(
+      'never replaced',
+    );
+    const wrong = { number: 0, grant: '00'.repeat(64) };
+    expect(refusal(guarded, { kind: 'take-over', recovery: wrong }, third)).toContain('not the recovery key');
+    expect(refusal(early, { kind: 'take-over', recovery: wrong }, third)).toContain('has no recovery key');
+  });
+});

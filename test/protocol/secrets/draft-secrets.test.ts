@@ -1,0 +1,270 @@
+/** How secrets are sealed for their readers, and what happens to them when members, leaders and values change. */
+import { createHash } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import {
+  carrySecrets,
+  createPureSigner,
+  draftPayload,
+  groveKeyOf,
+  openSecret,
+  type Payload,
+  readersOf,
+  type SecretSealer,
+  secretsOf,
+  toJson,
+  unknownParts,
+  validatePayload,
+} from '../../../src/protocol/index.ts';
+import type { Change } from '../../../src/protocol/types.ts';
+import { example, noon } from '../fixtures.ts';
+
+const signers = ['a1', 'a2', 'a3', 'a4'].map((byte) => createPureSigner(byte.repeat(32)));
+const [leader, member, other, late] = signers as [Signer, Signer, Signer, Signer];
+type Signer = ReturnType<typeof createPureSigner>;
+
+/** A grove led by the first key. */
+const start = example({
+  leader_fp: leader.fingerprint,
+  members: [leader, member, other]
+    .map(({ fingerprint: fp }, index) => ({ fp, label: `node-${index + 1}` }))
+    .sort((left, right) => (left.fp < right.fp ? -1 : 1)),
+});
+
+class Grove {
+  payload: Payload = start;
+  /** Whose keys the leader knows. */
+  known: readonly Signer[] = signers;
+  #draws = 0;
+
+  change(change: Change, secretValue?: string, signer = leader): string {
+    const sealer: SecretSealer = {
+      own: signer,
+      keyOf: (fp) => this.known.find(({ fingerprint }) => fingerprint === fp)?.publicKey ?? null,
+      randomBytes: (length) => {
+        this.#draws += 1;
+        return createHash('sha512').update(String(this.#draws)).digest().subarray(0, length);
+      },
+    };
+    const secret = secretValue === undefined ? {} : { secretValue };
+    const draft = draftPayload(this.payload, change, { now: noon, sealer, signer, ...secret });
+    if (!draft.ok) return draft.reason.message;
+    if (draft.value.unchanged) return 'unchanged';
+    const json = toJson(draft.value.payload);
+    expect(unknownParts(json)).toEqual([]);
+    const { grove_id: groveId, leader_fp: leaderFingerprint } = this.payload;
+    const verdict = validatePayload(json, { groveId, leaderFingerprint, canonicalBytes: 1 });
+    if (!verdict.ok) throw new Error('a draft is valid');
+    this.payload = verdict.value;
+    return 'published';
+  }
+
+  set(name: string, value: string, readers: readonly Signer[] | null = null): string {
+    const named = readers?.map(({ fingerprint }) => fingerprint) ?? null;
+    return this.change({ kind: 'secret', name, secretKind: 'password', for: named }, value);
+  }
+
+  read(name: string, signer: Signer): string {
+    const opened = openSecret(this.payload, name, signer);
+    return opened.ok ? opened.value : `- ${opened.reason}`;
+  }
+
+  sealed(name: string) {
+    return secretsOf(this.payload).find((secret) => secret.name === name);
+  }
+}
+
+describe('a secret for every member', () => {
+  // g[verify secret.open] g[verify secret.entries]
+  it('opens for each member, and for nobody else', () => {
+    const grove = new Grove();
+    expect(grove.set('smtp-password', 'hunter2\n')).toBe('published');
+    expect([leader, member, other].map((signer) => grove.read('smtp-password', signer))).toEqual([
+      'hunter2',
+      'hunter2',
+      'hunter2',
+    ]);
+    expect(grove.read('smtp-password', late)).toContain('has not received yet');
+    expect(JSON.stringify(grove.payload)).not.toContain('hunter2');
+    expect(grove.set('smtp-password', 'hunter2')).toBe('unchanged');
+    expect(grove.set('smtp-password', 'hunter3')).toBe('published');
+    expect(grove.read('smtp-password', member)).toBe('hunter3');
+  });
+
+  // g[verify secret.keys]
+  it('opens for a new member as soon as its key is known, without being sealed again', () => {
+    const grove = new Grove();
+    grove.known = [leader, member];
+    grove.set('smtp-password', 'hunter2');
+    expect(grove.read('smtp-password', other)).toContain('has not received yet');
+    expect(grove.change({ kind: 'share-keys' })).toBe('unchanged');
+    const before = [
+      grove.sealed('smtp-password'),
+      groveKeyOf(grove.payload)?.keys.filter((key) => key !== null),
+    ];
+    grove.known = signers;
+    expect(grove.change({ kind: 'share-keys' })).toBe('published');
+    expect(grove.read('smtp-password', other)).toBe('hunter2');
+    expect(grove.sealed('smtp-password')).toEqual(before[0]);
+    expect(groveKeyOf(grove.payload)?.keys).toEqual(expect.arrayContaining(before[1] as unknown[]));
+    grove.change({ kind: 'invite', member: { fp: late.fingerprint, label: 'late' } });
+    expect(signers.map((signer) => grove.read('smtp-password', signer))).toEqual(Array(4).fill('hunter2'));
+  });
+
+  // g[verify secret.revoked]
+  it('is sealed with a new key when a member is removed, and keeps its value and its number', () => {
+    const grove = new Grove();
+    grove.set('smtp-password', 'hunter2');
+    const [before, keys] = [grove.sealed('smtp-password'), groveKeyOf(grove.payload)];
+    grove.change({ kind: 'revoke', fp: other.fingerprint });
+    expect([leader, member].map((signer) => grove.read('smtp-password', signer))).toEqual([
+      'hunter2',
+      'hunter2',
+    ]);
+    const after = grove.sealed('smtp-password');
+    expect(after).toMatchObject({ seq: before?.seq });
+    expect(after?.value).not.toBe(before?.value);
+    // The removed member still has its old wrapped key. The old key does not decrypt the new value.
+    const kept = { ...grove.payload, members: start.members, secrets: [keys, after] } as Payload;
+    const opened = openSecret(kept, 'smtp-password', other);
+    expect(opened).toMatchObject({ ok: false, reason: expect.stringContaining('does not open') });
+  });
+});
+
+describe('a secret for some members', () => {
+  // g[verify secret.for]
+  it('opens for them and for the leader and the standbys', () => {
+    const grove = new Grove();
+    expect(grove.set('db-token', 'abc', [member])).toBe('published');
+    expect([leader, member].map((signer) => grove.read('db-token', signer))).toEqual(['abc', 'abc']);
+    expect(grove.read('db-token', other)).toContain('for other members');
+    expect(grove.set('db-token', 'abc', [member])).toBe('unchanged');
+    grove.change({ kind: 'standby', add: true, fp: other.fingerprint });
+    expect(grove.read('db-token', other)).toBe('abc');
+    grove.change({ kind: 'revoke', fp: member.fingerprint });
+    expect(grove.sealed('db-token')?.for?.map(({ fp }) => fp)).not.toContain(member.fingerprint);
+    expect(grove.read('db-token', leader)).toBe('abc');
+  });
+
+  // g[verify secret.for]
+  it('is refused for a member whose key is not known, by name', () => {
+    const grove = new Grove();
+    grove.known = [leader];
+    expect(grove.set('db-token', 'abc', [member])).toContain('the key of node-2 is not known yet');
+    expect(grove.payload).toBe(start);
+  });
+});
+
+describe('secrets and params', () => {
+  // g[verify secret.names]
+  it('share their names', () => {
+    const grove = new Grove();
+    const plain: Change = {
+      kind: 'params',
+      set: [{ name: 'greeting', kind: 'text', value: 'x' }],
+      unset: [],
+    };
+    expect(grove.set('greeting', 'hunter2')).toBe('published');
+    expect(grove.payload.params.map(({ name }) => name)).toEqual(['motd']);
+    expect(grove.change(plain)).toContain('greeting is a secret');
+    expect(grove.change({ kind: 'params', set: [], unset: ['greeting'] })).toBe('published');
+    expect(grove.payload.secrets).toEqual([]);
+    expect(grove.change(plain)).toBe('published');
+  });
+
+  // g[verify secret.lines]
+  it('can have several lines, but no control characters', () => {
+    const grove = new Grove();
+    expect(grove.set('key', 'one\r\ntwo\n')).toBe('published');
+    expect(grove.read('key', member)).toBe('one\ntwo\n');
+    expect(grove.set('key', 'one\u0007')).toContain('the value of key has a control character');
+  });
+
+  it('refuse a value that is too long, and a bad name', () => {
+    const grove = new Grove();
+    expect(grove.set('key', 'x'.repeat(70_000))).toContain('more than 65536 bytes');
+    expect(grove.set('-', 'x')).toContain('is not a name');
+  });
+
+  // g[verify secret.entries]
+  it('stay readable after a standby takes over', () => {
+    const grove = new Grove();
+    grove.set('smtp-password', 'hunter2');
+    grove.change({ kind: 'standby', add: true, fp: member.fingerprint });
+    const secrets = grove.payload.secrets;
+    const draft = draftPayload(
+      grove.payload,
+      { kind: 'take-over' },
+      {
+        now: noon,
+        signer: member,
+        sealer: { own: member, keyOf: () => null, randomBytes: () => new Uint8Array(32) },
+      },
+    );
+    expect(draft).toMatchObject({ ok: true, value: { payload: { leader_fp: member.fingerprint, secrets } } });
+  });
+});
+
+it('names the readers of each secret', () => {
+  const grove = new Grove();
+  grove.known = [leader, member];
+  grove.set('smtp-password', 'hunter2');
+  const secret = grove.sealed('smtp-password');
+  const readers = secret === undefined ? [] : readersOf(grove.payload, secret);
+  expect([...readers].sort()).toEqual([leader.fingerprint, member.fingerprint].sort());
+});
+
+describe('secrets of a grove that is founded again', () => {
+  const [newGroveId, sealer] = [
+    '5a1c1a3e-7d53-4f4c-8a35-0c9b5d7f3e21',
+    (known: readonly Signer[], own: Signer): SecretSealer => ({
+      own,
+      keyOf: (fp) => known.find(({ fingerprint }) => fingerprint === fp)?.publicKey ?? null,
+      randomBytes: (length) => new Uint8Array(length).fill(7),
+    }),
+  ];
+  const carry = (grove: Grove, known: readonly Signer[]) => {
+    const { secrets, toSet } = carrySecrets(
+      grove.payload,
+      { groveId: newGroveId, leader_fp: member.fingerprint },
+      sealer(known, member),
+    );
+    const payload: Payload = {
+      ...grove.payload,
+      grove_id: newGroveId,
+      leader_fp: member.fingerprint,
+      secrets,
+    };
+    const read = (name: string) =>
+      [leader, member, other].map((signer) => {
+        const opened = openSecret(payload, name, signer);
+        return opened.ok ? opened.value : null;
+      });
+    return { read, toSet };
+  };
+
+  // g[verify secret.carried]
+  it('open for their readers, but not for the lost leader', () => {
+    const grove = new Grove();
+    grove.set('smtp-password', 'hunter2');
+    grove.set('db-token', 'abc', [member, other]);
+    const { read, toSet } = carry(grove, signers);
+    expect(read('smtp-password')).toEqual([null, 'hunter2', 'hunter2']);
+    expect(read('db-token')).toEqual([null, 'abc', 'abc']);
+    expect(toSet).toEqual([]);
+  });
+
+  // g[verify secret.carried]
+  it('are named when the new leader cannot read them, or does not know the keys of all readers', () => {
+    const grove = new Grove();
+    grove.set('db-token', 'abc', [member, other]);
+    grove.set('root-key', 'xyz', [other]);
+    const { read, toSet } = carry(grove, [member]);
+    expect(read('db-token')).toEqual([null, 'abc', null]);
+    expect(read('root-key')).toEqual([null, null, null]);
+    const both = [member.fingerprint, other.fingerprint].sort();
+    expect(toSet).toEqual([
+      { name: 'db-token', kind: 'password', for: both, isCarried: true },
+      { name: 'root-key', kind: 'password', for: [other.fingerprint], isCarried: false },
+    ]);
+  });
+});
