@@ -10,8 +10,8 @@ import { reportsName } from '../machines/index.ts';
 import type { ToReports } from '../machines/report-events.ts';
 import type { SupervisorEmitted, SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
+import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore, PeerRow, ReportRow } from '../src/ports/index.ts';
-import type { AppAsk } from '../src/protocol/app-types.ts';
 import {
   ByFingerprint,
   formatTimestamp,

@@ -42,7 +42,7 @@ const programs = [
     groups: [
       { name: 'zod', test: /^node_modules\/zod\// },
       { name: 'noble', test: /^node_modules\/@noble\// },
-      { name: 'protocol', test: /^src\/(?:protocol|text|files)\// },
+      { name: 'protocol', test: /^src\/(?:protocol|apps\/rules|text|files)\// },
       { name: 'machines', test: /^machines\// },
       { name: 'actors', test: /^actors\// },
       { name: 'transport', test: /^src\/transport\/(?!quic\/)/ },

@@ -2,7 +2,7 @@
  * Stores operator requests about apps under their ids while events travel between the machines. A request may
  * contain a secret value, and events and machines are visible to everyone who may open the page.
  */
-import type { AppAsk } from '../../src/protocol/app-types.ts';
+import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 
 export interface KeptAsk {

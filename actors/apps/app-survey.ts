@@ -3,12 +3,10 @@
  * change.
  */
 
-import type { AppRow, FileStanding } from '../../src/ports/index.ts';
 import {
   type AppDefinition,
   type AppRender,
   type AppRestart,
-  type DiffLine,
   type HeldApp,
   isStepDue,
   lineDiff,
@@ -18,7 +16,9 @@ import {
   type SharedTarget,
   sharedTargets,
   withValues,
-} from '../../src/protocol/index.ts';
+} from '../../src/apps/rules/index.ts';
+import type { AppRow, FileStanding } from '../../src/ports/index.ts';
+import type { DiffLine } from '../../src/protocol/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { readApp, renderRequest, unitRequest } from './app-values.ts';

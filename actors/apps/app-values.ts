@@ -1,4 +1,13 @@
 /** An app as the rules see it: its row and its values, those of secret params opened. */
+
+import type { AppDefinition, AppRender, HookReason } from '../../src/apps/rules/app-types.ts';
+import {
+  effectiveValues,
+  type HeldApp,
+  type HeldValue,
+  type HookNews,
+  runningUnit,
+} from '../../src/apps/rules/index.ts';
 import type {
   AppFileRow,
   AppRow,
@@ -7,14 +16,6 @@ import type {
   RenderRequest,
   UnitRequest,
 } from '../../src/ports/index.ts';
-import type { AppDefinition, AppRender, HookReason } from '../../src/protocol/app-types.ts';
-import {
-  effectiveValues,
-  type HeldApp,
-  type HeldValue,
-  type HookNews,
-  runningUnit,
-} from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 

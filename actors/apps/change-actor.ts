@@ -6,18 +6,17 @@
 import { fromCallback } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { AppRow, NewOperation } from '../../src/ports/index.ts';
-import type { AppAsk } from '../../src/protocol/app-types.ts';
+import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
   type AppRequestChange,
-  assert,
-  formatTimestamp,
   type HeldApp,
   mappingsMax,
   missingValues,
   planChange,
-} from '../../src/protocol/index.ts';
+} from '../../src/apps/rules/index.ts';
+import type { AppRow, NewOperation } from '../../src/ports/index.ts';
+import { assert, formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';

@@ -4,9 +4,9 @@
  * the node's processor to other work.
  */
 import { appDelays } from '../../machines/index.ts';
+import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
+import { type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
 import type { AppFileRow, AppRow, FileStanding } from '../../src/ports/index.ts';
-import type { AppDefinition } from '../../src/protocol/app-types.ts';
-import { type HeldApp, runningUnit, sharedTargets } from '../../src/protocol/index.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { readApp, renderRequest, runningRow, unitRequest } from './app-values.ts';

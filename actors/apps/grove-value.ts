@@ -1,6 +1,7 @@
 /** Opens the value of a secret grove param for the apps that follow it. It stays between this step and the app's own store. */
+
+import type { GroveValue, WaitingValue } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
-import type { GroveValue, WaitingValue } from '../../src/protocol/index.ts';
 import {
   isKeyAwaited,
   isParamKind,

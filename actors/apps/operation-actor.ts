@@ -10,11 +10,8 @@ import type {
   RunInput,
 } from '../../machines/apps/app-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { AppFileRow, AppRow, HookEnd, OperationRow, UnitStanding } from '../../src/ports/index.ts';
-import type { AppCommand, AppRender, HookReason } from '../../src/protocol/app-types.ts';
+import type { AppCommand, AppRender, HookReason } from '../../src/apps/rules/app-types.ts';
 import {
-  assert,
-  formatTimestamp,
   type HeldApp,
   type HookNews,
   hookEnvironment,
@@ -22,8 +19,9 @@ import {
   isStepDue,
   type OperationStep,
   operationSteps,
-  printable,
-} from '../../src/protocol/index.ts';
+} from '../../src/apps/rules/index.ts';
+import type { AppFileRow, AppRow, HookEnd, OperationRow, UnitStanding } from '../../src/ports/index.ts';
+import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
 import type { NodeResources, OperationOutcome } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { lostSecret, newsOf, readApp, renderRequest, runningRow, unitRequest } from './app-values.ts';

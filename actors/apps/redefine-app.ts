@@ -3,7 +3,6 @@
  * have to take a value.
  */
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/index.ts';
 import {
   type AppDefinition,
   changeDefinition,
@@ -11,7 +10,8 @@ import {
   type HeldApp,
   mappingsMax,
   sharedTargets,
-} from '../../src/protocol/index.ts';
+} from '../../src/apps/rules/index.ts';
+import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
 import { readApp } from './app-values.ts';

@@ -13,9 +13,10 @@ import type {
 } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays } from '../../machines/index.ts';
+import type { AppAsk } from '../../src/apps/rules/app-types.ts';
+import { appsMax } from '../../src/apps/rules/index.ts';
 import type { AppRow, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
-import type { AppAsk } from '../../src/protocol/app-types.ts';
-import { appsMax, formatTimestamp, printable } from '../../src/protocol/index.ts';
+import { formatTimestamp, printable } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';

@@ -1,6 +1,7 @@
 /** The schemas of the fields in an app's definition, with error texts that follow the field's name. */
 import * as z from 'zod';
-import type { AppRestartAction, AppSignalName } from '../protocol/app-types.ts';
+import { isName, isWellFormed, nameRule, paramKinds } from '../protocol/index.ts';
+import type { AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   commandBytesMax,
   commandWordsMax,
@@ -8,15 +9,11 @@ import {
   hookTimeoutMsDefault,
   hookTimeoutMsMax,
   hookTimeoutMsMin,
-  isName,
-  isWellFormed,
-  nameRule,
-  paramKinds,
   pathBytesMax,
   processNameBytesMax,
   templateBytesMax,
   unitCharactersMax,
-} from '../protocol/index.ts';
+} from './rules/index.ts';
 
 const signals = [
   'SIGHUP',

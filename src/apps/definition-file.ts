@@ -1,10 +1,10 @@
 /** The file of `apps create --from`: YAML or JSON, and for every mistake the line and the field it is in. */
 import type * as z from 'zod';
-import type { AppDefinition } from '../protocol/app-types.ts';
-import { definitionFileBytesMax } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { type FileProblem, YamlFile, YamlValues } from '../text/yaml/index.ts';
 import { appDefinitionSchema } from './definition-schema.ts';
+import type { AppDefinition } from './rules/app-types.ts';
+import { definitionFileBytesMax } from './rules/index.ts';
 
 export type DefinitionFile =
   /** `warnings`: values that the author may have meant differently. */

@@ -1,16 +1,6 @@
 /** The schema of an app's definition, for `/apps/create` and definition files, and the function that writes one. */
 import * as z from 'zod';
-import type { AppDefinition, AppParam } from '../protocol/app-types.ts';
-import {
-  appParamsMax,
-  definitionBytesMax,
-  isSecretKind,
-  type Json,
-  paramValueProblem,
-  paramVariable,
-  plainValue,
-  rendersMax,
-} from '../protocol/index.ts';
+import { isSecretKind, type Json, paramValueProblem, plainValue } from '../protocol/index.ts';
 import { withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
@@ -26,6 +16,8 @@ import {
   signalField,
   text,
 } from './definition-fields.ts';
+import type { AppDefinition, AppParam } from './rules/app-types.ts';
+import { appParamsMax, definitionBytesMax, paramVariable, rendersMax } from './rules/index.ts';
 import { templateProblem } from './template.ts';
 
 /** Fields that `apps show` adds to a definition. They are ignored, so that its output can be applied again. */

@@ -5,10 +5,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import type { Clock, HookEnd, HookHandler, HookRun } from '../ports/index.ts';
-import { hookDrainMs, hookKillGraceMs, hookOutputBytesMax } from '../protocol/index.ts';
 import { openInputFile } from './hook-input-file.ts';
 import { HookOutput } from './hook-output.ts';
 import { killMarked, signalQuietly } from './leftover-processes.ts';
+import { hookDrainMs, hookKillGraceMs, hookOutputBytesMax } from './rules/index.ts';
 import { startFailure } from './start-failure.ts';
 
 /**

@@ -4,11 +4,11 @@ import { open, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { ActionOutcome, FileStanding, RenderRequest, RenderResult } from '../ports/index.ts';
-import { renderedBytesMax, templateFileBytesMax } from '../protocol/index.ts';
 import { decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readHeld, replaceFile, sealOf } from './replace-file.ts';
+import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { renderTemplate } from './template.ts';
 
 const modeOfNewSecret = 0o600;

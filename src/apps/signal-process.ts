@@ -3,9 +3,9 @@ import { constants } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { isCode } from '../files/index.ts';
 import type { ActionOutcome } from '../ports/index.ts';
-import type { AppSignal } from '../protocol/app-types.ts';
-import { pidFileBytesMax } from '../protocol/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
+import type { AppSignal } from './rules/app-types.ts';
+import { pidFileBytesMax } from './rules/index.ts';
 
 // i[impl app.signal]
 export async function signalProcess({

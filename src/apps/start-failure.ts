@@ -1,12 +1,8 @@
 /** Explains to operators why a command could not start. */
 import { existsSync, statSync } from 'node:fs';
 import type { HookRun, HookStartFailure } from '../ports/index.ts';
-import {
-  hookRunIdPattern,
-  hookStartBytesMax,
-  hookStartStringBytesMax,
-  printable,
-} from '../protocol/index.ts';
+import { printable } from '../protocol/index.ts';
+import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from './rules/index.ts';
 
 const shownCharactersMax = 256;
 

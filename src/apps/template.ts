@@ -6,9 +6,10 @@
  * `{{^name}}…{{/name}}` (there is none) `{{! comment }}` `{{=<% %>=}}` (other delimiters, for files full of braces)
  */
 import Mustache from 'mustache';
-import type { AppValues } from '../protocol/app-types.ts';
-import { printable, renderedBytesMax, templateDepthMax } from '../protocol/index.ts';
+import { printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
+import type { AppValues } from './rules/app-types.ts';
+import { renderedBytesMax, templateDepthMax } from './rules/index.ts';
 import { type Helper, helperNames, helpers, plain } from './template-helpers.ts';
 
 export interface TemplateProblem {

@@ -1,7 +1,8 @@
 /** Finds words in a command that only a shell would expand: without one, `$NEW_VALUE` and `~/file` stay as they are written. */
 import { basename } from 'node:path';
-import type { AppCommand, AppDefinition } from '../protocol/app-types.ts';
-import { paramVariable, printable } from '../protocol/index.ts';
+import { printable } from '../protocol/index.ts';
+import type { AppCommand, AppDefinition } from './rules/app-types.ts';
+import { paramVariable } from './rules/index.ts';
 
 /** What a command finds in its environment, beside one variable for each param. */
 const variables = [

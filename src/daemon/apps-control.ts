@@ -3,6 +3,7 @@
 import { nanoid } from 'nanoid';
 import type { GroveSystem, SettledRequest } from '../../actors/index.ts';
 import { type KeptFiles, markOf } from '../apps/index.ts';
+import type { AppAsk } from '../apps/rules/app-types.ts';
 import type {
   AppParamView,
   AppState,
@@ -14,7 +15,6 @@ import type {
   OperationView,
 } from '../operator/index.ts';
 import type { AppRow, Clock, FilesState, GroveStore, MappingRow, OperationRow } from '../ports/index.ts';
-import type { AppAsk } from '../protocol/app-types.ts';
 import { formatTimestamp } from '../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 

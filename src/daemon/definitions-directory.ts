@@ -6,9 +6,10 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDefinitionFile } from '../apps/index.ts';
+import { definitionFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
-import { definitionFileBytesMax, printable } from '../protocol/index.ts';
+import { printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';

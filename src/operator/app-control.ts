@@ -1,5 +1,5 @@
 /** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
-import type { AppAsk, AppDefinition } from '../protocol/app-types.ts';
+import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import type { Json, ParamKind, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 
 /** `retrying`: the last operation failed and will be retried. `held`: retries are paused until an operator asks. */

@@ -6,7 +6,7 @@
  * registered it, and never after the returned cancel function, which is idempotent. A cancelled action may still
  * finish, completely or not at all.
  */
-import type { AppRender, AppRestart, AppSignal, AppValues } from '../protocol/app-types.ts';
+import type { AppRender, AppRestart, AppSignal, AppValues } from '../apps/rules/app-types.ts';
 import type { AppFileRow } from './app-store.ts';
 import type { HookEnd } from './hook-runner.ts';
 

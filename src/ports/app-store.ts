@@ -3,8 +3,8 @@
  * and a call that throws a `StoreError` changed nothing. Secret values are encrypted by the caller, and the store
  * cannot tell them from others.
  */
-import type { AppDefinition, OwedReason } from '../protocol/app-types.ts';
-import type { AppPlan } from '../protocol/index.ts';
+import type { AppDefinition, OwedReason } from '../apps/rules/app-types.ts';
+import type { AppPlan } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
 
 export interface AppRow {

@@ -1,4 +1,7 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
+
+import type { AppDefinition, OwedReason } from '../apps/rules/app-types.ts';
+import { appsMax } from '../apps/rules/index.ts';
 import type {
   AppChange,
   AppFileRow,
@@ -8,8 +11,7 @@ import type {
   FilesState,
   NewAppRow,
 } from '../ports/app-store.ts';
-import type { AppDefinition, OwedReason } from '../protocol/app-types.ts';
-import { appsMax, assert } from '../protocol/index.ts';
+import { assert } from '../protocol/index.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';

@@ -1,4 +1,6 @@
 /** `grove_param_mappings` and the row beside each: which app param follows which grove param, and how far it has come. */
+
+import { mappingsMax } from '../apps/rules/index.ts';
 import type {
   AppChange,
   AppRedefinition,
@@ -7,7 +9,7 @@ import type {
   PendingMapping,
   PendingNotice,
 } from '../ports/app-store.ts';
-import { assert, mappingsMax } from '../protocol/index.ts';
+import { assert } from '../protocol/index.ts';
 import type { Param, ParamKind } from '../protocol/types.ts';
 import type { Connections, Writer } from './database.ts';
 import { bytesToUuid } from './encoding.ts';

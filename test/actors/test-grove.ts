@@ -5,6 +5,7 @@ import { fdatasyncSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createGroveSystem, type GroveSystem, type SettledRequest } from '../../actors/index.ts';
+import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { findAdvice } from '../../src/daemon/advice.ts';
 import { findProblems } from '../../src/daemon/problems.ts';
 import { rolloutOf } from '../../src/daemon/rollout.ts';
@@ -18,7 +19,6 @@ import type {
   Signer,
   StoredEvent,
 } from '../../src/ports/index.ts';
-import type { AppAsk } from '../../src/protocol/app-types.ts';
 import { fingerprintOfKey } from '../../src/protocol/index.ts';
 import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';

@@ -17,9 +17,9 @@ import {
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
+import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { ActionOutcome, AppActions, RenderRequest, RenderResult } from '../../src/ports/index.ts';
-import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/protocol/index.ts';
 import { temporaryDirectory } from './fixture.ts';
 
 const isRoot = process.getuid?.() === 0;

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import { appDefinitionSchema, definitionToJson, parseDefinitionFile } from '../../src/apps/index.ts';
-import { type AppDefinition, definitionFileBytesMax, paramKinds } from '../../src/protocol/index.ts';
+import { type AppDefinition, definitionFileBytesMax } from '../../src/apps/rules/index.ts';
+import { paramKinds } from '../../src/protocol/index.ts';
 
 const nginx = `# The web server of a clinic.
 app: web

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
-import { effectiveValues } from '../../src/protocol/index.ts';
+import { effectiveValues } from '../../src/apps/rules/index.ts';
 
 const page = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
 const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text = '']) => text);

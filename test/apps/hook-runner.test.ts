@@ -3,8 +3,6 @@ import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createHookRunner } from '../../src/apps/index.ts';
-import { systemClock } from '../../src/daemon/system-ports.ts';
-import type { Clock, HookEnd, HookRun, HookRunner } from '../../src/ports/index.ts';
 import {
   appParamsMax,
   commandBytesMax,
@@ -12,7 +10,9 @@ import {
   hookKillGraceMs,
   hookOutputBytesMax,
   hookVariableBytesMax,
-} from '../../src/protocol/index.ts';
+} from '../../src/apps/rules/index.ts';
+import { systemClock } from '../../src/daemon/system-ports.ts';
+import type { Clock, HookEnd, HookRun, HookRunner } from '../../src/ports/index.ts';
 import { type Heard, hookRun, listen } from '../contract/hook-runner-contract.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { fasterClock, temporaryDirectory } from './fixture.ts';

@@ -1,5 +1,6 @@
 /** A fake for the apps of a node: it records requests and returns a preset answer. */
 
+import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import type {
   AppDifferenceView,
   AppPreviewView,
@@ -9,7 +10,6 @@ import type {
   MappingView,
   OverwrittenView,
 } from '../../src/operator/app-control.ts';
-import type { AppAsk, AppDefinition } from '../../src/protocol/app-types.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 
 type Outcome = Verdict<{ readonly [key: string]: Json }, Refusal>;

@@ -25,6 +25,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
+  'src/apps/rules/': [],
   'src/apps/': ['timers'],
   'src/simulation/program/': ['clock', 'timers', 'environment', 'console'],
   'src/inspector/web/': ['clock', 'timers', 'console'],
@@ -35,7 +36,7 @@ export function checkGlobals(tree: Tree): readonly Finding[] {
     .filter(([path]) => /^(src|machines|actors)\//.test(path))
     .flatMap(([path, text]) => {
       const findings: Finding[] = [];
-      const owned = Object.entries(owners).flatMap(([prefix, list]) => (path.startsWith(prefix) ? list : []));
+      const owned = Object.entries(owners).find(([prefix]) => path.startsWith(prefix))?.[1] ?? [];
       walk(parse(path, text), (node, parent, property) => {
         const name = bannedName(node, parent, property);
         const kind = name === null ? undefined : kinds[name];

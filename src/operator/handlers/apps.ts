@@ -7,7 +7,7 @@ import {
   parseDefinitionFile,
   unreadVariables,
 } from '../../apps/index.ts';
-import type { AppAsk, AppDefinition } from '../../protocol/app-types.ts';
+import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';

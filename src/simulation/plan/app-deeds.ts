@@ -1,5 +1,5 @@
 /** Applies the actions of a plan that concern apps: operator requests, and the behaviour of commands. */
-import type { AppAsk, AppDefinition } from '../../protocol/app-types.ts';
+import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import type { HookManner } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { AppDeed } from './action.ts';

@@ -2,6 +2,8 @@
  * Runs the apps' commands, file writes and signals of a simulated node without processes or files. It records each
  * one and answers after the time and with the result that a test sets.
  */
+
+import type { AppSignal } from '../../apps/rules/app-types.ts';
 import type {
   ActionOutcome,
   AppActions,
@@ -19,7 +21,6 @@ import type {
   UnitRequest,
   UnitStanding,
 } from '../../ports/index.ts';
-import type { AppSignal } from '../../protocol/app-types.ts';
 import type { Verdict } from '../../protocol/types.ts';
 import { type ParamValues, Programs } from './programs.ts';
 

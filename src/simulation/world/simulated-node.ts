@@ -13,8 +13,8 @@ import {
   type SettledRequest,
 } from '../../../actors/index.ts';
 import type { GroveEvent } from '../../../machines/grove-events.ts';
+import type { AppAsk } from '../../apps/rules/app-types.ts';
 import type { Signer } from '../../ports/index.ts';
-import type { AppAsk } from '../../protocol/app-types.ts';
 import type { Change, Version } from '../../protocol/types.ts';
 import { type NodeStore, openStore } from '../../store/index.ts';
 import type { Due } from './due-heap.ts';

@@ -1,6 +1,6 @@
 /** Apps for tests of whole nodes. */
 import { expect } from 'vitest';
-import type { AppDefinition, AppParam } from '../../../src/protocol/app-types.ts';
+import type { AppDefinition, AppParam } from '../../../src/apps/rules/app-types.ts';
 import type { TestNode } from '../test-grove.ts';
 
 export function paramOf(name: string, change: Partial<AppParam> = {}): AppParam {

@@ -4,7 +4,7 @@
  * known to the page.
  */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { lineDiff } from '../../../protocol/index.ts';
+import { lineDiff } from '../../../apps/rules/index.ts';
 import { secretIn, withoutByteOrderMark } from '../../../text/index.ts';
 import { Icon } from './icon.tsx';
 import { ScrollBox } from './scroll-box.tsx';

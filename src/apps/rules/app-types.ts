@@ -2,7 +2,7 @@
  * The definition of a local app, in the form that `/apps/create` accepts, the store keeps and `apps show --json`
  * prints. Every field is present, because optional fields have been filled with their defaults.
  */
-import type { ParamKind } from './types.ts';
+import type { ParamKind } from '../../protocol/types.ts';
 
 export interface AppParam {
   /** As names of grove params; unique within the app, also as `PARAM_<NAME>` (upper case, `-` as `_`). */

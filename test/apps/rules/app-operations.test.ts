@@ -7,7 +7,7 @@ import {
   hookInput,
   isStepDue,
   operationSteps,
-} from '../../src/protocol/index.ts';
+} from '../../../src/apps/rules/index.ts';
 
 const command = (program: string) => ({ command: [program], timeout_ms: 1_000, working_directory: null });
 const file = (target: string) => ({ template: '', template_file: null, target, mode: null });

@@ -2,11 +2,11 @@
  * Plans a change of an app, made by an operator or caused by a new grove value: which values are set, whether a
  * command has to run, and which mapped params cannot take their value.
  */
+
+import { isParamKind, isSecretKind, paramValueProblem, plainValue } from '../../protocol/index.ts';
+import type { ErrorCode, Json, Param, Refusal, Verdict } from '../../protocol/types.ts';
 import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
-import { isParamKind, isSecretKind } from './payload/names.ts';
-import { paramValueProblem, plainValue } from './payload/param-values.ts';
-import type { ErrorCode, Json, Param, Refusal, Verdict } from './types.ts';
 
 /** A param's value, the generation that set it, and the value that the last successful `on_change` received. */
 export interface HeldValue {

@@ -1,6 +1,6 @@
 /** How a change affects an app: which values it sets, what has to run, and which values do not fit. */
 import { describe, expect, it } from 'vitest';
-import type { AppDefinition, AppParam } from '../../src/protocol/app-types.ts';
+import type { AppDefinition, AppParam } from '../../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
   type AppRequestChange,
@@ -9,8 +9,8 @@ import {
   type HeldValue,
   planChange,
   type WaitingValue,
-} from '../../src/protocol/index.ts';
-import type { Param } from '../../src/protocol/types.ts';
+} from '../../../src/apps/rules/index.ts';
+import type { Param } from '../../../src/protocol/types.ts';
 
 const param = (name: string, change: Partial<AppParam> = {}): AppParam => {
   return {

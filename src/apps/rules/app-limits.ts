@@ -1,6 +1,5 @@
 /** Every bound of apps in one place, with the relations between them. Bytes are UTF-8 bytes. */
-import { assert } from './assert.ts';
-import { nameCharactersMax, paramValueBytesMax } from './limits.ts';
+import { assert, nameCharactersMax, paramValueBytesMax } from '../../protocol/index.ts';
 
 // A node.
 export const appsMax = 1_024;

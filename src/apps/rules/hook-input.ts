@@ -2,9 +2,10 @@
  * Builds the input of an app's command: environment variables for short values, and all values as JSON on standard
  * input.
  */
+
+import { utf8Length } from '../../protocol/index.ts';
 import { hookVariableBytesMax } from './app-limits.ts';
 import type { AppValues, HookReason, ParamChange } from './app-types.ts';
-import { utf8Length } from './encoding/bytes.ts';
 
 export interface HookNews {
   readonly app: string;

@@ -1,8 +1,9 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
+
+import { paramValueProblem } from '../../protocol/index.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import type { AppDefinition, OwedReason } from './app-types.ts';
-import { paramValueProblem } from './payload/param-values.ts';
-import type { Refusal, Verdict } from './types.ts';
 
 export interface DefinitionChange {
   /** The fields of the definition that differ, by their names in a file. */

@@ -1,0 +1,10 @@
+/** The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation. */
+
+export * from './app-limits.ts';
+export * from './app-plan.ts';
+export type * from './app-types.ts';
+export * from './definition-change.ts';
+export * from './hook-input.ts';
+export * from './line-diff.ts';
+export * from './operation-steps.ts';
+export * from './shared-targets.ts';
