@@ -37,7 +37,7 @@ const programs = [
     ],
   },
   {
-    entries: ['src/daemon/run-daemon', 'src/daemon/node'],
+    entries: ['src/daemon/program/run-daemon', 'src/daemon/node'],
     shared: ['xstate'],
     groups: [
       { name: 'zod', test: /^node_modules\/zod\// },
@@ -49,7 +49,7 @@ const programs = [
       { name: 'store', test: /^src\/store\// },
       { name: 'operator', test: /^src\/operator\// },
       { name: 'node', test: /^src\/daemon\/node\.ts$/ },
-      { name: 'daemon', test: /^src\/daemon\/run-daemon\.ts$/ },
+      { name: 'daemon', test: /^src\/daemon\/program\/run-daemon\.ts$/ },
     ],
   },
   // These find other files beside themselves, so they stay whole.

@@ -3,6 +3,7 @@
  * change.
  */
 
+import type { DiffLine } from '../../src/apps/rules/index.ts';
 import {
   type AppDefinition,
   type AppRender,
@@ -18,7 +19,6 @@ import {
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, FileStanding } from '../../src/ports/index.ts';
-import type { DiffLine } from '../../src/protocol/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { readApp, renderRequest, unitRequest } from './app-values.ts';

@@ -15,7 +15,7 @@
  *   onApplied(handler)  handler(marker, atNs): the node holds the document with that number since `atNs`
  *   stop()
  */
-import { helperThreadFlag } from '../../dist/src/daemon/heap.js';
+import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
 
 const names = ['gossipsub', 'grove', 'iroh-docs', 'iroh-gossip'];
 

@@ -1,6 +1,7 @@
 /** How a param changed, in lines for a person: all of a short value, the changed lines of a long one. */
+
+import type { DiffLine } from '../apps/rules/index.ts';
 import { lineDiff } from '../apps/rules/index.ts';
-import type { DiffLine } from '../protocol/index.ts';
 import { count, safe } from './output.ts';
 
 /** Values up to this length stand on one line, old and new. */

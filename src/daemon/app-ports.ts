@@ -3,8 +3,8 @@
 import { resolve } from 'node:path';
 import type { GrovePorts } from '../../actors/index.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../apps/index.ts';
-import { beFirstProcess } from './first-process.ts';
 import type { NodeLog } from './log.ts';
+import { beFirstProcess } from './program/first-process.ts';
 import { systemClock } from './system-ports.ts';
 
 /** Names the data directory for `seedling-ctl` when a command of an app runs it. */

@@ -1,6 +1,6 @@
 /** The node's log: JSON lines on stderr, readable text on a terminal. */
 import { type Logger, pino } from 'pino';
-import { logOutput, logStream } from './log-output.ts';
+import { logOutput, logStream } from './program/log-output.ts';
 
 export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];

@@ -34,15 +34,15 @@ import {
 } from '../transport/index.ts';
 import { writeAddressFile } from './address-file.ts';
 import { type AppPorts, createAppPorts } from './app-ports.ts';
-import { debugState } from './debug-state.ts';
+import { debugState } from './control/debug-state.ts';
+import { createNodeControl } from './control/node-control.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { enrolNode } from './enrol-node.ts';
-import { ipv4Problems } from './ipv4-problem.ts';
-import { leaderClockAhead } from './leader-clock.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
-import { networkDiskProblems } from './network-disk.ts';
-import { createNodeControl } from './node-control.ts';
 import { type InspectorInstruments, type InspectorSettings, loadInspector } from './node-inspector.ts';
+import { ipv4Problems } from './problems/ipv4-problem.ts';
+import { leaderClockAhead } from './problems/leader-clock.ts';
+import { networkDiskProblems } from './problems/network-disk.ts';
 import { shareKeys } from './share-keys.ts';
 import { afterAnswers, systemClock, systemHost, systemRandom } from './system-ports.ts';
 

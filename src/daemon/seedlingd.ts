@@ -8,10 +8,10 @@
  * ignore, so the shell tries SIGHUP first, tells the outcome in the environment, and becomes Node. The option is `helperThreadFlag`
  * of `heap.ts`.
  */
-import { keepHeapSmall } from './heap.ts';
-import { hearStops } from './stop-signals.ts';
+import { keepHeapSmall } from './program/heap.ts';
+import { hearStops } from './program/stop-signals.ts';
 
 const stops = hearStops();
 keepHeapSmall();
-const { runDaemon } = await import('./run-daemon.ts');
+const { runDaemon } = await import('./program/run-daemon.ts');
 await runDaemon(stops);

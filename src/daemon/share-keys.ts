@@ -5,14 +5,14 @@
 import { nanoid } from 'nanoid';
 import { fingerprintOfKey, groveKeyOf } from '../protocol/index.ts';
 import type { Payload, RequestActor } from '../protocol/types.ts';
-import { currentPayload } from './grove-view.ts';
-import type { NodeControlParts } from './node-parts.ts';
+import type { ControlSources } from './control/control-sources.ts';
+import { currentPayload } from './control/grove-view.ts';
 
 const lookMs = 5_000;
 const nobody: ReadonlySet<string> = new Set();
 
 // g[impl secret.shared-later]
-export function shareKeys(parts: Pick<NodeControlParts, 'system' | 'store' | 'clock' | 'ownFingerprint'>): {
+export function shareKeys(parts: Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>): {
   close(): void;
 } {
   const { system, clock, ownFingerprint: id } = parts;

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createGroveSystem, type GroveSystem, type SettledRequest } from '../../actors/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
-import { findAdvice } from '../../src/daemon/advice.ts';
-import { findProblems } from '../../src/daemon/problems.ts';
-import { rolloutOf } from '../../src/daemon/rollout.ts';
+import { rolloutOf } from '../../src/daemon/control/rollout.ts';
+import { findAdvice } from '../../src/daemon/problems/advice.ts';
+import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { helperThreadFlag } from '../../src/daemon/heap.ts';
+import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import { createPlace, type Place } from './support.ts';
 
 /** Drops the first argument, which is Node: then the shell line at the top of the program starts it. */

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { readContainerfile } from '../../scripts/containerfile.mjs';
 import { describeCtl } from '../../src/cli/index.ts';
-import { readConfiguration } from '../../src/daemon/configuration.ts';
+import { readConfiguration } from '../../src/daemon/program/configuration.ts';
 
 const file = fileURLToPath(new URL('../../packaging/Containerfile', import.meta.url));
 const container = readContainerfile(readFileSync(file, 'utf8'));

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 describe('docs/machines.md', () => {
   it('is what `npm run docs` draws', async () => {
-    const drawn = await drawMachines(root, (file) => import(`../../machines/${file}.ts`));
+    const drawn = await drawMachines(root, (file) => import(`${root}machines/${file}.ts`));
     expect(readFileSync(new URL('../../docs/machines.md', import.meta.url), 'utf8')).toBe(drawn);
   });
 });

@@ -7,7 +7,7 @@ import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { exitCodes, runCtl } from '../../src/cli/index.ts';
-import { readConfiguration } from '../../src/daemon/configuration.ts';
+import { readConfiguration } from '../../src/daemon/program/configuration.ts';
 
 const unit = readFileSync(
   fileURLToPath(new URL('../../packaging/seedlingd.service', import.meta.url)),

@@ -1,6 +1,6 @@
 /** Our node as a node under test: the daemon's own composition and settings of V8, in this process. */
-import { compileAtFirstRun } from '../../../dist/src/daemon/first-runs.js';
-import { keepHeapSmall } from '../../../dist/src/daemon/heap.js';
+import { compileAtFirstRun } from '../../../dist/src/daemon/program/first-runs.js';
+import { keepHeapSmall } from '../../../dist/src/daemon/program/heap.js';
 import { nowNs } from '../../lib/time.mjs';
 import { createDocument, markerOf } from '../node-under-test.mjs';
 

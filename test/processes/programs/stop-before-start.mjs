@@ -1,5 +1,5 @@
 /** Gets the signal `STOP_WITH` when its modules are loaded, and gives signals another action before its event loop turns. */
-import { hearStops } from '../../../dist/src/daemon/stop-signals.js';
+import { hearStops } from '../../../dist/src/daemon/program/stop-signals.js';
 
 const stops = hearStops();
 process.kill(process.pid, process.env['STOP_WITH']);

@@ -1,0 +1,22 @@
+/** The parts of a node that operator requests read from. */
+import type { GroveSystem } from '../../../actors/index.ts';
+import type { KeptFiles } from '../../apps/index.ts';
+import type { Problem } from '../../operator/index.ts';
+import type { Clock, GroveStore } from '../../ports/index.ts';
+
+export interface ControlSources {
+  readonly system: GroveSystem;
+  readonly store: GroveStore;
+  readonly clock: Clock;
+  readonly ownFingerprint: string;
+  /** By the node's wall clock, in milliseconds. */
+  readonly startedMs: number;
+  /** Copies of what people had written into files of apps. */
+  readonly kept?: KeptFiles;
+  /** The node listens on loopback only. */
+  readonly loopbackOnly: boolean;
+  /** The carrier of an open link. Absent where links are simulated. */
+  readonly carrierOf?: (linkId: string) => 'quic' | 'tcp' | null;
+  /** Problems of other parts of the node: its ports, and the files that it writes for other programs. */
+  readonly partProblems?: () => readonly Problem[];
+}

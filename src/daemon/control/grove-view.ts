@@ -1,0 +1,68 @@
+/** Reads the state of the grove from the snapshots of the running actors. */
+import { peerName } from '../../../machines/index.ts';
+import type { GroveState } from '../../operator/index.ts';
+import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
+
+type View = Pick<ControlSources, 'system'>;
+
+export function stateOf({ system }: View): GroveState {
+  const snapshot = system.supervisor.getSnapshot();
+  if (snapshot.matches('revoked') || snapshot.matches('removed')) return 'revoked';
+  if (snapshot.context.degraded !== null) return 'degraded';
+  if (snapshot.matches({ member: { following: 'suspectedRevoked' } })) return 'suspected-revoked';
+  if (snapshot.matches({ member: 'leading' })) return 'leading';
+  if (snapshot.matches({ member: 'following' })) return 'following';
+  if (snapshot.matches('joining')) return 'joining';
+  return snapshot.context.standing === null
+    ? 'outside'
+    : snapshot.context.standing.role === 'leader'
+      ? 'leading'
+      : 'following';
+}
+
+/** Null outside a grove. */
+export function currentPayload({ system }: View): Payload | null {
+  const { standing } = system;
+  const shelved = standing === null ? null : system.shelf.get(standing.version);
+  return shelved === null ? null : shelved.payload;
+}
+
+/** Links that both sides greeted on, by fingerprint. */
+export function connectedPeers({ system }: View) {
+  const { links } = system.supervisor.getSnapshot().context;
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return new Map(greeted.map((link) => [link.fingerprint, link]));
+}
+
+/** The dial loop's address book, by fingerprint. */
+export function knownAddresses({ system }: View) {
+  const dialLoop = system.supervisor.getSnapshot().children['dialLoop']?.getSnapshot();
+  return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context
+    ? dialLoop.context.book
+    : {};
+}
+
+/** What the broadcast tree knows of each link. */
+export function knownLinks({ system }: View) {
+  const tree = system.supervisor.getSnapshot().children['tree']?.getSnapshot();
+  return tree !== undefined && 'context' in tree && 'source' in tree.context ? tree.context : { links: [] };
+}
+
+/** The newest report of each member, and members that this node lost. */
+export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
+  const reports = system.supervisor.getSnapshot().children['reports']?.getSnapshot();
+  return reports !== undefined && 'context' in reports && 'outbox' in reports.context
+    ? reports.context
+    : { known: ByFingerprint.of([]), lost: [] };
+}
+
+/** The protocol version in the peer's last hello. */
+export function spokenOver({ system }: View, linkId: string): number | null {
+  const { children } = system.supervisor.getSnapshot();
+  const peer = children[peerName(linkId)]?.getSnapshot();
+  return peer !== undefined && 'context' in peer && 'hello' in peer.context
+    ? (peer.context.hello?.protocol_version ?? null)
+    : null;
+}

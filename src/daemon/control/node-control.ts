@@ -1,0 +1,255 @@
+/** Implements the operator interface of this node with its store and its running actors. */
+
+import { nanoid } from 'nanoid';
+import type { GroveSystem, SettledRequest } from '../../../actors/index.ts';
+import type {
+  GroveCommand,
+  GroveStatus,
+  NodeControl,
+  ParamStatus,
+  PeerStatus,
+  Problem,
+} from '../../operator/index.ts';
+import {
+  formatTimestamp,
+  invitersOf,
+  linkOf,
+  readersOf,
+  secretsOf,
+  shortFingerprint,
+} from '../../protocol/index.ts';
+import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import { findAdvice } from '../problems/advice.ts';
+import { findProblems } from '../problems/problems.ts';
+import { createAppsControl } from './apps-control.ts';
+import { foundAgain, joinGrove } from './change-groves.ts';
+import type { ControlSources } from './control-sources.ts';
+import {
+  connectedPeers,
+  currentPayload,
+  knownAddresses,
+  knownLinks,
+  spokenOver,
+  stateOf,
+} from './grove-view.ts';
+import { readHistory } from './read-history.ts';
+import { rolloutOf } from './rollout.ts';
+
+const notMember: { readonly ok: false; readonly reason: Refusal } = {
+  ok: false,
+  reason: { code: 'not_found', message: 'this node is in no grove: run `grove init` or `grove join` first' },
+};
+
+export function createNodeControl(parts: ControlSources): NodeControl {
+  const { system, store, clock } = parts;
+  const named = new NamedRequests(system);
+
+  /** Reads of a grove, refused outside one. */
+  function inGrove<Result>(read: (payload: Payload) => Result): Verdict<Result, Refusal> {
+    const payload = currentPayload(parts);
+    return payload === null ? notMember : { ok: true, value: read(payload) };
+  }
+
+  return {
+    apps: createAppsControl(parts),
+    status: () => statusOf(parts),
+    members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
+    params: () => inGrove((payload) => paramsOf(payload, store)),
+    peers: () => inGrove((payload) => peersOf(parts, payload)),
+    rollout: (timeZone) => rolloutOf(parts, timeZone),
+    history: async (options) => {
+      if (currentPayload(parts) === null) return notMember;
+      // The newest event may still wait to be written with others.
+      system.events.flush();
+      return { ok: true, value: await readHistory(parts, options) };
+    },
+    payload: (seq) => {
+      const { standing } = system.supervisor.getSnapshot().context;
+      if (standing === null) return notMember;
+      const stored = store.payloadAt(seq ?? standing.version.seq);
+      if (stored !== null) return { ok: true, value: { ...stored.signed } };
+      return {
+        ok: false,
+        reason: { code: 'not_found', message: `number ${seq} is not kept here: see \`grove history\`` },
+      };
+    },
+    execute: (command, actor) =>
+      command.type === 'withdraw'
+        ? named.withdraw(command.requestId)
+        : named.run('requestId' in command ? command.requestId : undefined, (requestId) =>
+            execute(parts, command, requestId, actor),
+          ),
+    subscribe: (since, deliver) => system.events.subscribe(since, deliver),
+    newestEvent: () => system.events.newest,
+    audit: (limit) => store.audit(limit),
+    record: ({ method, summary, actor }) => {
+      store.appendAudit({ at: formatTimestamp(clock.now()), actor, method, summary });
+    },
+  };
+}
+
+// i[impl grove.withdraw]
+/** Requests under way that their clients gave a name, so that they can be withdrawn. */
+class NamedRequests {
+  readonly #system: GroveSystem;
+  readonly #underWay = new Map<
+    string,
+    { readonly requestId: string; readonly settled: Promise<SettledRequest> }
+  >();
+
+  constructor(system: GroveSystem) {
+    this.#system = system;
+  }
+
+  async run(
+    name: string | undefined,
+    start: (requestId: string) => Promise<SettledRequest>,
+  ): Promise<SettledRequest> {
+    const requestId = nanoid();
+    if (name === undefined) return start(requestId);
+    if (this.#underWay.has(name)) {
+      const message = 'request_id: another request of this name is under way';
+      return { ok: false, reason: { code: 'invalid_request', message, details: { field: 'request_id' } } };
+    }
+    const settled = start(requestId);
+    this.#underWay.set(name, { requestId, settled });
+    const verdict = await settled;
+    this.#underWay.delete(name);
+    return verdict;
+  }
+
+  /** The withdrawn request also gets its own answer: refused, or done if the publish finished first. */
+  async withdraw(name: string): Promise<SettledRequest> {
+    const request = this.#underWay.get(name);
+    if (request === undefined) {
+      return { ok: false, reason: { code: 'not_found', message: 'no request of this name is under way' } };
+    }
+    this.#system.supervisor.send({ type: 'request.withdraw', requestId: request.requestId });
+    const settled = await request.settled;
+    return { ok: true, value: { withdrawn: !settled.ok && settled.reason.details?.withdrawn === true } };
+  }
+}
+
+async function execute(
+  parts: ControlSources,
+  command: Exclude<GroveCommand, { readonly type: 'withdraw' }>,
+  requestId: string,
+  actor: RequestActor,
+): Promise<SettledRequest> {
+  const { system, store, clock } = parts;
+  switch (command.type) {
+    case 'init':
+      return system.request({ type: 'found', requestId, label: command.label, actor });
+    case 'change':
+      return system.request(
+        {
+          type: 'publish',
+          requestId,
+          change: command.change,
+          expectSeq: command.expectSeq ?? null,
+          force: command.force ?? false,
+          actor,
+        },
+        command.secretValue,
+      );
+    case 'join': {
+      const addresses = invitersOf(command.invite)
+        .map(({ address }) => address)
+        .join(', ');
+      return audited('join', `join through ${addresses}`, () => joinGrove(parts, command, actor));
+    }
+    case 'add-address': {
+      const { fingerprint, address } = command;
+      const targets = [{ address, fingerprint }];
+      return audited('add-address', `reach ${shortFingerprint(fingerprint)} at ${address}`, () =>
+        system.request({ type: 'addresses.learn', requestId, actor, targets }),
+      );
+    }
+    case 'found-again':
+      return audited('found-again', 'found a grove with the members and params of the one before', () =>
+        foundAgain(parts, actor),
+      );
+    case 'leave':
+      return audited('leave', 'leave the grove', () =>
+        system.request({ type: 'leave', requestId, actor, force: command.force ?? false }),
+      );
+    case 'accept-jump':
+      return audited('accept-jump', `accept the payload with the number ${command.seq}`, () =>
+        system.request({ type: 'jump.accept', requestId, actor, seq: command.seq }),
+      );
+  }
+
+  /** Adds an audit entry after a successful command. Publishes write theirs in the payload's transaction. */
+  async function audited(
+    method: string,
+    summary: string,
+    run: () => Promise<SettledRequest>,
+  ): Promise<SettledRequest> {
+    const settled = await run();
+    if (settled.ok) store.appendAudit({ at: formatTimestamp(clock.now()), actor, method, summary });
+    return settled;
+  }
+}
+
+// g[impl secret.shown]
+/** Of a secret, who can read it stands in place of the value. */
+function paramsOf(payload: Payload, store: ControlSources['store']): readonly ParamStatus[] {
+  const secrets = new Map(secretsOf(payload).map((secret) => [secret.name, secret]));
+  return store.params().map((row) => {
+    const secret = secrets.get(row.name);
+    if (secret === undefined) return row;
+    const readers = readersOf(payload, secret);
+    return { ...row, value: '', version_seq: secret.seq, readers, for_all: secret.for === undefined };
+  });
+}
+
+function statusOf(parts: ControlSources): GroveStatus {
+  const snapshot = parts.system.supervisor.getSnapshot();
+  const { standing } = snapshot.context;
+  const own_fp = parts.ownFingerprint;
+  const problems: readonly Problem[] = findProblems(parts);
+  const payload = currentPayload(parts);
+  const state = stateOf(parts);
+  if (standing === null || payload === null) return { is_member: false, state, own_fp, problems };
+  return {
+    is_member: true,
+    state,
+    role: standing.role,
+    grove_id: standing.groveId,
+    leader_fp: standing.leaderFingerprint,
+    own_fp,
+    current_seq: standing.version.seq,
+    payload_hash: standing.version.hash,
+    created_at: standing.createdAt,
+    members_count: payload.members.length,
+    params_count: payload.params.length + secretsOf(payload).length,
+    connected_peers: connectedPeers(parts).size,
+    problems,
+    advice: findAdvice(parts),
+  };
+}
+
+function peersOf(parts: ControlSources, payload: Payload): readonly PeerStatus[] {
+  const book = knownAddresses(parts);
+  const spread = knownLinks(parts);
+  const connected = connectedPeers(parts);
+  return payload.members
+    .filter(({ fp }) => fp !== parts.ownFingerprint)
+    .map(({ fp, label }) => {
+      const link = connected.get(fp);
+      const row = book[fp];
+      return {
+        fingerprint: fp,
+        label,
+        connected: link !== undefined,
+        direction: link?.direction ?? null,
+        carrier: link === undefined ? null : (parts.carrierOf?.(link.linkId) ?? null),
+        seq: linkOf(spread, link?.linkId ?? null)?.theirs.seq ?? null,
+        addresses: row?.addresses.map(({ address }: { readonly address: string }) => address) ?? [],
+        last_connected_at: row?.lastConnectedAt ?? null,
+        last_seen_at: row?.lastSeenAt ?? null,
+        last_error: row?.lastError ?? null,
+        protocol_version: link === undefined ? null : spokenOver(parts, link.linkId),
+      };
+    });
+}

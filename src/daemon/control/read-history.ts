@@ -1,0 +1,119 @@
+/**
+ * Reads the published versions with their changes, newest first. It works in pieces, so that the node stays
+ * responsive.
+ */
+import type { HistoryEntry } from '../../operator/index.ts';
+import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
+import { diffPayloads, listChanges, payloadView } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+
+const limitDefault = 20;
+const limitMax = 200;
+/** Reading pauses after this time, so that the event loop can run. One payload of full size takes less. */
+const turnMsMax = 8;
+
+export interface HistoryWanted {
+  readonly limit?: number;
+  /** Exclusive. */
+  readonly beforeSeq?: number;
+}
+
+// i[impl grove.history] i[impl grove.history-pieces]
+export async function readHistory(
+  { store, clock }: { readonly store: GroveStore; readonly clock: Clock },
+  { limit = limitDefault, beforeSeq }: HistoryWanted,
+): Promise<readonly HistoryEntry[]> {
+  const most = Math.min(limit, limitMax);
+  const entries: Omit<HistoryEntry, 'actor'>[] = [];
+  let version = versionBefore(store, beforeSeq);
+  let turnBeganMs = clock.monotonicMs();
+  while (version !== null && entries.length < most) {
+    // Each version is compared with the previous one, which is the next entry of the list.
+    const previous = versionBefore(store, version.version.seq);
+    entries.push(entryOf(version, previous));
+    version = previous;
+    if (clock.monotonicMs() - turnBeganMs < turnMsMax) continue;
+    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), 0));
+    turnBeganMs = clock.monotonicMs();
+  }
+  // One query for all publishers, because each query reads the whole event log.
+  const publishers = store.publishers(entries.at(-1)?.seq ?? 0, entries[0]?.seq ?? 0);
+  const listed = entries.map((entry) => ({ ...entry, actor: publishers.get(entry.seq) ?? null }));
+  return withSetAside(store, listed, beforeSeq);
+}
+
+// g[impl terms.set-aside]
+/** Inserts versions that a new leader's history left out below the version that replaced them. */
+function withSetAside(
+  store: GroveStore,
+  entries: readonly HistoryEntry[],
+  beforeSeq = Number.POSITIVE_INFINITY,
+): readonly HistoryEntry[] {
+  const aside = store.setAside();
+  if (aside.length === 0) return entries;
+  const oldest = entries.at(-1)?.seq ?? 0;
+  const [newest] = entries;
+  const entriesAside = aside.flatMap((version, index): HistoryEntry[] => {
+    const isOnPage = version.untilSeq >= oldest && version.untilSeq < beforeSeq;
+    if (!isOnPage) return [];
+    const next = aside[index + 1];
+    const before = next?.untilSeq === version.untilSeq ? next : versionBefore(store, version.version.seq);
+    return [{ ...entryOf(version, before), actor: null, set_aside_by: version.untilSeq }];
+  });
+  if (newest === undefined) return entriesAside;
+  // The replacing version may have been pruned or never received. Then the next newer stored version is used.
+  const placeOf = ({ set_aside_by = 0 }: HistoryEntry) =>
+    entries.findLast(({ seq }) => seq >= set_aside_by)?.seq ?? newest.seq;
+  return entries.flatMap((entry) => [
+    entry,
+    ...entriesAside.filter((version) => placeOf(version) === entry.seq),
+  ]);
+}
+
+function versionBefore(store: GroveStore, beforeSeq: number | undefined): StoredVersion | null {
+  const [version] = store.history(beforeSeq === undefined ? { limit: 1 } : { limit: 1, beforeSeq });
+  return version ?? null;
+}
+
+function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<HistoryEntry, 'actor'> {
+  const payload = payloadView(stored.signed.payload);
+  const previous = before === null ? null : payloadView(before.signed.payload);
+  // Without the previous payload the changes are unknown, except for the first payload, which starts from nothing.
+  const known = previous !== null || stored.version.seq === 1;
+  return {
+    seq: stored.version.seq,
+    created_at: payload.created_at,
+    received_at: stored.receivedAt,
+    changes: known ? listChanges(diffPayloads(previous, payload)) : [],
+    ...(known ? {} : { is_first_stored: true as const }),
+    ...(previous === null ? {} : successionChanges(previous, payload)),
+  };
+}
+
+type SuccessionChanges = Pick<HistoryEntry, 'leader' | 'standbys' | 'next_leader' | 'names_recovery_key'>;
+
+function successionChanges(previous: Payload, payload: Payload): SuccessionChanges {
+  const { leader_fp, members, recovery_key } = payload;
+  const memberOf = (fingerprint: string) => {
+    return { fingerprint, label: members.find(({ fp }) => fp === fingerprint)?.label ?? '' };
+  };
+  // A new leader grants the places of the others anew.
+  if (previous.leader_fp !== leader_fp) return { leader: memberOf(leader_fp) };
+  const standbys = standbysOf(payload);
+  // An empty list of standbys is a decision too: the operator wants no standby.
+  const isSame = standbys.join() === standbysOf(previous).join();
+  const isAnswered = payload.standby !== undefined && previous.standby === undefined;
+  const next = payload.now === true && previous.now !== true ? payload.standby?.[0] : undefined;
+  return {
+    ...((isSame && !isAnswered) || next !== undefined ? {} : { standbys: standbys.map(memberOf) }),
+    ...(next === undefined ? {} : { next_leader: memberOf(next.leader_fp) }),
+    ...(recovery_key === undefined || previous.recovery_key !== undefined
+      ? {}
+      : { names_recovery_key: true as const }),
+  };
+}
+
+/** In order. Rank 0 is the member that the grove is handed to. */
+function standbysOf({ standby = [] }: Payload): readonly string[] {
+  return standby.filter(({ rank }) => rank > 0).map(({ leader_fp }) => leader_fp);
+}

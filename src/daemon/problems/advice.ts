@@ -1,0 +1,59 @@
+/** What is worth doing on a node while nothing is wrong, for `grove status` and the page. */
+import type { Advice } from '../../operator/index.ts';
+import { formatTimestamp, handOverMs, parseTimestamp, shortFingerprint } from '../../protocol/index.ts';
+import type { Member } from '../../protocol/types.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { connectedPeers, spokenOver } from '../control/grove-view.ts';
+import { exposedSecrets } from './exposed-secrets.ts';
+import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
+
+// i[impl daemon.advice]
+export function findAdvice(parts: ControlSources): readonly Advice[] {
+  const { system, store, clock, ownFingerprint } = parts;
+  const { standing } = system.supervisor.getSnapshot().context;
+  const payload = standing === null ? undefined : system.shelf.get(standing.version)?.payload;
+  if (standing === null || payload === undefined) return [];
+  const advice: Advice[] = [];
+  const others = payload.members.filter(({ fp }) => fp !== ownFingerprint);
+  const links = connectedPeers(parts);
+  // A member that never joined, is off or runs an earlier program could not take over.
+  const canFollow = others.find(({ fp }) => {
+    const link = links.get(fp);
+    return link !== undefined && (spokenOver(parts, link.linkId) ?? 1) > 1;
+  });
+  const other = canFollow ?? others[0];
+  if (standing.role === 'leader' && other !== undefined && payload.standby === undefined) {
+    advice.push({
+      code: 'no-standby',
+      message: `if this machine is lost, nobody can publish: run \`seedling-ctl grove standby add ${wordOf(other)}\`, or \`grove standby none\` if that is meant`,
+    });
+  }
+  const [next] = payload.standby ?? [];
+  if (standing.role === 'leader' && payload.now === true && next !== undefined) {
+    const label = payload.members.find(({ fp }) => fp === next.leader_fp)?.label;
+    const name = label ?? shortFingerprint(next.leader_fp);
+    const untilMs = (parseTimestamp(payload.created_at) ?? 0) + handOverMs;
+    const way = untilMs > clock.now() ? `from ${formatTimestamp(untilMs)} on, ` : '';
+    advice.push({
+      code: 'handed-over',
+      message: `the grove is handed over to ${name}, which does not lead it yet: nobody can publish until then. See that ${name} runs; ${way}\`grove take-over\` on this node keeps the grove here`,
+    });
+  }
+  const aside = store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint);
+  if (standing.role === 'follower' && aside.length > 0) {
+    const leader = payload.members.find(({ fp }) => fp === standing.leaderFingerprint)?.label;
+    const name = leader ?? shortFingerprint(standing.leaderFingerprint);
+    advice.push({
+      code: 'set-aside',
+      message: `${name} took over, and ${aside.length} of the versions that only this node had published are set aside: \`grove history\` shows them. What is still wanted has to be published again on ${name}`,
+    });
+  }
+  if (standing.role === 'leader')
+    advice.push(...exposedSecrets(payload, store), ...unreadableSecretsAdvice(payload, system));
+  return advice;
+}
+
+/** A label as a word of a command, or the beginning of the fingerprint where a shell would cut the label. */
+function wordOf({ label, fp }: Member): string {
+  return /^[\w.-]+$/.test(label) ? label : shortFingerprint(fp);
+}

@@ -1,0 +1,19 @@
+/** Notices a data directory on a network file system, whose locks and flushes SQLite cannot rely on. */
+import { diskOf } from '../../files/index.ts';
+import type { Problem } from '../../operator/index.ts';
+import type { NodeLog } from '../log.ts';
+
+// i[impl daemon.network-disk]
+/** A problem until the next start, because the directory of a running node stays where it is. */
+export function networkDiskProblems(dataDir: string, log: NodeLog): readonly Problem[] {
+  let network: string | null;
+  try {
+    ({ network } = diskOf(dataDir));
+  } catch (error) {
+    log.warn({ err: error }, 'the system does not say which file system the data directory is on');
+    return [];
+  }
+  if (network === null) return [];
+  const message = `${dataDir} is on a network file system (${network}), which can damage the database: stop the node, move the directory to a local disk, and start it there`;
+  return [{ code: 'network-disk', message }];
+}

@@ -1,0 +1,87 @@
+/**
+ * Additional duties of process 1 in a container: it reaps orphaned processes, which the system assigns to it. Node
+ * reaps only its own children, and the others would fill the process table.
+ */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { signalQuietly, systemCalls } from '../../apps/index.ts';
+import type { Clock } from '../../ports/index.ts';
+import type { NodeLog } from '../log.ts';
+
+const lookMs = 1_000;
+/** Time for other processes of the container to end after SIGTERM. */
+const partingMs = 2_000;
+const partingLookMs = 50;
+
+export interface FirstProcess {
+  /** Sends SIGTERM to all other processes of the container and waits a short time for them. */
+  close(): Promise<void>;
+}
+
+interface FirstProcessOptions {
+  readonly clock: Clock;
+  readonly log: NodeLog;
+  /** The processes this node started itself, which it collects in its own way. */
+  readonly isOwnChild: (pid: number) => boolean;
+}
+
+// i[impl daemon.first-process]
+/** Null for any other process. */
+export function beFirstProcess(options: FirstProcessOptions): FirstProcess | null {
+  if (process.pid !== 1) return null;
+  const { clock, log, isOwnChild } = options;
+  const calls = systemCalls();
+  if (calls === null)
+    log.warn(
+      {},
+      'this node is process 1 and cannot collect dead processes here: start the container with an init (docker run --init)',
+    );
+  let timer: unknown = null;
+  const collect = () => {
+    for (const { pid, isDead } of processes()) if (isDead && !isOwnChild(pid)) calls?.reap(pid);
+  };
+  const look = () => {
+    collect();
+    timer = clock.setTimeout(look, lookMs);
+  };
+  look();
+
+  return {
+    close: async () => {
+      clock.clearTimeout(timer);
+      const until = clock.monotonicMs() + partingMs;
+      for (const { pid, isDead } of processes()) if (!isDead) signalQuietly(pid, 'SIGTERM');
+      while (processes().some(({ isDead }) => !isDead) && clock.monotonicMs() < until) {
+        collect();
+        await new Promise<void>((resolve) => {
+          clock.setTimeout(() => resolve(), partingLookMs);
+        });
+      }
+    },
+  };
+}
+
+interface OtherProcess {
+  readonly pid: number;
+  readonly isDead: boolean;
+}
+
+/** All other processes of this container. Dead ones are included only if they are children of this process. */
+function processes(): readonly OtherProcess[] {
+  const numbers = readdirSync('/proc').filter((name) => /^[1-9]\d*$/.test(name) && name !== '1');
+  return numbers.flatMap((name) => {
+    try {
+      // The name in brackets may hold anything, brackets too.
+      const [state = '', parent = ''] = readFileSync(`/proc/${name}/stat`, 'latin1')
+        .replace(/^.*\) /s, '')
+        .split(' ');
+      // Threads of the system have no parent here.
+      if (parent === '0') return [];
+      const isDead = state === 'Z' || state === 'X';
+      return isDead && parent !== '1' ? [] : [{ pid: Number(name), isDead }];
+    } catch {
+      // Gone since.
+      return [];
+    }
+  });
+}

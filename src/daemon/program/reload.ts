@@ -1,0 +1,105 @@
+/** Reads the configuration of a running node again: applies what can change, and names what only a restart changes. */
+import { isDeepStrictEqual } from 'node:util';
+import { type MethodOutcome, refuse } from '../../operator/index.ts';
+import type { Json } from '../../protocol/types.ts';
+import type { NodeLog } from '../log.ts';
+import type { ReloadableNode } from '../node.ts';
+import { type Configuration, ConfigurationError } from './configuration.ts';
+
+export interface ReloadOptions {
+  /** The configuration with which the node started. */
+  readonly configuration: Configuration;
+  /** Reads every source again. Throws `ConfigurationError`. */
+  readonly read: () => Configuration;
+  readonly log: NodeLog & { level: string };
+}
+
+/** Named as in the config file. */
+type Settings = { readonly [setting: string]: Json };
+
+export class ConfigurationReload {
+  readonly #options: ReloadOptions;
+  /** The settings in force. A setting that needs a restart keeps its old value here, and the next reload names it again. */
+  #inForce: Settings;
+  #isUnderWay = false;
+
+  constructor(options: ReloadOptions) {
+    this.#options = options;
+    this.#inForce = settingsOf(options.configuration);
+  }
+
+  // i[impl daemon.reload]
+  /** A mistake in any source changes nothing. */
+  async run(node: ReloadableNode): Promise<MethodOutcome> {
+    if (this.#isUnderWay)
+      return refuse(
+        'operation_in_progress',
+        'the configuration is being read again: wait until that is done',
+      );
+    this.#isUnderWay = true;
+    try {
+      return await this.#reload(node);
+    } catch (error) {
+      if (!(error instanceof ConfigurationError)) throw error;
+      const message = `${error.message}. The node goes on with the configuration it had`;
+      this.#options.log.warn({}, message);
+      return refuse('requirements_invalid', message);
+    } finally {
+      this.#isUnderWay = false;
+    }
+  }
+
+  async #reload(node: ReloadableNode): Promise<MethodOutcome> {
+    const { read, log } = this.#options;
+    const configuration = read();
+    const { warnings, logLevel, appsDir = null } = configuration;
+    const wanted = settingsOf(configuration);
+    const changed = Object.keys(wanted).filter(
+      (name) => !isDeepStrictEqual(wanted[name], this.#inForce[name]),
+    );
+    const applied = changed.filter((name) => changesAtOnce.has(name));
+    const afterRestart = changed.filter((name) => !changesAtOnce.has(name));
+
+    log.level = logLevel;
+    for (const warning of warnings) log.warn({}, warning);
+    this.#inForce = {
+      ...this.#inForce,
+      ...Object.fromEntries(applied.map((name) => [name, wanted[name] ?? null])),
+    };
+    log.info({ applied, after_restart: afterRestart }, 'the configuration was read again');
+    // Files in an unchanged directory may have changed as well.
+    const definitions = await node.applyDefinitions(appsDir);
+    return {
+      ok: true,
+      value: {
+        applied,
+        after_restart: afterRestart,
+        apps: [...definitions.applied],
+        refused: [...definitions.refused],
+        warnings: [...warnings],
+      },
+    };
+  }
+}
+
+const changesAtOnce: ReadonlySet<string> = new Set(['log_level', 'apps_dir']);
+
+function settingsOf(configuration: Configuration): Settings {
+  const { inspector } = configuration;
+  return {
+    listen: [...configuration.listen],
+    advertise: [...configuration.advertise],
+    quic: configuration.quic,
+    tcp: configuration.tcp,
+    log_level: configuration.logLevel,
+    strict_timestamp_window: configuration.strictTimestampWindow,
+    announce_first_bytes: configuration.announceFirstBytes,
+    apps_dir: configuration.appsDir ?? null,
+    join: configuration.join ?? null,
+    inspect: inspector?.address ?? null,
+    inspect_read_only: inspector?.readOnly ?? false,
+    inspect_hosts: [...(inspector?.hosts ?? [])],
+    inspect_tls_cert: inspector?.tls?.certificate ?? null,
+    inspect_tls_key: inspector?.tls?.key ?? null,
+  };
+}
