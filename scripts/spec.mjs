@@ -8,8 +8,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The letter of a rule's id says which book it is in. */
-const books = { t: 'transport.md', g: 'grove.md', i: 'operator.md', w: 'inspector.md' };
+/** The letter of a rule's id says which book it is in. A book is a page and the folder of the same name. */
+const books = { t: 'transport', g: 'grove', i: 'operator', w: 'inspector' };
 const codeRooms = ['src', 'machines', 'actors', 'migrations'];
 const testRooms = ['test'];
 const codeFile = /\.(ts|tsx|mjs|sql|css|html)$/;
@@ -59,8 +59,7 @@ export function checkSpec(root) {
 function readRules(root, problems) {
   /** @type {Map<string, Rule>} */
   const rules = new Map();
-  for (const [letter, name] of Object.entries(books)) {
-    const file = `docs/spec/${name}`;
+  for (const { letter, file } of listPages(root)) {
     for (const [index, text] of readLines(join(root, file)).entries()) {
       const match = ruleStart.exec(text);
       if (match === null) {
@@ -81,13 +80,31 @@ function readRules(root, problems) {
           message: `rules of this file start with ${letter}[`,
         });
       } else if (known !== undefined) {
-        problems.push({ kind: 'duplicate', id, file, line, message: `already stands at line ${known.line}` });
+        problems.push({
+          kind: 'duplicate',
+          id,
+          file,
+          line,
+          message: `already stands at ${known.file}:${known.line}`,
+        });
       } else {
         rules.set(id, { id, text: rest.trim(), file, line, impl: [], verify: [] });
       }
     }
   }
   return rules;
+}
+
+/** @param {string} root */
+function listPages(root) {
+  return Object.entries(books).flatMap(([letter, name]) => {
+    const book = `docs/spec/${name}`;
+    const chapters = existsSync(join(root, book)) ? readdirSync(join(root, book)).sort() : [];
+    return [`${book}.md`, ...chapters.map((chapter) => `${book}/${chapter}`)].map((file) => ({
+      letter,
+      file,
+    }));
+  });
 }
 
 /**

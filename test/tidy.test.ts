@@ -44,7 +44,7 @@ describe('the project', () => {
     ['lists in machines/README.md exactly the events of its actors', checkMachineEvents],
     ['lists in docs/reference/events.md exactly the events operators see', checkOperatorEvents],
     ['lists in docs/reference/errors.md exactly the codes of its code', checkErrorCodes],
-    ['lists in docs/operating.md exactly the problems a node reports', checkProblemCodes],
+    ['lists in docs/operating/problems.md exactly the problems a node reports', checkProblemCodes],
     ['gives a reason for every dependency', checkDependencies],
     ['has no dead link between its pages', checkLinks],
     ['has a page without scripts and styles in its text', checkPage],
@@ -210,12 +210,12 @@ describe('the checks of documents', () => {
   it('find a problem that is not explained, and one that is explained and never reported', () => {
     const tree = treeOf({
       'src/operator/control.ts': "export type ProblemCode = 'fork' | 'holding';",
-      'docs/operating.md':
+      'docs/operating/problems.md':
         '### Problems\n| `fork` | two |\n| `flood` | water |\n### Keys\n| `other` | no |\n',
     });
     expect(checkProblemCodes(tree)).toEqual([
       expect.stringContaining('lacks a row for `holding`'),
-      expect.stringContaining('operating.md:3 lists `flood`'),
+      expect.stringContaining('operating/problems.md:3 lists `flood`'),
     ]);
   });
 

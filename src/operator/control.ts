@@ -61,7 +61,7 @@ export type GroveState =
   | 'revoked'
   | 'degraded';
 
-/** Stable. docs/operating.md says of each what to do; a test holds the two together. */
+/** Stable. docs/operating/problems.md says of each what to do; a test holds the two together. */
 export type ProblemCode =
   | 'loopback-only'
   | 'store-degraded'

@@ -1,9 +1,9 @@
-/** The ways out of a leader's loss in docs/operating.md, followed command by command: the commands are read from the page. */
+/** The ways out of a leader's loss in docs/operating/leaders.md, followed command by command: the commands are read from the page. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { canPlayMachines, createSite, type PlayedMachine, type Site } from './played-machines.ts';
 
-const page = readFileSync(new URL('../../docs/operating.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/operating/leaders.md', import.meta.url), 'utf8');
 const startNode = "seedlingd --data-dir /var/lib/seedling --listen '[::]:7891'";
 
 /** Each story starts some twenty programs, one after the other, and the machine may be busy. */
@@ -17,7 +17,7 @@ interface Step {
 
 /** The steps in the code blocks of one section of the page. */
 function stepsUnder(heading: string): readonly Step[] {
-  const [, section = ''] = page.split(`\n#### ${heading}\n`);
+  const [, section = ''] = page.split(`\n### ${heading}\n`);
   const [text = ''] = section.split(/\n#+ (?=[A-Z])/);
   const blocks = [...text.matchAll(/^```\n([\s\S]*?)^```$/gm)].map(([, block = '']) => block);
   return blocks
