@@ -1,0 +1,121 @@
+/** The recovery key on the command line: `grove recovery-key create`, and signing with the key in its file. */
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import type { Command } from 'commander';
+import * as z from 'zod';
+import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
+import type { Recovery } from '../../protocol/types.ts';
+import { findByName } from '../../text/index.ts';
+import { groveStatusAnswer, peersAnswer, read } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
+import { example, type Run } from '../help.ts';
+import { safe, short } from '../output.ts';
+import { readInput } from '../read-input.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+
+const nullableText = z.string().nullable();
+export const successionAnswer = () =>
+  z.object({
+    leader: z.object({ fingerprint: z.string(), label: nullableText }),
+    standbys: z.array(z.object({ rank: z.number(), fingerprint: z.string(), label: nullableText })),
+    recovery_key: nullableText,
+    next_recovery: z.number(),
+  });
+
+export interface RecoveryOption {
+  readonly recoveryKey?: string;
+}
+
+export function addRecoveryKeyCommands(grove: Command, run: Run): void {
+  const recovery = grove
+    .command('recovery-key')
+    .description('the key that can give the grove a new leader whatever happened')
+    .command('create')
+    .description('make it, once for each grove (leader only)')
+    .argument('<file>', 'where to write it; take it off the machine afterwards')
+    .addHelpText('after', example('seedling-ctl grove recovery-key create /media/stick/grove.key'));
+  addChangeOptions(recovery).action(run(createRecoveryKey));
+}
+
+/** Signs with the recovery key here: the key itself reaches no node. */
+export async function recoveryFor(
+  { request, io }: CommandContext,
+  { recoveryKey }: RecoveryOption,
+  member: string | null,
+): Promise<Recovery | undefined> {
+  if (recoveryKey === undefined) return undefined;
+  const { recoveryFileRule, seedInRecoveryFile, signerOfSeed, signRecovery } = await import(
+    '../../protocol/index.ts'
+  );
+  const seed = seedInRecoveryFile(await readInput(io, recoveryKey));
+  if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
+  const status = read(groveStatusAnswer, await request('/grove/status'));
+  const { next_recovery: number, recovery_key } = read(
+    successionAnswer,
+    await request('/grove/standby/list'),
+  );
+  if (!status.is_member) throw usageError('this node is in no grove');
+  const signer = signerOfSeed(seed);
+  if (recovery_key !== null && recovery_key !== signer.publicKey)
+    throw usageError(`the key in ${recoveryKey} is not the recovery key of this grove`);
+  const leaderFingerprint = member === null ? status.own_fp : await fingerprintOf(request, member);
+  const grant = signRecovery({ groveId: status.grove_id, recovery: number, leaderFingerprint }, signer);
+  return { number, grant };
+}
+
+async function fingerprintOf(request: CommandContext['request'], member: string): Promise<string> {
+  const peers = read(peersAnswer, await request('/grove/peers'));
+  const found = findByName(
+    member,
+    peers.map(({ label, fingerprint }) => ({ label: label ?? '', fingerprint })),
+  );
+  if (!found.ok) throw usageError(found.problem);
+  return found.value.fingerprint;
+}
+
+// i[impl ctl.recovery-key]
+async function createRecoveryKey(
+  context: CommandContext,
+  file: string,
+  options: ChangeOptions,
+): Promise<void> {
+  const { request, output, io } = context;
+  const path = expandHome(file, io.env);
+  const { recoveryFileText, signerOfSeed } = await import('../../protocol/index.ts');
+  const seed = randomBytes(32).toString('hex');
+  // Writes the key file before the grove names the key. A named key without a file would be useless and can never be
+  // replaced.
+  try {
+    createFileDurably(path, Buffer.from(recoveryFileText(seed)), 0o600);
+  } catch (cause) {
+    throw usageError(`the key cannot be written to ${path}: ${writeReason(cause)}`, { cause });
+  }
+  try {
+    const { publicKey: recovery_key } = signerOfSeed(seed);
+    const answer = await request('/grove/recovery-key/create', { recovery_key, ...changeParams(options) });
+    output.result(answer);
+  } catch (error) {
+    if (error instanceof CtlError && error.exitCode === exitCodes.refused) rmSync(path, { force: true });
+    throw error;
+  }
+  if (output.json) return;
+  output.line(
+    `the recovery key is in ${safe(path, 4_096)}: take it off this machine, and keep it on paper or on a stick`,
+  );
+  await tellUnheard(context, 'the key protects them once they have heard of it');
+}
+
+/** Warns about members without a link to this node, and adds `what` they may have done meanwhile. */
+export async function tellUnheard({ request, output }: CommandContext, what: string): Promise<void> {
+  const peers = read(peersAnswer, await request('/grove/peers'));
+  const unheard = peers.filter(({ connected }) => !connected);
+  if (unheard.length === 0) return;
+  const names = unheard
+    .slice(0, unheardNamedMax)
+    .map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
+  const more = unheard.length > names.length ? ` and ${unheard.length - names.length} more` : '';
+  output.note(`not linked with this node now: ${names.join(', ')}${more}; ${what}`);
+}
+
+const unheardNamedMax = 10;

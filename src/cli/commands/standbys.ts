@@ -1,0 +1,111 @@
+/** `grove standby …` and `hand-over`: the leader says who leads next. */
+import type { Command } from 'commander';
+import type { Json } from '../../protocol/types.ts';
+import { read, seqAnswer } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { example, type Run } from '../help.ts';
+import { safe, short, table } from '../output.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { type RecoveryOption, recoveryFor, successionAnswer, tellUnheard } from './recovery-key.ts';
+
+export function addNextLeaderCommands(grove: Command, run: Run): void {
+  addStandbyCommands(
+    grove.command('standby').description('members that may take over when the leader is lost'),
+    run,
+  );
+  const handOver = grove
+    .command('hand-over')
+    .description('give the grove to another member, which leads it from then on (leader only)')
+    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .option(
+      '--recovery-key <file>',
+      'also end the right of this node, and of all leaders before it, to come back',
+    )
+    .addHelpText('after', example('seedling-ctl grove hand-over clinic-7'));
+  addChangeOptions(handOver).action(run(handOverTo));
+}
+
+function addStandbyCommands(standby: Command, run: Run): void {
+  const add = standby
+    .command('add')
+    .description('let a member take over (leader only)')
+    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .addHelpText('after', example('seedling-ctl grove standby add clinic-7'));
+  addChangeOptions(add).action(run(addStandby));
+  const remove = standby
+    .command('remove')
+    .description('take that back (leader only)')
+    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .addHelpText('after', example('seedling-ctl grove standby remove clinic-7'));
+  addChangeOptions(remove).action(run(removeStandby));
+  const none = standby
+    .command('none')
+    .description('say that nobody is to take over (leader only)')
+    .addHelpText('after', example('seedling-ctl grove standby none'));
+  addChangeOptions(none).action(run(noStandby));
+  standby
+    .command('list')
+    .description('who may take over, in order')
+    .addHelpText('after', example('seedling-ctl grove standby list'))
+    .action(run(listStandbys));
+}
+
+async function addStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
+  const { request, output } = context;
+  const answer = await request('/grove/standby/add', { member, ...changeParams(options) });
+  output.result(answer);
+  if (output.json) return;
+  output.line(`${safe(member)} may take over: seq ${read(seqAnswer, answer).seq}`);
+  output.line('if this machine is lost, run there: seedling-ctl grove take-over');
+}
+
+async function removeStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
+  const { request, output } = context;
+  const answer = await request('/grove/standby/remove', { member, ...changeParams(options) });
+  output.result(answer);
+  if (output.json) return;
+  output.line(`${safe(member)} cannot take over any more: seq ${read(seqAnswer, answer).seq}`);
+  await tellUnheard(context, 'if it took over among them meanwhile, what it published there is undone');
+}
+
+async function noStandby({ request, output }: CommandContext, options: ChangeOptions): Promise<void> {
+  output.result(await request('/grove/standby/none', changeParams(options)));
+  output.line('nobody takes over: without this machine nothing can be published');
+}
+
+async function listStandbys({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/grove/standby/list');
+  output.result(answer);
+  if (output.json) return;
+  const { standbys, recovery_key } = read(successionAnswer, answer);
+  const rows = standbys.map(({ rank, label, fingerprint }) => [
+    String(rank),
+    label ?? '-',
+    short(fingerprint),
+  ]);
+  if (rows.length === 0) output.line('nobody may take over');
+  else output.line(table(output.style, ['ORDER', 'LABEL', 'FINGERPRINT'], rows));
+  if (recovery_key === null)
+    output.note('this grove has no recovery key: `seedling-ctl grove recovery-key create FILE` makes one');
+}
+
+async function handOverTo(
+  context: CommandContext,
+  member: string,
+  options: ChangeOptions & RecoveryOption,
+): Promise<void> {
+  const { request, output } = context;
+  const recovery = await recoveryFor(context, options, member);
+  const answer = await request('/grove/hand-over', {
+    member,
+    ...changeParams(options),
+    recovery: recovery as unknown as Json | undefined,
+  });
+  output.result(answer);
+  if (output.json) return;
+  output.line(`${safe(member)} leads as soon as it has heard of it: seq ${read(seqAnswer, answer).seq}`);
+  if (recovery === undefined)
+    output.line(
+      'the key of this node can still take the grove back; if it may be stolen, use --recovery-key FILE',
+    );
+}
