@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Packs the daemon of a released commit for the tests, which link it with today's: the sources without types and comments,
- * the migrations and package.json. It runs with today's packages.
+ * Packs the daemon and the command line of a released commit for the tests, which link them with today's: the sources without types
+ * and comments, the migrations and package.json. They run with today's packages.
  *
  *   node scripts/pack-released.mjs f6b46d1
  */
@@ -15,8 +15,8 @@ import { transformSync } from 'esbuild';
 const [commit] = process.argv.slice(2);
 if (commit === undefined) throw new Error('name a commit');
 const root = fileURLToPath(new URL('..', import.meta.url));
-/** Not needed to run a node. */
-const leftOut = /^src\/(cli|demo|simulation|inspector\/(web|charts))\//;
+/** Not needed to run a node or a command. */
+const leftOut = /^src\/(demo|simulation|inspector\/(web|charts))\//;
 
 const place = mkdtempSync(join(tmpdir(), 'grove-released-'));
 try {

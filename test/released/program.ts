@@ -1,16 +1,24 @@
-/** The released daemon, unpacked to run with today's packages. `scripts/pack-released.mjs` made the archive. */
+/** The released programs, unpacked to run with today's packages. `scripts/pack-released.mjs` made the archives. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const archive = fileURLToPath(new URL('seedlingd-f6b46d1.tar.gz', import.meta.url));
+/** `f6b46d1` has no secrets, tokens or changes of leaders. `ea6f906` is version 0.1.0. */
+export type Release = 'f6b46d1' | 'ea6f906';
+
 const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
-/** Unpacks it into a new directory and returns its `seedlingd.js`. */
-export function unpackReleased(directory: string): string {
+/** Unpacks a release into a new directory and returns its `seedlingd.js`. */
+export function unpackReleased(directory: string, release: Release = 'f6b46d1'): string {
+  const archive = fileURLToPath(new URL(`seedlingd-${release}.tar.gz`, import.meta.url));
   mkdirSync(directory);
   execFileSync('tar', ['-x', '-z', '-f', archive, '-C', directory]);
   symlinkSync(packages, join(directory, 'node_modules'));
   return join(directory, 'dist/src/daemon/seedlingd.js');
+}
+
+/** The `seedling-ctl.js` of the release that was unpacked into this directory. */
+export function releasedCommandLine(directory: string): string {
+  return join(directory, 'dist/src/cli/seedling-ctl.js');
 }
