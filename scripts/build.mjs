@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
- * `npm run build`: compiles src, machines and actors into dist/, builds the inspector's page, and makes the programs
- * of package.json's `bin` executable. `--if-stale` does nothing when the sources are unchanged. The new dist/
- * replaces the old one by a rename, so that a running program never sees a partial build.
+ * `npm run build`: compiles src, machines and actors into dist/, builds the inspector's page, bundles the programs, forwards the
+ * paths of moved modules, and makes the programs of package.json's `bin` executable. `--if-stale` does nothing when the sources are
+ * unchanged. The new dist/ replaces the old one by a rename, so that a running program never sees a partial build.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -21,7 +21,9 @@ const sourceFiles = [
   'scripts/build-page.mjs',
   'scripts/bundle-programs.mjs',
   'scripts/draw-machines.mjs',
+  'scripts/forward-modules.mjs',
   'scripts/machine-diagram.mjs',
+  'scripts/moved-modules.mjs',
 ];
 const stampFile = join(root, 'dist', '.sources');
 
@@ -41,7 +43,10 @@ function build() {
     stdio: 'inherit',
   });
   const status =
-    run.status || step('scripts/build-page.mjs', fresh) || step('scripts/bundle-programs.mjs', fresh);
+    run.status ||
+    step('scripts/build-page.mjs', fresh) ||
+    step('scripts/bundle-programs.mjs', fresh) ||
+    step('scripts/forward-modules.mjs', fresh);
   if (status !== 0) {
     rmSync(fresh, { recursive: true, force: true });
     process.exit(status ?? 1);

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
 /**
- * A step of `npm run build`: replaces the compiled modules that the programs begin with by bundles of the same exports.
- * Loading some files instead of hundreds saves most of the processor time of a short command. All other compiled files stay, for
- * programs that import them. `bundle-programs.mjs DIR` changes DIR.
+ * A step of `npm run build`: bundles what the programs load. Loading some files instead of hundreds saves most of the processor time
+ * of a short command. A bundle never takes the place of a module with exports: a program that imports files of dist/ gets each class
+ * once, whichever way it imports it. `bundle-programs.mjs DIR` changes DIR.
  */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
@@ -17,19 +18,19 @@ const output = resolve(folder);
 const notBundled = ['better-sqlite3', 'koffi', /^@matrixai\/quic/, 'pino-pretty', 'prom-client'];
 
 /**
- * Modules that begin a program, and groups of modules that the bundler puts into one file, together with all modules they import.
+ * `entries` are the modules that begin a program, by the names of their bundles. `starter` is the program's file, which loads the first
+ * bundle instead of its module. `groups` are modules that the bundler puts into one file, together with all modules they import.
  * Many small files load slowly, and so does a large file of which a command needs little. V8 uses more memory for each function
  * that it optimises in a large file, so the parts of a node, which runs for years, have files of their own. `test` sees a module's path
  * from the folder of the project.
  *
- * `shared` are packages that a program which embeds a node loads as well, for example to inspect the actors.
- *
- * @type {readonly { readonly entries: readonly string[], readonly shared?: readonly string[],
+ * @type {readonly { readonly entries: { readonly [bundle: string]: string }, readonly starter?: string,
  *   readonly groups: readonly { readonly name: string, readonly test: RegExp }[] }[]}
  */
 const programs = [
   {
-    entries: ['src/cli/program'],
+    entries: { 'src/cli/bundled/main': 'src/cli/program' },
+    starter: 'src/cli/seedling-ctl',
     groups: [
       { name: 'program', test: /^src\/cli\/program\.ts$/ },
       { name: 'commands', test: /^src\/cli\/commands\// },
@@ -37,9 +38,14 @@ const programs = [
     ],
   },
   {
-    entries: ['src/daemon/program/run-daemon', 'src/daemon/node'],
-    shared: ['xstate'],
+    entries: {
+      'src/daemon/bundled/main': 'src/daemon/program/run-daemon',
+      // The node of the daemon without its program, of which the benches run many in one process.
+      'src/daemon/bundled/start-node': 'src/daemon/node',
+    },
+    starter: 'src/daemon/seedlingd',
     groups: [
+      { name: 'xstate', test: /^node_modules\/xstate\// },
       { name: 'zod', test: /^node_modules\/zod\// },
       { name: 'noble', test: /^node_modules\/@noble\// },
       { name: 'protocol', test: /^src\/(?:protocol|apps\/rules|text|files)\// },
@@ -52,21 +58,25 @@ const programs = [
       { name: 'daemon', test: /^src\/daemon\/program\/run-daemon\.ts$/ },
     ],
   },
-  // These find other files beside themselves, so they stay whole.
-  { entries: ['src/simulation/program/grove-sim'], groups: [] },
-  { entries: ['src/simulation/program/worker'], groups: [] },
-  { entries: ['src/demo/main'], groups: [] },
+  // These export nothing and find other files beside themselves, so they stay whole and in their places.
+  ...['src/simulation/program/grove-sim', 'src/simulation/program/worker', 'src/demo/main'].map((path) => ({
+    entries: { [path]: path },
+    groups: [],
+  })),
 ];
 
 for (const program of programs) await bundle(program);
 
 /** @param {(typeof programs)[number]} program */
-async function bundle({ entries, shared = [], groups }) {
+async function bundle({ entries, starter, groups }) {
+  const [[firstBundle, firstModule] = ['', '']] = Object.entries(entries);
   const bundled = await rolldown({
     cwd: root,
     platform: 'node',
-    input: Object.fromEntries(entries.map((entry) => [entry, join(root, `${entry}.ts`)])),
-    external: [...notBundled, ...shared],
+    input: Object.fromEntries(
+      Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)]),
+    ),
+    external: notBundled,
     // Our modules do nothing when they load, so an index.ts brings no more than what is used of it.
     treeshake: { moduleSideEffects: [{ test: /^(?!.*\/node_modules\/)/, sideEffects: false }] },
   });
@@ -80,7 +90,7 @@ async function bundle({ entries, shared = [], groups }) {
     comments: { legal: true, annotation: false, jsdoc: false },
     entryFileNames: '[name].js',
     // The same names in each build: a running node loads some of these files later, perhaps from a newer build.
-    chunkFileNames: `${dirname(entries[0] ?? '')}/bundled/[name].js`,
+    chunkFileNames: `${dirname(starter ?? firstBundle)}/bundled/[name].js`,
     minifyInternalExports: false,
     codeSplitting: {
       groups: groups.map(({ name, test }, index) => ({
@@ -91,4 +101,18 @@ async function bundle({ entries, shared = [], groups }) {
     },
   });
   await bundled.close();
+  if (starter !== undefined) redirectImport(starter, firstModule, firstBundle);
+}
+
+/**
+ * @param {string} importer
+ * @param {string} from
+ * @param {string} to
+ */
+function redirectImport(importer, from, to) {
+  const file = join(output, `${importer}.js`);
+  const [before, after] = [from, to].map((path) => `./${relative(dirname(importer), path)}.js`);
+  const parts = readFileSync(file, 'utf8').split(String(before));
+  if (parts.length !== 2) throw new Error(`${importer} must import ${before} exactly once`);
+  writeFileSync(file, parts.join(after));
 }

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 
 /** @returns {Promise<readonly { readonly command: import('commander').Command, readonly section: number }[]>} */
 export async function describePrograms() {
-  const files = ['daemon/configuration.js', 'cli/index.js', 'simulation/program/options.js'];
+  const files = ['daemon/program/configuration.js', 'cli/index.js', 'simulation/program/options.js'];
   const modules = files.map((file) => import(new URL(`../dist/src/${file}`, import.meta.url).href));
   const [{ daemonCommand }, { describeCtl }, { simulationCommand }] = await Promise.all(modules);
   const silent = new PassThrough();

@@ -1,0 +1,45 @@
+#!/usr/bin/env node
+/**
+ * A step of `npm run build`: keeps the imports of the release working, as `moved-modules.mjs` lists them. It writes a forwarding module
+ * and its types at each old path, and adds the exports that have left it to a module that stayed. `forward-modules.mjs DIR` changes DIR.
+ */
+import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { movedExports, movedModules } from './moved-modules.mjs';
+
+const [folder] = process.argv.slice(2);
+if (folder === undefined) throw new Error('forward-modules.mjs DIR: the folder of the compiled sources');
+
+for (const [released, today] of Object.entries(movedModules)) {
+  const path = join(folder, released);
+  if (existsSync(`${path}.js`))
+    throw new Error(`${released} exists: in scripts/moved-modules.mjs it belongs to movedExports`);
+  forward(path, specifier(released, today), ['*']);
+}
+for (const [released, places] of Object.entries(movedExports)) {
+  for (const [today, names] of Object.entries(places))
+    forward(join(folder, released), specifier(released, today), names);
+}
+
+/**
+ * @param {string} path of a module, without its ending
+ * @param {string} from
+ * @param {readonly string[]} names
+ */
+function forward(path, from, names) {
+  /** @param {string} name */
+  const line = (name) => `\nexport ${name === '*' ? name : `{ ${name} }`} from '${from}';`;
+  const values = names.filter((name) => !name.startsWith('type '));
+  mkdirSync(dirname(path), { recursive: true });
+  appendFileSync(`${path}.js`, `${values.map(line).join('')}\n`);
+  appendFileSync(`${path}.d.ts`, `${names.map(line).join('')}\n`);
+}
+
+/**
+ * @param {string} importer
+ * @param {string} imported
+ */
+function specifier(importer, imported) {
+  const path = posix.relative(posix.dirname(importer), `${imported}.js`);
+  return path.startsWith('../') ? path : `./${path}`;
+}
