@@ -1,20 +1,26 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy traffic inspector] [--quick]`: runs the benches on this machine and
- * writes Markdown and JSON to bench/results/. A full run of all benches writes `latest.*`, any other run `partial.*`.
+ * `npm run bench [-- transport node apps convergence lossy traffic inspector] [--quick | --long] [--record]`: runs the benches on this
+ * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
  */
 import { parseArgs } from 'node:util';
+import { buildReleased } from './lib/builds.mjs';
 import { cleanUpAtTheEnd } from './lib/ending.mjs';
 import { buildProgram, installBenchDependencies } from './lib/install.mjs';
 import { describeMachine } from './lib/machine.mjs';
 import { writeReport } from './lib/report.mjs';
-import * as settingsOf from './settings.mjs';
+import { long, quick, usual } from './settings.mjs';
 
 const benches = {
   transport: async (settings, log) =>
     (await import('./transport/bench.mjs')).benchTransport(settings.transport, log),
   node: async (settings, log) =>
     (await import('./node/bench.mjs')).benchNode({ ...settings.group, ...settings.node }, log),
-  apps: async (settings, log) => (await import('./apps/bench.mjs')).benchApps(settings.apps, log),
+  apps: async (settings, log) =>
+    (await import('./apps/bench.mjs')).benchApps(
+      settings.apps,
+      { ...settings.group, ...settings.convergence },
+      log,
+    ),
   convergence: async (settings, log) =>
     (await import('./convergence/bench.mjs')).benchConvergence(
       { ...settings.group, ...settings.convergence },
@@ -30,7 +36,7 @@ const benches = {
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { quick: { type: 'boolean', default: false } },
+  options: { quick: { type: 'boolean' }, long: { type: 'boolean' }, record: { type: 'boolean' } },
 });
 const unknown = positionals.filter((name) => !(name in benches));
 if (unknown.length > 0) {
@@ -43,14 +49,15 @@ if (unknown.length > 0) {
 const log = (text) => process.stderr.write(`${text}\n`);
 const all = Object.keys(benches).filter((name) => name !== 'lossy'); // convergence has its table
 const names = positionals.length > 0 ? positionals : all;
-const settings = values.quick ? settingsOf.quick : settingsOf.full;
+const settings = (values.quick && quick) || (values.long && long) || usual;
+const besideRelease = ['apps', 'convergence', 'lossy', 'inspector'];
 
 cleanUpAtTheEnd();
 buildProgram();
 installBenchDependencies();
+if (names.some((name) => besideRelease.includes(name))) buildReleased();
 const machine = describeMachine();
 const sections = [];
 for (const name of names) sections.push(await benches[name](settings, log));
-const complete = !values.quick && all.every((name) => names.includes(name));
-const markdown = writeReport(complete ? 'latest' : 'partial', machine, settings, sections);
+const markdown = writeReport(values.record ? 'latest' : 'partial', machine, settings, sections);
 process.stdout.write(`${markdown}\n`);

@@ -1,6 +1,10 @@
-/** How much is measured. `full` makes the published results, `quick` shows in about a minute that all parts run. */
+/**
+ * How much is measured. `usual` has what the targets need. `long` adds rounds, iroh, restarts, open pages and nodes at rest. `quick`
+ * shows with a few samples that all parts run.
+ */
+import { builds, released } from './lib/builds.mjs';
 
-export const full = {
+export const long = {
   transport: {
     subjects: ['classes', 'grove', 'tcp'],
     rounds: 3,
@@ -20,7 +24,7 @@ export const full = {
     processesMax: 4,
     linksPerNode: 6,
     /** How many links every node has before a group counts as linked; iroh leaves some nodes with one. */
-    linksMin: { gossipsub: 3, grove: 3, 'iroh-gossip': 1, 'iroh-docs': 1 },
+    linksMin: { gossipsub: 3, grove: 3, [released]: 3, 'iroh-gossip': 1, 'iroh-docs': 1 },
     documentBytes: 1_024,
     settleMs: 5_000,
     applyLimitMs: 10_000,
@@ -39,7 +43,7 @@ export const full = {
     idleMs: 600_000,
   },
   convergence: {
-    systems: ['gossipsub', 'iroh-gossip', 'iroh-docs', 'grove'],
+    systems: ['gossipsub', 'iroh-gossip', 'iroh-docs', ...builds],
     sizes: [3, 16, 50],
     rounds: 2,
     /** Small groups take a few milliseconds, which drift by a tenth between rounds on a shared machine. */
@@ -58,13 +62,29 @@ export const full = {
     idleMs: 120_000,
     publishes: 300,
     publishGapMs: 30,
+    warmUps: 50,
+    pages: [1, 10],
   },
 };
 
+export const usual = {
+  ...long,
+  apps: { ...long.apps, changes: 40, idleMs: 0 },
+  convergence: {
+    ...long.convergence,
+    systems: ['gossipsub', ...builds],
+    settleMs: 3_000,
+    smallGroups: { sizeMax: 3, rounds: 3 },
+    publishes: 20,
+    restarts: 0,
+  },
+  inspector: { ...long.inspector, idleRounds: 0, publishes: 200, pages: [] },
+};
+
 export const quick = {
-  ...full,
+  ...long,
   transport: {
-    ...full.transport,
+    ...long.transport,
     rounds: 1,
     measures: {
       handshakes: { count: 40, warmUp: 5 },
@@ -73,11 +93,11 @@ export const quick = {
       memory: { connections: 50, warmUp: 10 },
     },
   },
-  group: { ...full.group, settleMs: 3_000 },
+  group: { ...long.group, settleMs: 3_000 },
   node: { rounds: 1, publishes: 30, publishGapMs: 20, idleMs: 10_000 },
-  apps: { ...full.apps, changes: 15, commits: 100, idleSettleMs: 10_000, idleMs: 20_000 },
+  apps: { ...long.apps, changes: 15, commits: 100, idleSettleMs: 10_000, idleMs: 20_000 },
   convergence: {
-    ...full.convergence,
+    ...long.convergence,
     sizes: [3, 16],
     rounds: 1,
     smallGroups: { sizeMax: 3, rounds: 1 },
@@ -87,6 +107,8 @@ export const quick = {
   },
   traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
   inspector: {
+    ...long.inspector,
+    warmUps: 5,
     idleRounds: 1,
     idleGroups: 2,
     settleMs: 10_000,

@@ -3,6 +3,8 @@
  * and what a payload costs a node that has two hundred apps with a thousand mappings.
  */
 
+import { benchLossyApps } from '../convergence/bench.mjs';
+import { released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median, quantile, summarise } from '../lib/statistics.mjs';
 import { measureCommits } from './commits.mjs';
@@ -10,21 +12,23 @@ import { measureComparisons } from './compared.mjs';
 import { measureIdle } from './idle.mjs';
 import { measureStarts } from './starts.mjs';
 
-/** Returns a section of the report. */
-export async function benchApps(settings, log) {
+/** `groups` are the settings of the groups over lossy links. Returns a section of the report. */
+export async function benchApps(settings, groups, log) {
+  const lossy = await benchLossyApps(groups, log);
   log(`apps: ${settings.changes} changes until a command starts`);
-  const startMs = await measureStarts(settings);
+  const startMs = await measureStarts(settings, 'grove');
+  const releasedStartMs = await measureStarts(settings, released);
   log(`apps: ${settings.commits} commits without and with mappings`);
   const commits = await measureCommits(settings);
   const compared = await measureComparisons(settings);
-  log(`apps: a node with ${settings.apps} apps beside one without, at rest for ${settings.idleMs / 1_000} s`);
-  const idle = await measureIdle(settings);
+  const idle = settings.idleMs > 0 ? await measureIdle(settings, log) : null;
   const rows = [
     [
       '`grove param set` → `on_change` starts, median (ms)',
       figure(median(startMs)),
       verdict(median(startMs), { atMost: 60, unit: ' ms' }),
     ],
+    [`the same, ${released} (ms)`, figure(median(releasedStartMs)), ''],
     ['`grove param set` → `on_change` starts, p99 (ms)', figure(quantile(startMs, 0.99)), ''],
     ['commit of a payload, no mappings, median (ms)', figure(median(commits.without)), ''],
     [
@@ -39,6 +43,28 @@ export async function benchApps(settings, log) {
       verdict(compared.first, { atMost: 1_000, unit: ' ms' }),
     ],
     ['the same at the next start (ms)', figure(compared.next), ''],
+    ...(idle === null ? [] : idleRows(idle, settings)),
+  ];
+  return {
+    title: 'Apps',
+    tables: [...lossy.tables, table(['', 'grove', 'target'], rows)],
+    notes: [
+      ...lossy.notes,
+      'There every member has an app without a command that follows the document. It has its value at the event `ParamSet`.',
+      `Starts: a leader and a member, each a process of its own; from the request to the leader until the command has read the clock. ${settings.changes} changes, ${settings.gapMs} ms apart.`,
+      `Commits: one param of ${commits.params} changes. The database is in memory, so that the disk is not what is measured. ${settings.apps} apps.`,
+      ...(idle === null
+        ? []
+        : [
+            `At rest: two leaders side by side for ${settings.idleMs / 1_000} s; wake-ups are those of the main thread.`,
+          ]),
+    ],
+    data: { lossy: lossy.data, start: summarise(startMs), startMs, releasedStartMs, commits, compared, idle },
+  };
+}
+
+function idleRows(idle, settings) {
+  return [
     ['at rest, no apps: share of a core (%)', figure(idle.without.cpuPercentOfCore), ''],
     [
       `the same, ${settings.apps} apps with files and ${settings.mappings} mappings (%)`,
@@ -48,14 +74,4 @@ export async function benchApps(settings, log) {
     ['at rest, no apps: wake-ups a second', figure(idle.without.wakeUpsPerSecond), ''],
     ['the same, with the apps', figure(idle.with.wakeUpsPerSecond), ''],
   ];
-  return {
-    title: 'Apps',
-    tables: [table(['', 'grove', 'target'], rows)],
-    notes: [
-      `Starts: a leader and a member, each a process of its own; from the request to the leader until the command has read the clock. ${settings.changes} changes, ${settings.gapMs} ms apart.`,
-      `Commits: one param of ${commits.params} changes. The database is in memory, so that the disk is not what is measured. ${settings.apps} apps.`,
-      `At rest: two leaders side by side for ${settings.idleMs / 1_000} s; wake-ups are those of the main thread.`,
-    ],
-    data: { start: summarise(startMs), startMs, commits, compared, idle },
-  };
 }

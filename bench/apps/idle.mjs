@@ -1,14 +1,16 @@
 /** What apps cost a node at rest: two nodes side by side, one with apps whose files and mappings are all as declared. Linux. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startDaemon } from '../lib/daemon.mjs';
+import { processorNs } from '../lib/process-cost.mjs';
 import { sleep } from '../lib/time.mjs';
 
 const groveParams = 5;
 
 /** Over `idleMs`, which is to hold at least one of the comparisons that a node makes every five minutes. */
-export async function measureIdle({ apps, mappings, idleSettleMs, idleMs }) {
+export async function measureIdle({ apps, mappings, idleSettleMs, idleMs }, log) {
+  log(`apps: a node with ${apps} apps beside one without, at rest for ${idleMs / 1_000} s`);
   const directory = mkdtempSync(join(tmpdir(), 'grove-bench-idle-'));
   const nodes = [];
   try {
@@ -51,13 +53,9 @@ function definitionOf(number, params, directory) {
 
 /** The processor time of all threads in nanoseconds, and the number of times the main thread went to sleep. */
 function costOf(pid) {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  const cpuNs = threads.map((thread) =>
-    Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]),
-  );
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return {
-    cpuNs: cpuNs.reduce((sum, ns) => sum + ns, 0),
+    cpuNs: processorNs(pid),
     sleeps: Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]),
   };
 }

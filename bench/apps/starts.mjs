@@ -8,11 +8,11 @@ import { sleep } from '../lib/time.mjs';
 const waitMsMax = 10_000;
 
 /** Milliseconds of each change. */
-export async function measureStarts({ changes, gapMs }) {
+export async function measureStarts({ changes, gapMs }, build) {
   const directory = mkdtempSync(join(tmpdir(), 'grove-bench-apps-'));
   const nodes = [];
   try {
-    for (const name of ['leader', 'member']) nodes.push(await startDaemon(join(directory, name)));
+    for (const name of ['leader', 'member']) nodes.push(await startDaemon(join(directory, name), [], build));
     const [leader, member] = nodes;
     await formGrove(nodes);
     const notes = join(directory, 'notes');

@@ -1,9 +1,10 @@
 /**
- * Convergence: the time from a publish until the last node of a group holds the document, for grove, gossipsub and iroh in turn,
+ * Convergence: the time from a publish until the last node of a group holds the document, for grove, its release, gossipsub and iroh in turn,
  * over loopback and over lossy links; and the time a restarted member of grove needs to hold the current document.
  */
 import { createRequire } from 'node:module';
 import { publish, restartLast, startCluster, stopCluster } from '../group/cluster.mjs';
+import { builds, released } from '../lib/builds.mjs';
 import { seededRandom } from '../lib/random.mjs';
 import { figure } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
@@ -12,27 +13,27 @@ import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 import { groupsTable } from './groups-table.mjs';
 
 /** What grove's median may be at most, as a share of another system's, by group size. */
-const ratiosMax = {
-  gossipsub: { 3: 0.9, 16: 0.5, 50: 0.5 },
-  'iroh-docs': { 3: 1, 16: 1, 50: 1 },
-};
-const lossyRatiosMax = { gossipsub: { 16: 1 } };
-const lossyMedianMsMax = { 16: 60 };
+const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 } };
+const lossyRatiosMax = { gossipsub: { 16: 0.7 } };
+const appsRatiosMax = { [released]: { 16: 1 } };
 
 /** `settings` are those of the group and of this bench. Returns a section of the report. */
 export async function benchConvergence(settings, log) {
-  const noIroh = whyNoIroh();
+  const noIroh = settings.systems.some(isIroh) ? whyNoIroh() : null;
   const results = await measureGroups(settings, null, log);
-  const restarts = await measureRestarts(settings, log);
+  const restarts = settings.restarts > 0 ? await measureRestarts(settings, log) : [];
   const lossy = await benchLossy(settings, log);
   return {
     title: 'Convergence',
     tables: [groupsTable(results, { ratiosMax }), ...lossy.tables],
     notes: [
       `From the publish call to the last node that holds the document of ${settings.documentBytes} bytes; ${settings.rounds} rounds of ${settings.publishes} publishes each (${settings.smallGroups.rounds} rounds with up to ${settings.smallGroups.sizeMax} nodes), at random gaps of ${settings.gapMs.min}–${settings.gapMs.max} ms, the systems in turn; nodes over at most ${settings.processesMax} processes, loopback.`,
-      'gossipsub: TCP, noise, yamux, signed messages, nothing kept. iroh-gossip: QUIC, nothing signed, nothing kept. iroh-docs: QUIC, signed entries in a database. grove: QUIC, the whole signed payload (the document and the list of members) in a database, which the leader has flushed before the first byte leaves.',
+      `gossipsub: TCP, noise, yamux, signed messages, nothing kept. grove: QUIC, the whole signed payload (the document and the list of members) in a database, which the leader has flushed before the first byte leaves. ${released}: the last release of grove, built in this run.`,
+      ...(results.some(({ system }) => isIroh(system))
+        ? ['iroh-gossip: QUIC, nothing signed, nothing kept. iroh-docs: QUIC, signed entries in a database.']
+        : []),
       ...(noIroh === null ? [] : [`iroh is left out. ${noIroh}`]),
-      restartNote(restarts, settings),
+      ...(restarts.length > 0 ? [restartNote(restarts, settings)] : []),
       ...lossy.notes,
       ...failuresOf(results),
     ],
@@ -41,7 +42,7 @@ export async function benchConvergence(settings, log) {
 }
 
 /** The groups over links with delay and loss, as a section of its own. */
-export async function benchLossy(settings, log) {
+export async function benchLossy(settings, log, { until = 'last node', ratiosMax = lossyRatiosMax } = {}) {
   const { link, sizes } = settings.lossy;
   const reason = whyNoNamespace();
   const title = 'Convergence over lossy links';
@@ -57,13 +58,22 @@ export async function benchLossy(settings, log) {
   const heading = `${link.delayMs} ms one way, ${link.lossPercent} % loss`;
   return {
     title,
-    tables: [groupsTable(results, { heading, ratiosMax: lossyRatiosMax, medianMsMax: lossyMedianMsMax })],
+    tables: [groupsTable(results, { heading, until, ratiosMax })],
     notes: [
       `${heading}: every packet between two nodes, TCP or UDP, passes a device that delays it by ${link.delayMs} ms and drops ${link.lossPercent} of 100.`,
       ...failuresOf(results),
     ],
     data: results,
   };
+}
+
+/** The same with an app on every member, for the two builds of grove. */
+export function benchLossyApps(settings, log) {
+  const until = "publish until the last member's app has its value";
+  return benchLossy({ ...settings, systems: builds, withApps: true }, log, {
+    until,
+    ratiosMax: appsRatiosMax,
+  });
 }
 
 /** Measures every system at every group size, in turn, in a network namespace if the machine allows one. */

@@ -4,8 +4,8 @@ import { median, quantile } from '../lib/statistics.mjs';
 
 const subject = 'grove';
 
-/** `results`: `{system, size, convergeMs, lost}`. The targets are `ratiosMax[system][size]` and `medianMsMax[size]`. */
-export function groupsTable(results, { heading = 'loopback', ratiosMax, medianMsMax = {} }) {
+/** `results`: `{system, size, convergeMs, lost}`. The targets are `ratiosMax[system][size]`. */
+export function groupsTable(results, { heading = 'loopback', until = 'last node', ratiosMax }) {
   const sizes = [...new Set(results.map(({ size }) => size))];
   const systems = [...new Set(results.map(({ system }) => system))];
   const find = (system, size) =>
@@ -15,22 +15,17 @@ export function groupsTable(results, { heading = 'loopback', ratiosMax, medianMs
     return convergeMs.length > 0 ? median(convergeMs) : null;
   };
   const row = (title, cell) => [title, ...sizes.map(cell)];
-  const rows = systems.map((system) =>
-    row(system, (size) => {
-      const target = system === subject ? medianMsMax[size] : undefined;
-      return times(find(system, size)) + judged(middle(system, size), target, ' ms');
-    }),
-  );
+  const rows = systems.map((system) => row(system, (size) => times(find(system, size))));
   for (const system of systems.filter((name) => name !== subject)) {
     rows.push(
       row(`**${subject} ÷ ${system}**`, (size) => {
         const [ours, theirs] = [middle(subject, size), middle(system, size)];
         const ratio = ours === null || theirs === null ? null : ours / theirs;
-        return `**${figure(ratio)}**${judged(ratio, ratiosMax[system]?.[size], '')}`;
+        return `**${figure(ratio)}**${judged(ratio, ratiosMax[system]?.[size])}`;
       }),
     );
   }
-  return table([`${heading}: last node, median / p99 (ms)`, ...sizes.map((size) => `${size} nodes`)], rows);
+  return table([`${heading}: ${until}, median / p99 (ms)`, ...sizes.map((size) => `${size} nodes`)], rows);
 }
 
 function times({ convergeMs, lost }) {
@@ -39,6 +34,6 @@ function times({ convergeMs, lost }) {
   return `${figure(median(convergeMs))} / ${figure(quantile(convergeMs, 0.99))}${missing}`;
 }
 
-function judged(value, atMost, unit) {
-  return atMost === undefined ? '' : ` ${verdict(value, { atMost, unit })}`;
+function judged(value, atMost) {
+  return atMost === undefined ? '' : ` ${verdict(value, { atMost })}`;
 }

@@ -1,8 +1,8 @@
 /**
  * What a system has to bring to be measured. Each module of `adapters/` exports `createNode(options)`:
  *
- *   options  { index, directory, settings }   index within the group; a directory of its own that outlives restarts;
- *                                             settings.address is the one to listen on
+ *   options  { system, index, directory, settings }   index within the group; a directory of its own that outlives restarts;
+ *                                                     settings.address is the one to listen on
  *
  * and returns a node under test:
  *
@@ -16,18 +16,19 @@
  *   stop()
  */
 import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { builds } from '../lib/builds.mjs';
 
-const names = ['gossipsub', 'grove', 'iroh-docs', 'iroh-gossip'];
+const names = ['gossipsub', 'iroh-docs', 'iroh-gossip', ...builds];
 
 export async function createNode(system, options) {
   if (!names.includes(system)) throw new Error(`unknown system ${system}`);
-  const adapter = await import(`./adapters/${system}.mjs`);
-  return adapter.createNode(options);
+  const adapter = await import(`./adapters/${builds.includes(system) ? 'grove' : system}.mjs`);
+  return adapter.createNode({ system, ...options });
 }
 
 /** Options for Node with which the processes of a system start, as its own program does. */
 export function nodeOptionsOf(system) {
-  return system === 'grove' ? [helperThreadFlag] : [];
+  return builds.includes(system) ? [helperThreadFlag] : [];
 }
 
 /** A document of `bytes` bytes that starts with its number. */

@@ -1,6 +1,6 @@
 /**
- * Measures the cost of the inspector: an idle node with `--inspect` beside one without, and the delay of a publish
- * with and without open pages. Uses real `seedlingd` processes; both sides of a comparison run at the same time and
+ * Measures the cost of the inspector: the processor time of a publish and of an idle node with `--inspect` and without, and the delay
+ * of a publish with and without open pages. Uses real `seedlingd` processes; both sides of a comparison run at the same time and
  * take turns.
  */
 import { readFileSync } from 'node:fs';
@@ -8,15 +8,15 @@ import { figure, table, verdict } from '../lib/report.mjs';
 import { mean, median, standardError, summarise } from '../lib/statistics.mjs';
 import { milliseconds, nowNs, sleep } from '../lib/time.mjs';
 import { openPages, startDaemons } from './daemons.mjs';
-
-const pagesOnBusyNode = 10;
+import { measureProcessor, processorTable } from './processor.mjs';
 
 /** Returns a section of the report. */
 export async function benchInspector(settings, log) {
+  const processor = await measureProcessor(settings, log);
   const idle = await idleSides(settings, log);
-  const open = await publishSides(settings, 1, log);
-  const many = await publishSides(settings, pagesOnBusyNode, log);
-  return section({ idle, open, many }, settings);
+  const watching = [];
+  for (const pages of settings.pages) watching.push(await publishSides(settings, pages, log));
+  return section({ processor, idle, watching }, settings);
 }
 
 /** As many groups with `--inspect` as without, idle at the same time and started in turn. */
@@ -93,13 +93,14 @@ async function publishSides(settings, pages, log) {
   }
 }
 
-function section({ idle, open, many }, settings) {
+function section({ processor, idle, watching }, settings) {
   const more = (without, having) => (having / without - 1) * 100;
+  const idleFields = [
+    ['idle: share of one core (%)', 'cpuPercent'],
+    ['idle: resident memory (MB)', 'rssMegabytes'],
+  ];
   const rows = [
-    ...[
-      ['idle: share of one core (%)', 'cpuPercent'],
-      ['idle: resident memory (MB)', 'rssMegabytes'],
-    ].map(([what, field]) => {
+    ...(settings.idleRounds > 0 ? idleFields : []).map(([what, field]) => {
       const [plain, inspected] = ['plain', 'inspected'].map((side) =>
         idle[side].map((sample) => sample[field]),
       );
@@ -113,7 +114,7 @@ function section({ idle, open, many }, settings) {
         verdict(difference, { atMost: 3, unit: ' %' }),
       ];
     }),
-    ...[open, many].map(({ pages, closed, watched }) => {
+    ...watching.map(({ pages, closed, watched }) => {
       const later = more(median(closed), median(watched));
       return [
         `publish → applied by a member, ${pages} page${pages === 1 ? '' : 's'} open on each node (ms)`,
@@ -126,15 +127,21 @@ function section({ idle, open, many }, settings) {
   ];
   return {
     title: 'The inspector',
-    tables: [table(['', 'without', 'with', 'more', ''], rows)],
-    notes: [
-      `Idle: ${settings.idleRounds} rounds of ${settings.idleGroups} pairs of linked nodes a side, ${settings.idleMs / 1_000} s each after ${settings.settleMs / 1_000} s to settle; means over nodes and rounds, ± one standard error. CPU is the main thread's.`,
-      'A page follows the machines, the events and the convergence of its node, and watches three contexts. All pages are read by one other process.',
-      `${settings.publishes} publishes a side, taking turns. Frames the pages read: ${open.framesRead} and ${many.framesRead}.`,
+    tables: [
+      processorTable(processor),
+      ...(rows.length > 0 ? [table(['', 'without', 'with', 'more', ''], rows)] : []),
     ],
+    notes: [
+      `Processor time: all threads, the mean of a leader and two members over ${settings.publishes} publishes after ${settings.warmUps} others.`,
+      settings.idleRounds > 0 &&
+        `Idle: ${settings.idleRounds} rounds of ${settings.idleGroups} pairs of linked nodes a side, ${settings.idleMs / 1_000} s each after ${settings.settleMs / 1_000} s to settle; means over nodes and rounds, ± one standard error. CPU is the main thread's.`,
+      watching.length > 0 &&
+        `A page follows the machines, the events and the convergence of its node, and watches three contexts. All pages are read by one other process. ${settings.publishes} publishes a side, taking turns. Frames the pages read: ${watching.map(({ framesRead }) => framesRead).join(' and ')}.`,
+    ].filter(Boolean),
     data: {
+      processor,
       idle,
-      publish: [open, many].map(({ pages, closed, watched, framesRead }) => ({
+      publish: watching.map(({ pages, closed, watched, framesRead }) => ({
         pages,
         framesRead,
         without: { ...summarise(closed), samples: closed },

@@ -9,11 +9,11 @@ import { nowNs, within } from '../lib/time.mjs';
 const applyLimitMs = 20_000;
 
 /** A leader and members that are linked to it. */
-export async function startDaemons(size, argv) {
+export async function startDaemons(size, argv, build = 'grove') {
   const base = mkdtempSync(join(tmpdir(), 'grove-bench-inspector-'));
   const nodes = [];
   for (let index = 0; index < size; index += 1)
-    nodes.push(await startDaemon(join(base, String(index)), argv));
+    nodes.push(await startDaemon(join(base, String(index)), argv, build));
   await formGrove(nodes);
   const [leader] = nodes;
   const last = nodes[size - 1];

@@ -9,14 +9,15 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../../dist/src/operator/index.js';
+import { fileOf } from './builds.mjs';
 import { endWithRun } from './ending.mjs';
 import { within } from './time.mjs';
 
-const program = fileURLToPath(new URL('../../dist/src/daemon/seedlingd.js', import.meta.url));
 const startLimitMs = 20_000;
 
 /** Starts a node on loopback and resolves when it is ready. */
-export async function startDaemon(directory, argv = []) {
+export async function startDaemon(directory, argv = [], build = 'grove') {
+  const program = fileURLToPath(fileOf(build, 'src/daemon/seedlingd.js'));
   const child = spawn(
     process.execPath,
     [helperThreadFlag, program, '--data-dir', directory, '--listen', '127.0.0.1:0', ...argv],

@@ -1,5 +1,5 @@
-/** Measures an idle process: CPU time, wake-ups and resident memory. Linux. */
-import { readFileSync } from 'node:fs';
+/** Measures a process: CPU time, wake-ups and resident memory. Linux. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { milliseconds, nowNs, sleep } from './time.mjs';
 
 /** Measures for `forMs` milliseconds. The cost of its single timer is negligible. */
@@ -13,6 +13,13 @@ export async function idleCost(forMs) {
     wakeUpsPerSecond: ((mainThreadWakeUps() - before.wakeUps) * 1_000) / elapsedMs,
     residentMegabytes: process.memoryUsage.rss() / 1e6,
   };
+}
+
+/** The processor time of all threads of a process so far, in nanoseconds. */
+export function processorNs(pid) {
+  return readdirSync(`/proc/${pid}/task`)
+    .map((thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]))
+    .reduce((sum, ns) => sum + ns, 0);
 }
 
 /** How often the main thread went to sleep, and so was woken, since the process started. */

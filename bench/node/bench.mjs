@@ -92,7 +92,7 @@ function section({ durable, idle, failures }, settings) {
     tables: [durableTable(durable), idleTable(idle)],
     notes: [
       `A group of ${size} linked nodes, each in a process of its own.`,
-      `Durable: ${settings.rounds} × ${settings.publishes} publishes of a document of ${settings.documentBytes} bytes, each from the call until it returns. The leader answers before it sends, as in seedlingd, so sending is not in this time. Each round has new processes. The floor is one Ed25519 signature and one SQLite commit (WAL, synchronous=FULL) of such a payload, in turn with the publishes, on the same file system.`,
+      `Durable: ${settings.rounds} × ${settings.publishes} publishes of a document of ${settings.documentBytes} bytes, each from the call until it returns. The leader sends before it answers, so sending is in this time. Each round has new processes. The floor is one Ed25519 signature and one SQLite commit (WAL, synchronous=FULL) of such a payload, in turn with the publishes, on the same file system.`,
       `Idle: over ${settings.idleMs / 1_000} s in which nothing is published; the dearest of the ${size} nodes. Wake-ups are voluntary context switches of the main thread; the share counts all threads.`,
       ...failures.map((failure) => `Failed: ${failure}`),
     ],

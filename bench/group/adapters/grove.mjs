@@ -1,17 +1,29 @@
-/** Our node as a node under test: the daemon's own composition and settings of V8, in this process. */
-import { compileAtFirstRun } from '../../../dist/src/daemon/program/first-runs.js';
-import { keepHeapSmall } from '../../../dist/src/daemon/program/heap.js';
+/**
+ * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in this process. With
+ * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it.
+ */
+import { fileOf, released } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
 import { createDocument, markerOf } from '../node-under-test.mjs';
 
 const actor = { kind: 'bench', id: 'bench', display: 'bench' };
 const param = 'document';
 
-keepHeapSmall();
-// Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
-const { startNode } = await import('../../../dist/src/daemon/node.js');
+/** A process runs nodes of one build. */
+let loaded;
 
-export async function createNode({ index, directory, settings }) {
+async function load(build) {
+  const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
+  const [folder, bundle] = build === released ? ['', 'node'] : ['program/', 'bundled/start-node'];
+  (await daemon(`${folder}heap`)).keepHeapSmall();
+  // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
+  return { ...(await daemon(bundle)), ...(await daemon(`${folder}first-runs`)) };
+}
+
+export async function createNode({ system, index, directory, settings }) {
+  loaded ??= load(system);
+  const { startNode, compileAtFirstRun } = await loaded;
+  const arrival = settings.withApps ? 'ParamSet' : 'grove.payload-applied';
   let handler = () => {};
   let node;
   let events;
@@ -30,11 +42,16 @@ export async function createNode({ index, directory, settings }) {
   return {
     async start() {
       const listen = [`${settings.address ?? '127.0.0.1'}:0`];
-      node = await startNode({ dataDir: directory, listen, answersFirst: true });
+      // As each daemon starts its node: that of the release answers before it sends.
+      node = await startNode({
+        dataDir: directory,
+        listen,
+        ...(system === released && { answersFirst: true }),
+      });
       compileAtFirstRun();
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
-        if (delivery.kind === 'event' && delivery.event.type === 'grove.payload-applied') tell(atNs);
+        if (delivery.kind === 'event' && delivery.event.type === arrival) tell(atNs);
         return true;
       });
       tell(nowNs()); // what it held from before
@@ -60,7 +77,10 @@ export async function createNode({ index, directory, settings }) {
       };
       return infos.map((_, other) => (other === index ? null : invite));
     },
-    join: (invite) => execute({ type: 'join', invite }),
+    async join(invite) {
+      await execute({ type: 'join', invite });
+      if (settings.withApps) await declareApp(system, node, directory);
+    },
     rejoin: async () => {}, // its data directory says what it belongs to
     linkCount() {
       const status = node.control.status();
@@ -81,4 +101,21 @@ export async function createNode({ index, directory, settings }) {
       await node?.close();
     },
   };
+}
+
+/** The app has no command: fifteen members that start one each would measure how they share this machine's processors. */
+async function declareApp(build, node, directory) {
+  const { connectOperator, readLocalOperatorKey } = await import(fileOf(build, 'src/operator/index.js'));
+  const client = await connectOperator({
+    address: node.endpoint.listening[0],
+    fingerprint: node.endpoint.fingerprint,
+    identity: readLocalOperatorKey(directory),
+  });
+  try {
+    const text = JSON.stringify({ app: 'reader', params: [{ name: param }], follow: { [param]: param } });
+    const answer = await client.request('/apps/apply', { text });
+    if (!answer.ok) throw new Error(`/apps/apply: ${answer.reason.message}`);
+  } finally {
+    await client.dispose();
+  }
 }

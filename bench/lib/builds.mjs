@@ -1,0 +1,32 @@
+/** The two builds of Grove that are measured: this checkout's, and the last release, which a run builds from git. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+
+/** The commit of the release, which is also its name as a system. */
+export const released = 'ea6f906';
+export const builds = [released, 'grove'];
+
+const root = fileURLToPath(new URL('../../', import.meta.url));
+
+/** Every process of a run has the same folder for temporary files. */
+const releasedRoot = () => join(tmpdir(), released);
+
+/** The URL of a file below dist/ of a build. */
+export function fileOf(build, path) {
+  return pathToFileURL(join(build === released ? releasedRoot() : root, 'dist', path));
+}
+
+/** Builds the release with today's packages, so that only the programs differ. */
+export function buildReleased() {
+  const cwd = releasedRoot();
+  mkdirSync(cwd);
+  const input = execFileSync('git', ['archive', released], { cwd: root, maxBuffer: 1e9 });
+  execFileSync('tar', ['-x'], { cwd, input });
+  // A copy, because the bundler would group the packages behind a link differently. It is flushed now, not during a measurement.
+  execFileSync('cp', ['-a', join(root, 'node_modules/.'), 'node_modules'], { cwd });
+  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd, stdio: ['ignore', 2, 2] });
+  execFileSync('sync', ['--file-system', cwd]);
+}
