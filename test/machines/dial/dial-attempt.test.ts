@@ -1,6 +1,6 @@
-/** One dial attempt: the race over the addresses of a peer, step by step and on a manual clock. */
+/** One dial attempt: the race over the addresses of a peer, on a manual clock. Its model proves the order of the steps. */
 import { describe, expect, it } from 'vitest';
-import { createActor, initialTransition, transition } from 'xstate';
+import { createActor } from 'xstate';
 import { attemptTargetsMax, dialAttemptMachine } from '../../../machines/dial/dial-attempt-machine.ts';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import { targetsMax } from '../../../src/protocol/dialling/dial-limits.ts';
@@ -26,62 +26,7 @@ function race(addresses: readonly string[], answers: Readonly<Record<string, Ans
   return { actor, clock, network, output: () => actor.getSnapshot().output };
 }
 
-describe('a dial attempt, step by step', () => {
-  const input = { attempt: 'one', targets: targets(a, b) };
-
-  // g[verify dial.race]
-  it('starts with the best address and schedules the next one', () => {
-    const [snapshot, actions] = initialTransition(dialAttemptMachine, input);
-    expect(snapshot.value).toBe('racing');
-    expect(snapshot.context.started).toBe(1);
-    expect(Object.keys(snapshot.children)).toEqual([`address.${a}`]);
-    const delays = actions.flatMap(({ type, params }) =>
-      type === 'xstate.raise' ? [(params as { delay: number }).delay] : [],
-    );
-    expect(delays.toSorted((left, right) => left - right)).toEqual([
-      dialDelays.raceStagger,
-      dialDelays.attemptTimeout,
-    ]);
-  });
-
-  it('ends connected with the link, for whichever address says so first', () => {
-    const [racing] = initialTransition(dialAttemptMachine, input);
-    const [both] = transition(dialAttemptMachine, racing, { type: 'stagger.over' });
-    expect(Object.keys(both.children)).toEqual([`address.${a}`, `address.${b}`]);
-    const [done] = transition(dialAttemptMachine, both, {
-      type: 'address.connected',
-      linkId: 'x',
-      address: b,
-    });
-    expect(done.status).toBe('done');
-    expect(done.output).toEqual({ outcome: 'connected', linkId: 'x', address: b, fingerprint: peer });
-    expect(done.children).toEqual({});
-  });
-
-  it('ignores an answer for an address it is not waiting for', () => {
-    const [racing] = initialTransition(dialAttemptMachine, input);
-    const [same] = transition(dialAttemptMachine, racing, {
-      type: 'address.connected',
-      linkId: 'x',
-      address: b,
-    });
-    expect(same.value).toBe('racing');
-    expect(same.context.winner).toBeNull();
-  });
-
-  it('fails at once without addresses', () => {
-    const [done] = initialTransition(dialAttemptMachine, { attempt: 'one', targets: [] });
-    expect(done.output).toEqual({ outcome: 'failed', attempts: [] });
-  });
-
-  it('dials an address listed twice once, and no more addresses than its bound', () => {
-    const many = Array.from({ length: 40 }, (_, index) => `10.1.0.${index}:7891`);
-    const [twice] = initialTransition(dialAttemptMachine, { attempt: 'one', targets: targets(a, a, b) });
-    expect(twice.context.targets).toEqual(targets(a, b));
-    const [bounded] = initialTransition(dialAttemptMachine, { attempt: 'one', targets: targets(...many) });
-    expect(bounded.context.targets).toHaveLength(attemptTargetsMax);
-  });
-
+describe('a dial attempt', () => {
   it('has time to try every address of a peer before the attempt is over', () => {
     expect(targetsMax).toBeLessThanOrEqual(attemptTargetsMax);
     expect(targetsMax * dialDelays.raceStagger).toBeLessThan(dialDelays.attemptTimeout);
@@ -129,12 +74,6 @@ describe('a dial attempt against the clock', () => {
     expect(network.dials.map(({ address }) => address)).toEqual([a, b]);
     expect(network.open.size).toBe(0);
     expect(clock.pending).toBe(0);
-  });
-
-  it('stops the dial of an address that failed', () => {
-    const { clock, network } = race([a, b], { [a]: { afterMs: 10, failure: 'refused' } });
-    clock.advance(10);
-    expect(network.open).toEqual(new Set([b]));
   });
 
   it('reports for every address how its dial failed', () => {

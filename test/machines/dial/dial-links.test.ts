@@ -1,4 +1,4 @@
-/** The dial loop after failed dials and lost links: back-off, replacements, and surplus links. */
+/** The dial loop after failed dials and lost links: back-off, replacements, and surplus links, where its model does not prove them. */
 import { describe, expect, it } from 'vitest';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import {
@@ -104,38 +104,6 @@ describe('links', () => {
     expect(loop.row(1)).toMatchObject({ phase: 'resting', failures: 1 });
   });
 
-  // g[verify dial.accepted]
-  it('that are refused after the handshake back off like failed dials', () => {
-    const loop = pair({ afterMs: 10 });
-    const gaps: number[] = [];
-    for (let refusals = 0; refusals < 5; refusals += 1) {
-      const before = loop.clock.now();
-      while (loop.take('link.dialled').length === 0) loop.clock.advance(1);
-      gaps.push(loop.clock.now() - before);
-      loop.linkDown(1, true, { greeted: false });
-    }
-    expect(gaps[0]).toBe(10);
-    for (const [index, gap] of gaps.slice(1).entries()) {
-      expect(gap).toBeGreaterThanOrEqual(10 + 500 * 2 ** index);
-      expect(gap).toBeLessThanOrEqual(10 + 1_000 * 2 ** index);
-    }
-    expect(loop.row(1)).toMatchObject({ failures: 5, lastError: 'gone' });
-  });
-
-  // g[verify dial.accepted]
-  it('that are accepted leave no wait for acceptance behind', () => {
-    const loop = pair({ afterMs: 100 });
-    loop.clock.advance(100);
-    const waiting = loop.clock.pending;
-    loop.linkUp(1, 'outbound');
-    // One back-off timer less, and one more timer that saves the address book.
-    expect(loop.clock.pending).toBe(waiting);
-    loop.clock.advance(9_000);
-    loop.linkDown(1, true);
-    loop.clock.advance(1_500);
-    expect(loop.row(1)).toMatchObject({ phase: 'settling', failures: 0 });
-  });
-
   // g[verify hint.proven] g[verify dial.accepted]
   it('that are accepted prove their address and end all back-off', () => {
     const loop = pair(refused);
@@ -170,76 +138,6 @@ describe('links', () => {
     loop.clock.advance(600_000);
     expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: 1 });
     expect(loop.network.dials).toHaveLength(1);
-  });
-
-  // g[verify dial.crossing]
-  it('from the other side that come and go meanwhile start no second dial', () => {
-    const loop = pair({ afterMs: 100 });
-    loop.clock.advance(50);
-    loop.linkUp(1, 'inbound');
-    loop.linkDown(1, true);
-    expect(loop.network.dials).toHaveLength(1);
-    loop.clock.advance(50);
-    expect(loop.take('link.dialled')).toHaveLength(1);
-    expect(loop.network.cancelled).toEqual([]);
-  });
-
-  // g[verify dial.crossing]
-  it('inbound links stay when our own dial of the same peer is refused', () => {
-    const loop = pair({ afterMs: 100 });
-    loop.linkUp(1, 'inbound');
-    loop.clock.advance(100);
-    loop.linkDown(1, false, { greeted: false });
-    expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: 1 });
-    expect(loop.row(1)).toMatchObject({ phase: 'idle', failures: 0 });
-  });
-
-  // g[verify dial.redial]
-  it('that drop by error are dialled again at once', () => {
-    const loop = pair({ afterMs: 10 });
-    loop.clock.advance(10);
-    loop.linkUp(1, 'outbound');
-    loop.clock.advance(5_000);
-    loop.linkDown(1, true);
-    expect(dialTimes(loop)).toEqual([0, 5_010]);
-  });
-
-  // g[verify dial.redial]
-  it('that keep dropping before they lasted a round are dialled ever more slowly', () => {
-    const loop = pair({ afterMs: 0 });
-    for (let drops = 0; drops < 6; drops += 1) {
-      while (loop.take('link.dialled').length === 0) loop.clock.advance(10);
-      loop.linkUp(1, 'outbound');
-      loop.linkDown(1, true);
-    }
-    const times = dialTimes(loop);
-    const gaps = times.slice(1).map((at, index) => at - (times[index] ?? 0));
-    expect(gaps[0]).toBeLessThanOrEqual(10);
-    for (const [index, gap] of gaps.slice(1).entries()) expect(gap).toBeGreaterThanOrEqual(500 * 2 ** index);
-    loop.clock.advance(60_000);
-    loop.linkUp(1, 'outbound');
-    loop.clock.advance(36_000);
-    const before = loop.network.dials.length;
-    loop.linkDown(1, true);
-    expect(loop.network.dials).toHaveLength(before + 1);
-  });
-
-  // g[verify dial.redial]
-  it('links that end in order are replaced in the next round, or at once when no other link is left', () => {
-    const loop = startLoop(inputFor(2));
-    loop.linkUp(1);
-    loop.linkUp(2);
-    loop.clock.advance(20_000);
-    const before = loop.network.dials.length;
-    loop.linkDown(1, false);
-    expect(loop.network.dials).toHaveLength(before);
-    loop.linkDown(2, false);
-    expect(
-      loop.network.dials
-        .slice(before)
-        .map(({ address }) => address)
-        .toSorted(),
-    ).toEqual([addressOf(1), addressOf(2)]);
   });
 
   // g[verify dial.redial]

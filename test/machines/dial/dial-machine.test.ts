@@ -85,23 +85,6 @@ describe('rounds', () => {
     expect(loop.clock.advance(3_600_000)).toBeLessThan(200);
     expect(loop.clock.pending).toBe(1);
   });
-
-  // g[verify dial.parallel]
-  it('in a small grove, dial the waiting peers as soon as an earlier dial ends', () => {
-    const loop = startLoop(inputFor(7), ({ answers }) => {
-      for (let index = 1; index <= 7; index += 1) answers.set(addressOf(index), { afterMs: 50 });
-    });
-    let most = 0;
-    for (let step = 0; step < 100; step += 1) {
-      most = Math.max(most, loop.children().length);
-      loop.clock.advance(10);
-      for (const { fingerprint } of loop.take('link.dialled'))
-        loop.linkUp(Number.parseInt(fingerprint, 16), 'outbound');
-    }
-    expect(most).toBe(4);
-    expect(Object.keys(loop.context().linked)).toHaveLength(7);
-    expect(loop.network.dials).toHaveLength(7);
-  });
 });
 
 describe('the dial loop', () => {

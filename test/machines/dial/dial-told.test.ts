@@ -7,7 +7,6 @@ import {
   inputFor,
   membersUpTo,
   own,
-  pair,
   refused,
   rowsFor,
   startLoop,
@@ -121,21 +120,6 @@ describe('the dial loop', () => {
     expect(saved.map(({ addresses }) => addresses.length)).toEqual([3, 3]);
     loop.send({ type: 'membership.changed', members: membersUpTo(2), rows });
     expect(loop.context().unsaved).toEqual([]);
-  });
-
-  // g[verify dial.wake]
-  it('dials at once when the machine wakes, and starts the back-off anew', () => {
-    const loop = pair(refused);
-    loop.clock.advance(1_000_000);
-    while (loop.row(1)?.phase !== 'resting') loop.clock.advance(10);
-    const before = loop.network.dials.length;
-    loop.send({ type: 'wake' });
-    expect(loop.network.dials).toHaveLength(before + 1);
-    loop.clock.advance(100);
-    expect(loop.row(1)).toMatchObject({ phase: 'resting', failures: 1 });
-    loop.clock.advance(1_000);
-    expect(loop.network.dials).toHaveLength(before + 2);
-    expect(loop.clock.pending).toBeLessThanOrEqual(4);
   });
 
   // g[verify dial.told]

@@ -11,15 +11,12 @@ import {
   type Case,
   checkCases,
   closing,
-  everyReason,
   hello,
-  judged,
   linkId,
   type PeerEvent,
   payload,
   peerInput,
   tells,
-  textOf,
   theirFingerprint,
   version,
 } from './peer-fixture.ts';
@@ -30,43 +27,20 @@ function closed(fields: object) {
   return { type: 'peer.closed', linkId, fingerprint: theirFingerprint, ...fields };
 }
 
-/** Nothing of this matters to a link that closes. */
-const ignored: readonly PeerEvent[] = [
-  hello(9),
-  payload,
-  { type: 'patch.unreadable' },
-  { type: 'peers', entries: [] },
-  { type: 'wire.malformed', detail: 'no object with a type' },
-  { type: 'peer.say', message: hello(9) },
-  { type: 'peer.introduce' },
-  { type: 'peer.close', code: 7, reason: 'this node stops' },
-  { type: 'peer.revoke', version: version(6) },
-  { type: 'peer.retire', code: 5, reason: 'the other link is kept' },
-  { type: 'retire.due', code: 5, reason: 'the other link is kept' },
-  judged({ kind: 'refused', reason: 'signature_invalid', detail: 'refused' }),
-];
-
 // g[verify gossip.close]
 const cases: readonly Case[] = [
-  ...ignored.map((event) => ({ title: `pays no attention to ${event.type}`, from: closing, event })),
   {
     title: 'reports its end when its wire is closed',
     from: closing,
     event: { type: 'wire.closed', ...end },
     says: [tells(closed({ greeted: true, aborted: null, ...end }))],
   },
-  // g[verify gossip.abort]
   {
-    title: 'does not answer an abort',
-    from: closing,
-    event: { type: 'abort', reason: { other: 'fork_detected' } },
+    title: 'reports with its end why the peer aborted',
+    from: walk(peerMachine, closing, { type: 'abort', reason: { other: 'fork_detected' } }),
+    event: { type: 'wire.closed', ...end },
+    says: [tells(closed({ greeted: true, aborted: { other: 'fork_detected' }, ...end }))],
   },
-  ...everyReason.map((reason) => ({
-    title: `reports with its end that the peer aborted with ${textOf(reason)}`,
-    from: walk(peerMachine, closing, { type: 'abort', reason }),
-    event: { type: 'wire.closed' as const, ...end },
-    says: [tells(closed({ greeted: true, aborted: reason, ...end }))],
-  })),
 ];
 
 checkCases('closing', cases);
@@ -141,14 +115,6 @@ describe('a running link', () => {
     clock.advance(1);
     const event = closed({ greeted: false, aborted: null, by: 'us', at: null, ...why });
     expect([heard[0], wires(), clock.pending]).toEqual([{ by: 'supervisor', event }, 0, 0]);
-  });
-
-  it('has no time-out once the peer has greeted', () => {
-    const { clock, send, lines } = startLink();
-    send(hello(5));
-    expect(clock.pending).toBe(0);
-    clock.advance(24 * 60 * 60_000);
-    expect(lines).toEqual([]);
   });
 
   // g[verify gossip.duplicate-links]

@@ -4,15 +4,10 @@ import type { EventFrom, SnapshotFrom } from 'xstate';
 import type { PeerInput } from '../../../machines/peer/peer-context.ts';
 import type { HelloEvent, VersionEvent } from '../../../machines/peer/peer-events.ts';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
-import {
-  closeCodes,
-  knownAbortReasons,
-  otherAbortReasons,
-  otherReason,
-} from '../../../src/protocol/index.ts';
+import { closeCodes } from '../../../src/protocol/index.ts';
 import type { AbortReason, HelloMessage, Version } from '../../../src/protocol/types.ts';
 import { exampleHello, fingerprints, groveId, leader } from '../../protocol/fixtures.ts';
-import { begin, eventsOf, type Row, said, step, walk } from '../transition-rows.ts';
+import { begin, type Row, said, step, walk } from '../transition-rows.ts';
 
 export type PeerSnapshot = SnapshotFrom<typeof peerMachine>;
 export type PeerEvent = EventFrom<typeof peerMachine>;
@@ -68,14 +63,7 @@ export const closing = walk(peerMachine, linked, {
   reason: 'enough other links',
 });
 
-/** Every abort reason: the six words, the known texts, and an unknown text. */
-export const everyReason: readonly AbortReason[] = [
-  ...knownAbortReasons,
-  ...otherAbortReasons.map(otherReason),
-  { other: 'of a later version' },
-];
-
-export function textOf(reason: AbortReason): string {
+function textOf(reason: AbortReason): string {
   return typeof reason === 'string' ? reason : reason.other;
 }
 
@@ -88,7 +76,7 @@ export interface Case {
 }
 
 // g[verify gossip.revocation]
-/** The cases that are equal before and after the peer's first hello: the supervisor closes the link. */
+/** The supervisor closes the link. */
 export function closingCases(from: PeerSnapshot): readonly Case[] {
   const kept = { code: closeCodes.duplicate, reason: 'the other link is kept' };
   return [
@@ -113,15 +101,11 @@ export function closingCases(from: PeerSnapshot): readonly Case[] {
   ];
 }
 
-/** Checks what is said in each case, and that no event the machine knows was forgotten. */
+/** Checks what is said in each case. */
 export function checkCases(state: string, cases: readonly Case[]): void {
   describe(`a link that is ${state}`, () => {
     it.each(cases)('$title', ({ from, event, says = [] }) => {
       expect(said(step(peerMachine, from, event).rows)).toEqual(says);
-    });
-
-    it('has a case for every event', () => {
-      expect([...new Set(cases.map(({ event }) => event.type))].toSorted()).toEqual(eventsOf(peerMachine));
     });
   });
 }

@@ -1,8 +1,6 @@
-/** The peer machine after the first hello of its peer. */
+/** The fields and words of what a link says after the first hello of its peer. When it says what is proved by its model. */
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
 import { closeCodes } from '../../../src/protocol/index.ts';
-import type { AbortReason } from '../../../src/protocol/types.ts';
-import { otherGroveId } from '../../protocol/fixtures.ts';
 import { begin, walk } from '../transition-rows.ts';
 import {
   abortsWith,
@@ -10,8 +8,6 @@ import {
   type Case,
   checkCases,
   closes,
-  closingCases,
-  everyReason,
   hello,
   judged,
   linked,
@@ -21,18 +17,13 @@ import {
   peerInput,
   sends,
   tells,
-  textOf,
   theirFingerprint,
   version,
 } from './peer-fixture.ts';
 
-const { protocolError, aborted, duplicate } = closeCodes;
+const { aborted } = closeCodes;
 const joining = begin(peerMachine, peerInput({ groveId: null, joins: true })).snapshot;
 const joined = walk(peerMachine, joining, hello(5));
-
-const refusals: readonly AbortReason[] = everyReason.filter(
-  (reason) => textOf(reason) !== 'created_in_future',
-);
 
 const hellos: readonly Case[] = [
   // g[verify gossip.announcement]
@@ -41,31 +32,6 @@ const hellos: readonly Case[] = [
     from: linked,
     event: hello(6, { push: 'hello', patches: true }),
     says: [tells({ type: 'link.heard', linkId, hello: hello(6, { push: 'hello', patches: true }) })],
-  },
-  // g[verify message.seq-regression]
-  {
-    title: 'ends with a peer that claims less than it claimed before',
-    from: linked,
-    event: hello(4),
-    says: abortsWith('seq_regression'),
-  },
-  {
-    title: 'ends with a peer that changed its grove',
-    from: linked,
-    event: hello(6, { grove_id: otherGroveId }),
-    says: abortsWith('grove_mismatch'),
-  },
-  {
-    title: 'ends with a peer that changed its grove while this node joins it',
-    from: joined,
-    event: hello(6, { grove_id: otherGroveId }),
-    says: abortsWith('grove_mismatch'),
-  },
-  {
-    title: 'ends with a peer that names another fingerprint later',
-    from: linked,
-    event: hello(5, { our_fingerprint: other }),
-    says: [closes(protocolError, 'the hello names another fingerprint than the connection proved')],
   },
 ];
 
@@ -85,12 +51,6 @@ const payloads: readonly Case[] = [
     from: joined,
     event: payload,
     says: [tells({ type: 'peer.answered', linkId }), candidate],
-  },
-  {
-    title: 'tells a joining node that once',
-    from: walk(peerMachine, joined, payload),
-    event: payload,
-    says: [candidate],
   },
   // g[verify gossip.patch]
   {
@@ -115,31 +75,19 @@ const verdicts: readonly Case[] = [
     event: judged({ kind: 'parked', version: version(6), why: 'created_in_future' }),
     says: [sends({ type: 'abort', reason: { other: 'created_in_future' } })],
   },
-  {
-    title: 'says nothing of a payload that waits for the operator',
-    from: linked,
-    event: judged({ kind: 'parked', version: version(6), why: 'seq_jump' }),
-  },
   // g[verify gossip.abort]
-  ...refusals.map((reason) => ({
-    title: `tells the peer that its payload is refused as ${textOf(reason)}, and ends`,
-    from: linked,
-    event: judged({ kind: 'refused', reason, detail: 'the payload will not do' }),
-    says: abortsWith(reason, 'the payload will not do'),
-  })),
-  // g[verify gossip.advice]
   {
-    title: 'stays when the peer set a payload aside for its date',
+    title: 'tells the peer why its payload is refused, and ends',
     from: linked,
-    event: { type: 'abort', reason: { other: 'created_in_future' } },
+    event: judged({ kind: 'refused', reason: { other: 'fork_detected' }, detail: 'the payload will not do' }),
+    says: abortsWith({ other: 'fork_detected' }, 'the payload will not do'),
   },
-  // g[verify gossip.abort]
-  ...refusals.map((reason) => ({
-    title: `ends when the peer aborts with ${textOf(reason)}`,
+  {
+    title: 'ends when the peer aborts',
     from: linked,
-    event: { type: 'abort' as const, reason },
+    event: { type: 'abort', reason: { other: 'fork_detected' } },
     says: [closes(aborted, 'the peer aborted')],
-  })),
+  },
 ];
 
 const entries = [{ fingerprint: other, addresses: ['192.0.2.9:7891'], last_seen: at }];
@@ -156,18 +104,6 @@ const others: readonly Case[] = [
     from: walk(peerMachine, linked, hello(6)),
     event: { type: 'peer.introduce' },
     says: [tells({ type: 'link.greeted', linkId, hello: hello(6) })],
-  },
-  {
-    title: 'ends on a malformed line',
-    from: linked,
-    event: { type: 'wire.malformed', detail: 'no object with a type' },
-    says: [closes(protocolError, 'no object with a type')],
-  },
-  // g[verify gossip.duplicate-links]
-  {
-    title: 'stays for a moment when the other link to its peer is kept',
-    from: linked,
-    event: { type: 'peer.retire', code: duplicate, reason: 'the other link is kept' },
   },
   {
     title: 'reports its end when its wire is closed',
@@ -189,4 +125,4 @@ const others: readonly Case[] = [
   },
 ];
 
-checkCases('linked', [...hellos, ...payloads, ...verdicts, ...others, ...closingCases(linked)]);
+checkCases('linked', [...hellos, ...payloads, ...verdicts, ...others]);
