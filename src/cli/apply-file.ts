@@ -1,6 +1,6 @@
 /** The file of `grove apply`: which params to set and unset, and for every mistake the line and field it is in. */
 import { Document, isAlias, isMap, isScalar, isSeq, type Node, Scalar } from 'yaml';
-import { isName, isParamKind, isSecretKind, nameRule } from '../protocol/index.ts';
+import { isName, isParamKind, isSecretKind, nameRule, paramsMax } from '../protocol/index.ts';
 import type { ParamKind } from '../protocol/types.ts';
 import { type FileProblem, isEmpty, offset, textOf, YamlFile } from '../text/yaml/index.ts';
 
@@ -20,6 +20,7 @@ export interface ApplyFile {
 
 /** Room for every param a grove can have, whole. */
 const fileBytesMax = 8_388_608;
+const paramsLimit = `a grove has at most ${paramsMax} params`;
 
 // i[impl ctl.apply-file]
 /** Reads YAML and JSON, which is a subset of YAML. Returns every mistake in the file. */
@@ -57,7 +58,7 @@ class Reader {
   readonly #names = new Map<string, string>();
 
   constructor(text: string) {
-    this.#yaml = new YamlFile(text, fileBytesMax);
+    this.#yaml = new YamlFile(text, fileBytesMax, paramsLimit);
   }
 
   read(): ReturnType<typeof parseApplyFile> {
@@ -85,6 +86,8 @@ class Reader {
       const hint = first === '' ? '' : `: \`${first}\` lacks a blank after the colon`;
       return this.#problem(offset(node), 'set', `must be a map from names to values${hint}`);
     }
+    if (node.items.length > paramsMax)
+      return this.#problem(offset(node), 'set', `has ${node.items.length} params: ${paramsLimit}`);
     return node.items.flatMap(({ key, value }) => {
       const name = this.#name(key, 'set');
       if (name === null) return [];

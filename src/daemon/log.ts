@@ -1,9 +1,20 @@
-/** The node's log: JSON lines on stderr, readable text on a terminal. */
+/** The node's log: JSON lines on stderr, readable text on a terminal and in systemd's journal. */
 import { type Logger, pino } from 'pino';
+import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 
 export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];
+
+/** `auto`: readable text on a terminal and in the journal, otherwise JSON. */
+export const logFormats = ['auto', 'json'] as const;
+export type LogFormat = (typeof logFormats)[number];
+
+export interface LogTarget {
+  readonly terminal: boolean;
+  readonly journal?: boolean;
+  readonly format?: LogFormat;
+}
 
 /** Where a node writes its log; a pino logger fits. */
 export interface NodeLog {
@@ -18,11 +29,15 @@ export const silentNodeLog: NodeLog = { debug: () => {}, info: () => {}, warn: (
 // i[impl daemon.log]
 export async function createLog(
   level: LogLevel,
-  { terminal }: { readonly terminal: boolean },
+  { terminal, journal = false, format = 'auto' }: LogTarget,
 ): Promise<Logger> {
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
-  const output = logOutput(process.stderr.fd, { terminal });
-  if (!terminal) return pino(options, output);
+  const keepsJson = format === 'json';
+  const output = logOutput(process.stderr.fd, {
+    terminal,
+    format: (line) => (journal ? journalLine(line, { keepsJson }) : line),
+  });
+  if (!terminal || keepsJson) return pino(options, output);
   const { default: pretty } = await import('pino-pretty');
   return pino(
     options,

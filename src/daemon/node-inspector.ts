@@ -1,12 +1,13 @@
-/** Starts the inspector after the operator interface, if it is switched on. Its code is loaded only then. */
+/** Starts the inspector and the server for metrics after the operator interface, if they are switched on. Their code is loaded only then. */
 import { hostname } from 'node:os';
 import type { GroveSystem } from '../../actors/index.ts';
-import type { Inspector, InspectorLog, InspectorOptions } from '../inspector/index.ts';
+import type { InspectedNode, Inspector, InspectorLog, InspectorOptions } from '../inspector/index.ts';
 import { type NodeControl, type OperatorServer, packageVersion } from '../operator/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { systemClock } from './system-ports.ts';
 
 export const inspectDefault = '127.0.0.1:7892';
+export const metricsDefault = '127.0.0.1:7893';
 
 export type InspectorSettings = Pick<InspectorOptions, 'address' | 'readOnly' | 'hosts' | 'tls'>;
 
@@ -21,42 +22,77 @@ export interface InspectedParts {
   readonly uptimeSeconds: () => number;
 }
 
+export interface Served {
+  /** Null when only metrics are served. */
+  readonly inspector: Inspector | null;
+  /** Null when metrics have no address of their own. */
+  readonly metricsUrl: string | null;
+  close(): Promise<void>;
+}
+
 export interface InspectorInstruments {
   /** The same control, with its publishes timed. */
   measure(control: NodeControl): NodeControl;
   /** Throws `InspectorError`. */
-  serve(parts: InspectedParts): Promise<Inspector>;
+  serve(parts: InspectedParts): Promise<Served>;
 }
 
-export async function loadInspector(settings: InspectorSettings): Promise<InspectorInstruments> {
-  const { measureControl, PublishTimes, serveInspector } = await import('../inspector/index.ts');
+/** Null when both servers are switched off. */
+export async function loadInspector(wanted: {
+  readonly inspector?: InspectorSettings;
+  readonly metrics?: string;
+}): Promise<InspectorInstruments | null> {
+  const { inspector: settings, metrics: address } = wanted;
+  if (settings === undefined && address === undefined) return null;
+  const { measureControl, PublishTimes, serveInspector, serveMetrics } = await import(
+    '../inspector/index.ts'
+  );
   const publishTimes = new PublishTimes();
   return {
     measure: (control) => measureControl(control, systemClock, (seconds) => publishTimes.note(seconds)),
-    serve: ({ dataDir, log, endpoint, system, control, operators, uptimeSeconds }) => {
-      system.follow();
-      return serveInspector({
-        ...settings,
-        dataDirectory: dataDir,
-        clock: systemClock,
-        log,
-        publishTimes,
-        node: {
-          fingerprint: endpoint.fingerprint,
-          version: packageVersion(),
-          hostname: hostname(),
-          supervisor: system.supervisor,
-          control,
-          answer: (bytes, actor) => operators.answer(bytes, actor),
-          busySeconds: () => performance.eventLoopUtilization().active / 1_000,
-          numbers: () => ({
-            ...system.counters,
-            connections: endpoint.stats().connections,
-            requestsInFlight: operators.requestsInFlight(),
-            uptimeSeconds: uptimeSeconds(),
-          }),
-        },
-      });
+    serve: async (parts) => {
+      const shared = { clock: systemClock, log: parts.log, publishTimes, node: inspectedNode(parts) };
+      if (settings !== undefined) parts.system.follow();
+      const inspector =
+        settings === undefined
+          ? null
+          : await serveInspector({ ...settings, ...shared, dataDirectory: parts.dataDir });
+      try {
+        const feeds = inspector?.hub ?? { pages: 0, waitingBytes: 0 };
+        const metrics = address === undefined ? null : await serveMetrics({ ...shared, address, feeds });
+        const close = async (): Promise<void> => {
+          await metrics?.close();
+          await inspector?.close();
+        };
+        return { inspector, metricsUrl: metrics?.url ?? null, close };
+      } catch (error) {
+        await inspector?.close();
+        throw error;
+      }
     },
+  };
+}
+
+function inspectedNode({
+  endpoint,
+  system,
+  control,
+  operators,
+  uptimeSeconds,
+}: InspectedParts): InspectedNode {
+  return {
+    fingerprint: endpoint.fingerprint,
+    version: packageVersion(),
+    hostname: hostname(),
+    supervisor: system.supervisor,
+    control,
+    answer: (bytes, actor) => operators.answer(bytes, actor),
+    busySeconds: () => performance.eventLoopUtilization().active / 1_000,
+    numbers: () => ({
+      ...system.counters,
+      connections: endpoint.stats().connections,
+      requestsInFlight: operators.requestsInFlight(),
+      uptimeSeconds: uptimeSeconds(),
+    }),
   };
 }

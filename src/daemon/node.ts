@@ -39,6 +39,7 @@ import { createNodeControl } from './control/node-control.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { enrolNode } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
+import { logEvents } from './log-events.ts';
 import { type InspectorInstruments, type InspectorSettings, loadInspector } from './node-inspector.ts';
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
@@ -85,6 +86,8 @@ export interface NodeOptions {
   readonly inspect?: (event: InspectionEvent) => void;
   /** Serve the inspector's page. */
   readonly inspector?: InspectorSettings;
+  /** `ip:port` at which `/metrics`, `/healthz` and `/readyz` are served without the page. */
+  readonly metrics?: string;
   /** Called when the supervisor gives up. The creator of the node has to close it. */
   readonly failed?: (detail: string) => void;
 }
@@ -98,6 +101,8 @@ export interface GroveNode {
   readonly system: GroveSystem;
   /** Null when the inspector is switched off. */
   readonly inspector: Inspector | null;
+  /** Null without the option `metrics`. */
+  readonly metricsUrl: string | null;
   /** Closes links and sockets in an orderly way, then the store. Idempotent. */
   close(): Promise<void>;
 }
@@ -123,7 +128,7 @@ export async function startNode(options: NodeOptions): Promise<GroveNode> {
       const libsodium = loadLibsodium();
       if (!libsodium.ok)
         log.debug({ detail: libsodium.reason }, 'no libsodium on this machine: signatures use OpenSSL');
-      const instruments = options.inspector === undefined ? null : await loadInspector(options.inspector);
+      const instruments = await loadInspector(options);
       const node = assemble({ ...options, log }, store, endpoint, createNodeSigner(identity), instruments);
       return await withInspector(node, instruments, dataDir, log);
     } catch (error) {
@@ -166,22 +171,22 @@ async function withInspector(
   dataDir: string,
   log: NodeLog,
 ): Promise<GroveNode> {
-  if (instruments === null) return { ...node, inspector: null };
+  if (instruments === null) return { ...node, inspector: null, metricsUrl: null };
   try {
-    const inspector = await instruments.serve({ dataDir, log, operators, uptimeSeconds, ...node });
-    inspectedBy(inspector);
+    const served = await instruments.serve({ dataDir, log, operators, uptimeSeconds, ...node });
+    if (served.inspector !== null) inspectedBy(served.inspector);
     const close = async (): Promise<void> => {
-      await inspector.close();
+      await served.close();
       await node.close();
     };
-    return { ...node, inspector, close };
+    return { ...node, ...served, close };
   } catch (error) {
     await node.close();
     throw error;
   }
 }
 
-interface AssembledNode extends Omit<GroveNode, 'inspector'> {
+interface AssembledNode extends Omit<GroveNode, 'inspector' | 'metricsUrl'> {
   inspectedBy(inspector: Inspector): void;
   readonly operators: OperatorServer;
   readonly uptimeSeconds: () => number;
@@ -421,16 +426,4 @@ function createSystem(
   });
   if (options.inspect !== undefined) system.follow();
   return system;
-}
-
-// i[impl daemon.log]
-/** Writes every event to the log. Events never contain values of params. */
-function logEvents(control: NodeControl, log: NodeLog, since: string): void {
-  control.subscribe(since, (delivery) => {
-    if (delivery.kind === 'event') {
-      const { type, data, actor } = delivery.event;
-      log.info(actor === undefined ? data : Object.assign({}, data, { actor: actor.display }), type);
-    }
-    return true;
-  });
 }

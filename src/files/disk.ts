@@ -1,4 +1,4 @@
-/** The disk that a directory is on: its free space, and whether it is another machine's. */
+/** The disk that a directory is on: its free space, and whether it is another machine's or only memory. */
 import { readFileSync, statfsSync, statSync } from 'node:fs';
 
 export interface Disk {
@@ -10,19 +10,23 @@ export interface Disk {
    * information.
    */
   readonly network: string | null;
+  /** The kind of a file system whose files are lost at a reboot, such as `tmpfs`; null for others, and where it is unknown. */
+  readonly memory: string | null;
 }
 
 /** Throws the errors of the file system. */
 export function diskOf(directory: string): Disk {
   const { type, bavail, bsize, files, ffree } = statfsSync(directory, { bigint: true });
+  const kindBy = (judge: typeof networkKind) =>
+    process.platform === 'linux'
+      ? judge(Number(type & 0xffff_ffffn), statSync(directory).dev, readMounts)
+      : null;
   return {
     freeBytes: Number(bavail * bsize),
     // Some file systems count no files, and say 0 of 0.
     hasRoomForFiles: files === 0n || ffree > 0n,
-    network:
-      process.platform === 'linux'
-        ? networkKind(Number(type & 0xffff_ffffn), statSync(directory).dev, readMounts)
-        : null,
+    network: kindBy(networkKind),
+    memory: kindBy(memoryKind),
   };
 }
 
@@ -50,12 +54,39 @@ export function networkKind(type: number, device: number, mounts: () => string):
   return kind !== null && networkFuse.test(kind) ? kind : null;
 }
 
+const memoryKinds: ReadonlyMap<number, string> = new Map([
+  [0x0102_1994, 'tmpfs'],
+  [0x8584_58f6, 'ramfs'],
+]);
+const overlayKind = 0x794c_7630;
+
+/** `mounts`: the text of `/proc/self/mountinfo`. */
+export function memoryKind(type: number, device: number, mounts: () => string): string | null {
+  if (type !== overlayKind) return memoryKinds.get(type) ?? null;
+  // A Raspberry Pi with a write-protected card writes to an overlay in memory. A container does not see the mount behind its overlay.
+  const text = mounts();
+  const upper = /\bupperdir=([^,\s]+)/.exec(mountOf(text, device) ?? '')?.[1] ?? '';
+  const [nearest] = text
+    .split('\n')
+    .map((line) => ({ point: line.split(' ')[4] ?? '/', kind: kindIn(line) }))
+    .filter(({ point }) => upper.startsWith(`${point}/`))
+    .sort((left, right) => right.point.length - left.point.length);
+  return nearest?.kind === 'tmpfs' || nearest?.kind === 'ramfs' ? `an overlay on ${nearest.kind}` : null;
+}
+
 /** The file system type of a device number in the text of `/proc/self/mountinfo`. */
 export function mountedKind(mounts: string, device: number): string | null {
+  return kindIn(mountOf(mounts, device) ?? '');
+}
+
+function kindIn(mount: string): string | null {
+  return mount.split(' - ')[1]?.split(' ')[0] ?? null;
+}
+
+function mountOf(mounts: string, device: number): string | undefined {
   // Major and minor number as glibc joins them.
   const [high, low] = [Math.floor(device / 2 ** 32), device % 2 ** 32];
   const major = (high & 0xffff_f000) | ((low >>> 8) & 0xfff);
   const minor = ((high & 0xfff) << 20) | ((low >>> 12) & 0xf_ff00) | (low & 0xff);
-  const line = mounts.split('\n').find((text) => text.split(' ')[2] === `${major}:${minor}`);
-  return line?.split(' - ')[1]?.split(' ')[0] ?? null;
+  return mounts.split('\n').find((text) => text.split(' ')[2] === `${major}:${minor}`);
 }

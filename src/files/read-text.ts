@@ -33,6 +33,14 @@ export function readBytesUpTo(path: string, bytesMax: number): Uint8Array {
   }
 }
 
+// i[impl text.file-bounds]
+/** A whole file. Throws the errors of the file system, and an `Error` that names the limit for a longer file. */
+export function readBytes(path: string, bytesMax: number): Buffer {
+  const bytes = readBytesUpTo(path, bytesMax + 1);
+  if (bytes.length > bytesMax) throw new Error(`it is longer than ${bytesMax} bytes`);
+  return Buffer.from(bytes);
+}
+
 /** The text of a file that a person saved. Throws an `Error` that names the file and says what is wrong with it. */
 export function readTextFile(path: string, bytesMax: number): string {
   let bytes: Uint8Array;

@@ -37,24 +37,46 @@ export async function openDoor(
   const expired = certificate === null ? null : expiredAt(certificate, options.clock.now());
   if (expired !== null)
     options.log.warn({ expired }, 'the certificate of the page has expired: browsers warn of it');
+  return accept(options, { name: 'the inspector', flag: '--inspect' }, () => load(certificate));
+}
+
+/** The same for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */
+export function openMetricsDoor(
+  options: Pick<DoorOptions, 'address' | 'log' | 'clock'>,
+  load: () => Promise<Answering>,
+): Promise<Door> {
+  return accept(
+    { ...options, hosts: [], tls: null },
+    { name: 'the server for metrics', flag: '--metrics' },
+    load,
+  );
+}
+
+/** How messages call a server, and the flag that sets its address. */
+interface Naming {
+  readonly name: string;
+  readonly flag: string;
+}
+
+async function accept(options: DoorOptions, naming: Naming, load: () => Promise<Answering>): Promise<Door> {
   const sockets = new Set<Socket>();
   let answering: Promise<Answering> | null = null;
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.on('close', () => sockets.delete(socket));
-    answering ??= load(certificate);
+    answering ??= load();
     answering.then(
       ({ take }) => take(socket),
       (error: unknown) => {
-        options.log.error({ err: error }, 'the inspector cannot answer: the installation is damaged');
+        options.log.error({ err: error }, `${naming.name} cannot answer: the installation is damaged`);
         socket.destroy();
       },
     );
   });
   server.maxConnections = connectionsMax;
   return {
-    url: await listen(server, options),
+    url: await listen(server, options, naming),
     close: async () => {
       const stopped = new Promise<void>((resolve) => server.close(() => resolve()));
       (await answering?.catch(() => null))?.close();
@@ -78,18 +100,22 @@ function checkAddress({ address, tls }: DoorOptions): void {
   );
 }
 
-function listen(server: Server, { address, tls, hosts, log }: DoorOptions): Promise<string> {
+function listen(
+  server: Server,
+  { address, tls, hosts, log }: DoorOptions,
+  { name, flag }: Naming,
+): Promise<string> {
   const { ip, port } = splitAddress(address);
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const why =
         cause.code === 'EADDRINUSE'
-          ? 'something else listens there: name another address with --inspect ADDR:PORT'
+          ? `something else listens there: name another address with ${flag} ADDR:PORT`
           : cause.message;
-      reject(new InspectorError(`the inspector cannot listen on ${address}: ${why}`, { cause }));
+      reject(new InspectorError(`${name} cannot listen on ${address}: ${why}`, { cause }));
     });
     server.listen({ host: ip, port }, () => {
-      server.on('error', (error) => log.error({ err: error }, 'the inspector'));
+      server.on('error', (error) => log.error({ err: error }, name));
       const bound = server.address() as AddressInfo;
       resolve(`${tls === null ? 'http' : 'https'}://${urlHost(ip, hosts, tls !== null)}:${bound.port}/`);
     });

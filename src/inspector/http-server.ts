@@ -8,6 +8,8 @@ import { createAssets, findPage } from './assets.ts';
 import type { Certificate } from './certificate.ts';
 import { serveFeeds } from './feed/serve-feeds.ts';
 import type { InspectorLog } from './inspected-node.ts';
+import type { Metrics } from './metrics.ts';
+import { monitoringRoutes } from './monitoring.ts';
 import { createRoutes } from './routes.ts';
 import type { Subject } from './subject.ts';
 
@@ -37,12 +39,21 @@ export async function answer(parts: AnswerParts): Promise<Answering> {
   const server = await createHttpServer(certificate, handle);
   const feeds = serveFeeds({ hub: subject.hub, clock, access });
   server.on('upgrade', feeds.upgrade);
+  return answering(server, () => feeds.close());
+}
+
+/** Answers Prometheus and health checks, without the page. */
+export async function answerMetrics(metrics: Metrics, log: InspectorLog): Promise<Answering> {
+  return answering(await createHttpServer(null, monitoringRoutes(metrics, log)));
+}
+
+function answering(server: Server, closing?: () => void): Answering {
   // This server never listens itself. The event starts Node's time-outs for slow requests.
   server.emit('listening');
   return {
     take: (socket) => void server.emit('connection', socket),
     close: () => {
-      feeds.close();
+      closing?.();
       server.close();
       server.closeAllConnections();
     },

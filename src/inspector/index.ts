@@ -9,6 +9,7 @@ export {
   type Inspector,
   type InspectorOptions,
   serveInspector,
+  serveMetrics,
   serveTrace,
   type TraceOptions,
 } from './server.ts';

@@ -4,6 +4,7 @@
  */
 
 import type { Registry } from 'prom-client';
+import type { GroveStatus } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { MetricsParts } from './registry.ts';
 
@@ -36,12 +37,15 @@ export function createMetrics(parts: MetricsParts): Metrics {
   const startedSeconds = Math.round(parts.clock.now() / 1_000 - parts.node.numbers().uptimeSeconds);
   let registry: Promise<Registry> | null = null;
   let lagSeconds = 0;
-  const values = { counts, lag: () => lagSeconds, busyShare: () => busy.share, startedSeconds };
+  let scraped: GroveStatus | null = null;
+  const status = () => (scraped ??= parts.node.control.status());
+  const values = { counts, status, lag: () => lagSeconds, busyShare: () => busy.share, startedSeconds };
   return {
     render: async () => {
       lagSeconds = await eventLoopLag(parts.clock);
       registry ??= import('./registry.ts').then(({ createRegistry }) => createRegistry(parts, values));
       const made = await registry;
+      scraped = null;
       return { text: `${await made.metrics()}\n${parts.publishTimes.text()}`, type: made.contentType };
     },
     health: () => {

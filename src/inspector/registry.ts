@@ -18,6 +18,8 @@ export interface MetricsParts {
 
 export interface MetricValues {
   readonly counts: ReadonlyMap<string, number>;
+  /** Read once for each scrape: it asks the store, and lists every problem. */
+  readonly status: () => GroveStatus;
   readonly lag: () => number;
   readonly busyShare: () => number;
   /** Since the Unix epoch. */
@@ -56,9 +58,9 @@ export function createRegistry(parts: MetricsParts, values: MetricValues): Regis
   const total: Add = (name, help, read) => {
     new Counter({ name, help, registers: [registry], collect: counterReader(read) });
   };
-  addInfo(registry, parts);
-  addGrove(gauge, parts);
-  addProblems(registry, parts);
+  addInfo(registry, parts, values);
+  addGrove(gauge, values);
+  addProblems(registry, values);
   addRollout(registry, parts);
   addNode(gauge, parts, values);
   addCounts(total, parts, values);
@@ -68,7 +70,7 @@ export function createRegistry(parts: MetricsParts, values: MetricValues): Regis
 
 type Add = (name: string, help: string, read: () => number) => void;
 
-function addInfo(registry: Registry, { node }: MetricsParts): void {
+function addInfo(registry: Registry, { node }: MetricsParts, { status }: MetricValues): void {
   new Gauge({
     name: 'grove_build_info',
     help: 'Always 1; the version of the program and of what runs it.',
@@ -87,15 +89,14 @@ function addInfo(registry: Registry, { node }: MetricsParts): void {
     labelNames: ['state'],
     registers: [registry],
     collect() {
-      const now = node.control.status().state;
+      const now = status().state;
       for (const state of states) this.set({ state }, state === now ? 1 : 0);
     },
   });
 }
 
-function addGrove(gauge: Add, { node }: MetricsParts): void {
+function addGrove(gauge: Add, { status }: MetricValues): void {
   type Member = GroveStatus & { readonly is_member: true };
-  const status = () => node.control.status();
   const member = (read: (status: Member) => number) => () => {
     const now = status();
     return now.is_member ? read(now) : 0;
@@ -131,7 +132,7 @@ function addGrove(gauge: Add, { node }: MetricsParts): void {
 
 // w[impl monitoring.problems]
 /** Beside `grove_problems`, their number: one series for each code there is. */
-function addProblems(registry: Registry, { node }: MetricsParts): void {
+function addProblems(registry: Registry, { status }: MetricValues): void {
   new Gauge({
     name: 'grove_problem',
     help: 'Problems of grove status, by their code.',
@@ -139,7 +140,7 @@ function addProblems(registry: Registry, { node }: MetricsParts): void {
     registers: [registry],
     collect() {
       this.reset();
-      for (const { code } of node.control.status().problems) this.inc({ code });
+      for (const { code } of status().problems) this.inc({ code });
     },
   });
 }

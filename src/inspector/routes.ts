@@ -12,6 +12,7 @@ import type { Assets } from './assets.ts';
 import { type About, contractVersion, type OperatorAnswer } from './contract.ts';
 import type { InspectorLog } from './inspected-node.ts';
 import { bodyBytesMax } from './limits.ts';
+import { answerMonitoring, monitoringPaths } from './monitoring.ts';
 import { methodsHere } from './read-only.ts';
 import { readBody } from './request-body.ts';
 import { answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
@@ -54,7 +55,7 @@ async function serve(call: Call): Promise<void> {
   setSecurityHeaders(response);
   const refusal = parts.access.judge(request);
   if (refusal !== null) return refuseRequest(response, refusal.status, refusal.message);
-  if (monitoring.has(path)) return serveMonitoring(call);
+  if (monitoringPaths.has(path)) return serveMonitoring(call);
   if (path === '/' && call.query.has('token')) return exchangeLink(call);
   if (path === '/session' && request.method === 'POST') return exchangeToken(call);
   const session = parts.access.sessionOf(request);
@@ -209,21 +210,10 @@ function refuseUnknown({ request, response, path }: Call): void {
   }
 }
 
-const monitoring = new Set(['/metrics', '/healthz', '/readyz']);
-
-// w[impl monitoring.paths]
 async function serveMonitoring(call: Call): Promise<void> {
   const { parts, request, response, path } = call;
   const { metrics } = parts.subject;
   if (metrics === null) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
   if (!isFromHere(request) && parts.access.sessionOf(request) === null) return refuseUnknown(call);
-  if (request.method !== 'GET' && request.method !== 'HEAD') {
-    return refuseRequest(response, 405, 'this path is only read', 'invalid_request');
-  }
-  if (path === '/metrics') {
-    const { text, type } = await metrics.render();
-    return answerText(response, 200, text, type);
-  }
-  const { ok, state } = path === '/healthz' ? metrics.health() : metrics.readiness();
-  answerText(response, ok ? 200 : 503, `${state}\n`, 'text/plain; charset=utf-8');
+  return answerMonitoring(metrics, path, response);
 }

@@ -11,11 +11,12 @@ import { replaceFileDurably } from '../files/index.ts';
 import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { collectBundle } from './collect-bundle.ts';
-import { type Door, type DoorOptions, openDoor } from './door.ts';
+import { type Door, type DoorOptions, openDoor, openMetricsDoor } from './door.ts';
 import { FeedHub } from './feed/feed-hub.ts';
 import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
+import type { MetricsParts } from './registry.ts';
 import type { Subject } from './subject.ts';
 import { loadToken } from './token.ts';
 
@@ -80,6 +81,22 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
       return closed;
     },
   };
+}
+
+/** Serves `/metrics`, `/healthz` and `/readyz` at an address of their own. Throws `InspectorError`. */
+export async function serveMetrics(
+  options: MetricsParts & Pick<DoorOptions, 'address' | 'log'>,
+): Promise<Door> {
+  const metrics = createMetrics(options);
+  try {
+    const door = await openMetricsDoor(options, async () =>
+      (await import('./http-server.ts')).answerMetrics(metrics, options.log),
+    );
+    return { url: `${door.url}metrics`, close: () => door.close().finally(() => metrics.close()) };
+  } catch (error) {
+    metrics.close();
+    throw error;
+  }
 }
 
 export interface TraceOptions extends DoorOptions {

@@ -1,13 +1,15 @@
 /** The token file in a data directory. Users who can read it can open the page. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readBytes } from '../files/index.ts';
 import { decodeText } from '../text/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
 export const tokenFileName = 'inspector.token';
 
 const tokenPattern = /^[A-Za-z0-9_-]{43}$/;
+const tokenFileBytesMax = 4_096;
 
 // w[impl access.token]
 /** Made at first use. Throws `InspectorError` when the file is not the node's own secret. */
@@ -28,7 +30,7 @@ function readToken(path: string): string {
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       throw new InspectorError(`${path} is open to other users: delete it, and start the node again`);
     }
-    const decoded = decodeText(readFileSync(path));
+    const decoded = decodeText(readBytes(path, tokenFileBytesMax));
     text = decoded.ok ? decoded.text.trim() : '';
   } catch (cause) {
     throw cause instanceof InspectorError ? cause : unusable(path, cause);

@@ -1,11 +1,14 @@
 /** Finds the data directory of the local node and reads the files that a command line needs from it. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { fileReason } from '../files/index.ts';
+import { fileReason, readBytes } from '../files/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
+
+/** The node writes a few lines into each of these files. */
+const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
 export const fingerprintFileName = 'oi.fingerprint';
@@ -65,7 +68,7 @@ export function readInspectorUrl(directory: string): string {
   readNodeAddresses(directory);
   const path = join(directory, inspectorUrlFileName);
   try {
-    return readFileSync(path, 'utf8').trim();
+    return readBytes(path, nodeFileBytesMax).toString().trim();
   } catch (cause) {
     const missing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const message = missing
@@ -86,7 +89,7 @@ function dialableHere(text: string): string | null {
 function readNodeFile(directory: string, name: string): string {
   const path = join(directory, name);
   try {
-    return readFileSync(path, 'utf8');
+    return readBytes(path, nodeFileBytesMax).toString();
   } catch (cause) {
     throw new OperatorError('local_files', unreadable(path, directory, cause), { cause });
   }

@@ -1,12 +1,13 @@
 /** The nodes a user has met: `$XDG_STATE_HOME/seedling/known_hosts`, one `<address> <fingerprint>` a line. */
-import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { fileReason, makeDirectory, replaceFileDurably } from '../files/index.ts';
+import { fileReason, makeDirectory, readBytes, replaceFileDurably } from '../files/index.ts';
 import { isFingerprint, normalisePeerAddress } from '../protocol/index.ts';
 import { editLines, linesOf, plainFingerprint } from '../text/index.ts';
 import { OperatorError } from './operator-error.ts';
 
 export const knownHostsFileName = 'known_hosts';
+/** Some ten thousand nodes. */
+const knownHostsBytesMax = 1_048_576;
 
 export interface KnownHosts {
   /** The fingerprint remembered for an address, or null. */
@@ -40,7 +41,7 @@ function partsOf(line: string): { readonly host: string | null; readonly fingerp
 
 function read(path: string): Uint8Array {
   try {
-    return readFileSync(path);
+    return readBytes(path, knownHostsBytesMax);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return new Uint8Array();
     throw unusable(path, 'read', cause);

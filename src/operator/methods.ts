@@ -10,6 +10,7 @@ import { serverMethods } from './handlers/server.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
+import { withPages } from './pages.ts';
 
 const methods: ReadonlyMap<string, Method> = new Map(
   [
@@ -20,7 +21,7 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...successionMethods,
     ...tokenMethods,
     ...appsMethods,
-  ].map((method) => [method.name, method]),
+  ].map((method) => [method.name, withPages(method)]),
 );
 
 export const methodNames: readonly string[] = [...methods.keys()];

@@ -4,7 +4,8 @@ import type { RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { parseJson } from './encoding.ts';
-import { auditEntriesMax, boundedLimit } from './limits.ts';
+import { auditBytesMax, auditEntriesMax, boundedLimit } from './limits.ts';
+import { logPruner } from './log-bound.ts';
 
 interface AuditColumns {
   readonly sequence: number;
@@ -27,13 +28,16 @@ export function auditTable(connection: Connection, damage: DamageReport): AuditT
   const insert = connection.prepare(
     'INSERT INTO node_audit (at, actor_json, method, summary) VALUES (?, ?, ?, ?)',
   );
-  const prune = connection.prepare(
-    `DELETE FROM node_audit WHERE sequence <= (SELECT max(sequence) FROM node_audit) - ${auditEntriesMax}`,
-  );
+  const prune = logPruner(connection, damage, {
+    table: 'node_audit',
+    columns: ['at', 'actor_json', 'method', 'summary'],
+    rowsMax: auditEntriesMax,
+    bytesMax: auditBytesMax,
+  });
 
   function append({ at, actor, method, summary }: AuditEntry): void {
     insert.run(at, JSON.stringify(actor), method, summary);
-    prune.run();
+    prune(1);
   }
 
   return {

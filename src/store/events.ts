@@ -5,7 +5,8 @@ import type { Json, RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
-import { boundedLimit, eventsMax } from './limits.ts';
+import { boundedLimit, eventsBytesMax, eventsMax } from './limits.ts';
+import { logPruner } from './log-bound.ts';
 
 interface EventColumns {
   readonly id: string;
@@ -30,10 +31,12 @@ export function eventsTable(
     `INSERT INTO node_events (id, type, timestamp, actor_json, data_json)
      VALUES (?, ?, ?, ?, ?)`,
   );
-  // The sequence has no gaps, so the oldest to keep is found by subtraction.
-  const prune = connection.prepare(
-    `DELETE FROM node_events WHERE sequence <= (SELECT max(sequence) FROM node_events) - ${eventsMax}`,
-  );
+  const prune = logPruner(connection, damage, {
+    table: 'node_events',
+    columns: ['id', 'type', 'timestamp', 'actor_json', 'data_json'],
+    rowsMax: eventsMax,
+    bytesMax: eventsBytesMax,
+  });
   /** The newest id written; null when not known. */
   let written: string | null = null;
 
@@ -50,7 +53,7 @@ export function eventsTable(
           const actorJson = event.actor === undefined ? null : JSON.stringify(event.actor);
           insert.run(event.id, event.type, event.timestamp, actorJson, JSON.stringify(event.data));
         }
-        prune.run();
+        prune(events.length);
       });
       written = newest;
     },

@@ -3,10 +3,10 @@
  * the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid` beside it
  * only makes the refusal readable.
  */
-import { chmodSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { makeDirectory } from '../files/index.ts';
+import { makeDirectory, readBytes } from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
@@ -80,9 +80,11 @@ function release(database: SqliteDatabase.Database, directory: string): void {
   database.close();
 }
 
+const pidFileBytesMax = 64;
+
 function readPid(directory: string): number | null {
   try {
-    const pid = Number(readFileSync(join(directory, 'lock.pid'), 'utf8'));
+    const pid = Number(readBytes(join(directory, 'lock.pid'), pidFileBytesMax).toString());
     return Number.isSafeInteger(pid) && pid > 0 ? pid : null;
   } catch {
     return null;

@@ -6,15 +6,62 @@ const dayMs = 24 * hourMs;
 
 /** `19:35` today, `Tuesday 19:35` in the last week, `3 March 19:35` before that. Default time zone: the machine's. */
 export function momentText(atMs: number, nowMs: number, timeZone?: string): string {
-  const part = (options: Intl.DateTimeFormatOptions, ms: number) =>
-    new Intl.DateTimeFormat('en-GB', { ...options, ...(timeZone === undefined ? {} : { timeZone }) }).format(
-      ms,
-    );
-  const day: Intl.DateTimeFormatOptions = { day: 'numeric', month: 'long' };
-  const time = part({ hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }, atMs);
-  if (part(day, atMs) === part(day, nowMs) && Math.abs(nowMs - atMs) < 2 * dayMs) return time;
-  if (atMs <= nowMs && nowMs - atMs < 6 * dayMs) return `${part({ weekday: 'long' }, atMs)} ${time}`;
-  return `${part(day, atMs)} ${time}`;
+  const { time, day, weekday } = partsOf(atMs, timeZone);
+  if (Math.abs(nowMs - atMs) < 2 * dayMs && day === partsOf(nowMs, timeZone).day) return time;
+  return atMs <= nowMs && nowMs - atMs < 6 * dayMs ? `${weekday} ${time}` : `${day} ${time}`;
+}
+
+interface MomentParts {
+  readonly time: string;
+  readonly day: string;
+  readonly weekday: string;
+}
+
+interface Zone {
+  readonly format: Intl.DateTimeFormat;
+  /** By minute since the epoch. The members of a grove were mostly heard within the same few minutes. */
+  readonly minutes: Map<number, MomentParts>;
+}
+
+/** A formatter takes 0.1 ms to build, and tens of KiB that the garbage collector does not count. */
+const zones = new Map<string | undefined, Zone>();
+const zonesMax = 16;
+const minutesMax = 256;
+
+/** Throws a `RangeError` for an unknown time zone. */
+function zoneOf(timeZone: string | undefined): Zone {
+  const known = zones.get(timeZone);
+  if (known !== undefined) return known;
+  const format = new Intl.DateTimeFormat('en-GB', {
+    weekday: 'long',
+    day: 'numeric',
+    month: 'long',
+    hour: '2-digit',
+    minute: '2-digit',
+    hourCycle: 'h23',
+    timeZone,
+  });
+  const zone = { format, minutes: new Map() };
+  if (zones.size >= zonesMax) zones.clear();
+  zones.set(timeZone, zone);
+  return zone;
+}
+
+function partsOf(ms: number, timeZone: string | undefined): MomentParts {
+  const { format, minutes } = zoneOf(timeZone);
+  const minute = Math.floor(ms / minuteMs);
+  const known = minutes.get(minute);
+  if (known !== undefined) return known;
+  const all = format.formatToParts(ms);
+  const part = (wanted: Intl.DateTimeFormatPartTypes) => all.find(({ type }) => type === wanted)?.value ?? '';
+  const parts = {
+    time: `${part('hour')}:${part('minute')}`,
+    day: `${part('day')} ${part('month')}`,
+    weekday: part('weekday'),
+  };
+  if (minutes.size >= minutesMax) minutes.clear();
+  minutes.set(minute, parts);
+  return parts;
 }
 
 /** `2 min`, `3 h`, `5 days`. */
@@ -28,7 +75,8 @@ export function spanText(ms: number): string {
 /** Whether the platform knows this time zone. */
 export function isTimeZone(name: string): boolean {
   try {
-    return new Intl.DateTimeFormat('en-GB', { timeZone: name }).format(0) !== '';
+    zoneOf(name);
+    return true;
   } catch {
     return false;
   }

@@ -138,3 +138,14 @@ unset:
     expect(parseApplyFile(text).problems).toHaveLength(20);
   });
 });
+
+// i[verify text.yaml-entries]
+it('a file that sets more params than a grove can have is refused with that limit', () => {
+  const problems = (count: number) => {
+    const lines = Array.from({ length: count }, (_, index) => `  key-${index}: {kind: text, value: v}\n`);
+    return parseApplyFile(`set:\n${lines.join('')}`).problems.map(({ problem }) => problem);
+  };
+  expect(problems(1_024)).toEqual([]);
+  expect(problems(1_025)).toEqual(['has 1025 params: a grove has at most 1024 params']);
+  expect(problems(6_000)).toEqual(['has more than 16384 fields and items: a grove has at most 1024 params']);
+});

@@ -243,6 +243,27 @@ export function eventsAndAudit(store: () => GroveStore): void {
     expect(store().eventsSince(null, 100_000).length).toBe(10_000);
   });
 
+  // g[verify store.log-bytes]
+  it('drops the oldest events and audit lines by their bytes, and keeps the others whole', () => {
+    // Two bytes a character: with the other columns, just over a mebibyte a row.
+    const text = 'é'.repeat(2 ** 19);
+    for (let number = 1; number <= 10; number += 1) {
+      store().appendEvents([event(number, { data: { text } })]);
+      store().appendAudit({ ...audit, method: `${number}`, summary: text });
+    }
+    // A refused batch counts for nothing.
+    expect(() => store().appendEvents([event(11, { data: { text } }), event(1)])).toThrow();
+    store().appendEvents([event(11)]);
+    const events = store().eventsSince(null, 100);
+    expect(events.map(({ id }) => id)).toEqual([4, 5, 6, 7, 8, 9, 10, 11].map((number) => event(number).id));
+    expect(events[0]?.data).toEqual({ text });
+    expect(
+      store()
+        .audit(100)
+        .map(({ method }) => method),
+    ).toEqual(['10', '9', '8']);
+  });
+
   // g[verify store.audit]
   it('lists the audit log newest first', () => {
     for (const summary of ['one', 'two', 'three']) store().appendAudit({ ...audit, summary });

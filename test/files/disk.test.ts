@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { mountedKind, networkKind } from '../../src/files/disk.ts';
+import { memoryKind, mountedKind, networkKind } from '../../src/files/disk.ts';
 import { diskOf } from '../../src/files/index.ts';
 
 const sshfs = 0x6573_5546;
@@ -24,6 +24,20 @@ describe('a disk', () => {
     ).toEqual(['nfs', 'cifs', '9p', null]);
     expect(networkKind(sshfs, 52, mounts('fuse.sshfs'))).toBe('fuse.sshfs');
     expect(networkKind(sshfs, 52, mounts('fuseblk'))).toBeNull();
+  });
+
+  // i[verify ctl.doctor-memory]
+  it('is memory when the system says tmpfs or ramfs, or an overlay writes to one', () => {
+    const kinds = [0x0102_1994, 0x8584_58f6, 0xef53].map((type) => memoryKind(type, 0, mounts('')));
+    expect(kinds).toEqual(['tmpfs', 'ramfs', null]);
+    const overlayOn = (kind: string) =>
+      memoryKind(0x794c_7630, 52, () =>
+        [
+          '22 1 0:52 / / rw - overlay overlayroot rw,lowerdir=/media/root-ro,upperdir=/media/root-rw/overlay',
+          `23 22 0:53 / /media/root-rw rw - ${kind} root rw`,
+        ].join('\n'),
+      );
+    expect(['tmpfs', 'ext4'].map(overlayOn)).toEqual(['an overlay on tmpfs', null]);
   });
 
   it.runIf(process.platform === 'linux')('is found among the mounts by its device number', () => {

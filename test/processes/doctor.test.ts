@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
 import { askUntil, createPlace, ctl, ctlProgram, type Place } from './support.ts';
 
@@ -37,7 +37,10 @@ const canMount = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none'
 describe('seedling-ctl doctor', () => {
   let place: Place;
   beforeEach(() => {
+    // Some systems keep /tmp in memory, which the doctor objects to.
+    vi.stubEnv('TMPDIR', '/var/tmp');
     place = createPlace();
+    vi.unstubAllEnvs();
   });
   afterEach(() => place.clear());
 
@@ -146,17 +149,21 @@ describe('seedling-ctl doctor', () => {
     expect(existsSync(nowhere)).toBe(false);
   });
 
-  // i[verify ctl.doctor]
-  it.runIf(canMount)('says how much room a small disk has, and how much a node needs', () => {
-    const small = place.directory('small');
-    mkdirSync(small);
-    const script = 'mount -t tmpfs -o size=8m none "$1" && exec "$2" "$3" --data-dir "$1" doctor';
-    const words = ['-c', script, 'sh', small, process.execPath, ctlProgram];
-    const { status, stdout } = spawnSync('unshare', ['--mount', 'sh', ...words], { encoding: 'utf8' });
-    expect(status).toBe(1);
-    expect(stdout).toContain(`✗ disk      8 MiB are free on the disk of ${small}`);
-    expect(stdout).toContain('next: make room: a node may need 200 MiB');
-  });
+  // i[verify ctl.doctor] i[verify ctl.doctor-memory]
+  it.runIf(canMount)(
+    'says how much room a small disk has, how much a node needs, and that it is only memory',
+    () => {
+      const small = place.directory('small');
+      mkdirSync(small);
+      const script = 'mount -t tmpfs -o size=8m none "$1" && exec "$2" "$3" --data-dir "$1" doctor';
+      const words = ['-c', script, 'sh', small, process.execPath, ctlProgram];
+      const { status, stdout } = spawnSync('unshare', ['--mount', 'sh', ...words], { encoding: 'utf8' });
+      expect(status).toBe(1);
+      expect(stdout).toContain(`✗ disk      8 MiB are free on the disk of ${small}`);
+      expect(stdout).toContain('next: make room: a node may need 200 MiB');
+      expect(stdout).toContain(`✗ disk      ${small} is in memory (tmpfs)`);
+    },
+  );
 
   // i[verify ctl.doctor]
   it('prints each problem of the node, and no secret', async () => {

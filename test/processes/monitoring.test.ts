@@ -1,6 +1,6 @@
 /** What Prometheus gets to see of a real node, and that the alerts of docs/monitoring fire in a real Prometheus. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +29,27 @@ async function scrape(): Promise<string> {
   expect(status).toBe(200);
   return text;
 }
+
+describe('a node with --metrics', () => {
+  // w[verify monitoring.alone]
+  it('answers Prometheus and health checks, and has neither page nor token', async () => {
+    const node = await place.start('alone', { argv: ['--metrics', '127.0.0.1:0'] });
+    await node.ask('grove', 'init', '--label', 'alone');
+    await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+    const url = String(node.log().find(({ msg }) => msg === 'metrics are served')?.url);
+    const figures = await (await fetch(url)).text();
+    expect(figures).toContain('\ngrove_seq 2\n');
+    expect(figures).toContain('\ngrove_publish_seconds_count 1\n');
+    const statusOf = async (path: string) => (await fetch(new URL(path, url))).status;
+    const paths = ['/healthz', '/readyz', '/', '/api/about', '/session'];
+    expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 404, 404, 404]);
+    expect(existsSync(join(node.dataDir, 'inspector.token'))).toBe(false);
+
+    const taken = place.start('second', { argv: ['--metrics', new URL(url).host] });
+    await expect(taken).rejects.toThrow('name another address with --metrics');
+    expect(await node.stop()).toEqual({ code: 0, signal: null });
+  });
+});
 
 describe('the figures of a node', () => {
   // w[verify monitoring.conventions]

@@ -103,3 +103,25 @@ describe('a file in YAML', () => {
     expect(read(`a0: &a0 [x]\n${doubled.join('\n')}`)).toMatch(/more than 1024 values/);
   });
 });
+
+describe('a long file', () => {
+  const problems = (text: string) => describeProblems(new YamlFile(text, 2 ** 20).problems, 'a.yaml');
+  const fields = (count: number) => Array.from({ length: count }, (_, index) => `k${index}: v`);
+
+  // i[verify text.yaml-entries]
+  it.each([
+    ['fields', fields(65_000).join('\n'), '16384 fields and items'],
+    ['fields between braces', `{${fields(20_000).join(', ')}}`, '16384 fields and items'],
+    ['items', '-\n'.repeat(20_000), '16384 fields and items'],
+    ['documents', '---\n'.repeat(20_000), '16384 fields and items'],
+    ['empty lines', '\n'.repeat(500_000), '196608 words, blanks and line ends'],
+  ])('of %s is refused with the limit', (_what, text, limit) => {
+    expect(problems(text)).toBe(`a.yaml:1: file has more than ${limit}`);
+  });
+
+  it('within the limit is searched for a name that it has twice, at any depth', () => {
+    expect(problems(`a:\n- {${fields(9_000).join(', ')},\n   k7: w}`)).toBe(
+      'a.yaml:3:4: file has `k7` twice: keep one',
+    );
+  });
+});

@@ -16,8 +16,13 @@ export function sharedTargets(
   placeOf: (target: string) => string,
 ): readonly SharedTarget[] {
   const owners = new Map<string, { readonly target: string; readonly apps: string[] }>();
+  const namesakes = new Map<string, number>();
+  for (const { target } of definitions.flatMap(({ render }) => render))
+    namesakes.set(fileNameOf(target), (namesakes.get(fileNameOf(target)) ?? 0) + 1);
   for (const { name, render } of definitions) {
     for (const { target } of render) {
+      // Every status runs this, and `placeOf` asks the file system. It follows links to directories only.
+      if (namesakes.get(fileNameOf(target)) === 1) continue;
       const place = placeOf(target);
       const found = owners.get(place) ?? { target, apps: [] };
       if (!found.apps.includes(name)) found.apps.push(name);
@@ -25,4 +30,8 @@ export function sharedTargets(
     }
   }
   return [...owners.values()].filter(({ apps }) => apps.length > 1);
+}
+
+function fileNameOf(target: string): string {
+  return target.slice(target.lastIndexOf('/') + 1);
 }

@@ -29,7 +29,7 @@ export function directoryFindings(directory: string): readonly Finding[] {
 }
 
 function diskFindings(directory: string): readonly Finding[] {
-  const { freeBytes, hasRoomForFiles, network } = diskOf(directory);
+  const { freeBytes, hasRoomForFiles, network, memory } = diskOf(directory);
   const free = `${Math.floor(freeBytes / 1_048_576).toLocaleString('en')} MiB are free on the disk of ${directory}`;
   const findings: Finding[] = [];
   if (isReadOnly(directory)) {
@@ -46,6 +46,11 @@ function diskFindings(directory: string): readonly Finding[] {
     findings.push(
       bad('disk', message, 'stop the node, move the directory to a local disk, and start it there'),
     );
+  }
+  // i[impl ctl.doctor-memory]
+  if (memory !== null) {
+    const message = `${directory} is in memory (${memory}): at a reboot the node loses its key and its grove`;
+    findings.push(bad('disk', message, 'stop the node, move the directory to a disk, and start it there'));
   }
   return findings;
 }

@@ -21,7 +21,7 @@ import type { Json } from '../../protocol/types.ts';
 import { withoutEmptyFields } from '../../text/index.ts';
 import { describeProblems, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import { listenMax } from '../../transport/index.ts';
-import { type LogLevel, logLevels } from '../log.ts';
+import { type LogFormat, type LogLevel, logFormats, logLevels } from '../log.ts';
 import { listenDefault } from '../node.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
 import {
@@ -45,6 +45,7 @@ export interface Configuration {
   readonly quic: boolean;
   readonly tcp: boolean;
   readonly logLevel: LogLevel;
+  readonly logFormat?: LogFormat;
   readonly strictTimestampWindow: boolean;
   readonly announceFirstBytes: number;
   /** Definitions of apps, applied at the start. Absent: none. */
@@ -53,6 +54,7 @@ export interface Configuration {
   readonly join?: string;
   /** Absent: no page is served. */
   readonly inspector?: InspectorSettings;
+  readonly metrics?: string;
   /** Warnings about values in the file that may have been meant differently, each with its line. */
   readonly warnings: readonly string[];
 }
@@ -108,6 +110,7 @@ const settingsSchema = z.strictObject({
       z.enum(logLevels, `must be one of ${logLevels.join(', ')}`),
     )
     .optional(),
+  log_format: z.enum(logFormats, `must be ${logFormats.join(' or ')}`).optional(),
   quic: z.boolean('must be true or false').optional(),
   tcp: z.boolean('must be true or false').optional(),
   strict_timestamp_window: z.boolean('must be true or false').optional(),
@@ -163,6 +166,7 @@ export function readConfiguration(
     quic,
     tcp,
     logLevel: settings.log_level ?? 'info',
+    ...(settings.log_format === undefined ? {} : { logFormat: settings.log_format }),
     strictTimestampWindow: settings.strict_timestamp_window ?? false,
     announceFirstBytes: settings.announce_first_bytes ?? announceFirstBytesMax,
     ...(settings.apps_dir === undefined ? {} : { appsDir: home(settings.apps_dir) }),
@@ -198,6 +202,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
       tcp: boolean;
       config?: string;
       logLevel?: string;
+      logFormat?: string;
       strictTimestampWindow?: boolean;
       announceFirstBytes?: number;
       appsDir?: string;
@@ -213,6 +218,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     quic: options.quic ? undefined : false,
     tcp: options.tcp ? undefined : false,
     log_level: options.logLevel,
+    log_format: options.logFormat,
     strict_timestamp_window: options.strictTimestampWindow,
     announce_first_bytes: options.announceFirstBytes,
     apps_dir: options.appsDir,
@@ -256,6 +262,12 @@ export function daemonCommand(): Command {
     )
     .addOption(
       new Option(
+        '--log-format <format>',
+        'auto, or json also on a terminal and under systemd [SEEDLING_LOG_FORMAT]',
+      ),
+    )
+    .addOption(
+      new Option(
         '--strict-timestamp-window',
         'refuse payloads older than five minutes [SEEDLING_STRICT_TIMESTAMP_WINDOW]',
       ),
@@ -291,6 +303,7 @@ function readEnvironment(environment: Environment): object {
     quic: truth(nonEmpty(environment['SEEDLING_QUIC'])),
     tcp: truth(nonEmpty(environment['SEEDLING_TCP'])),
     log_level: nonEmpty(environment['SEEDLING_LOG_LEVEL']),
+    log_format: nonEmpty(environment['SEEDLING_LOG_FORMAT']),
     strict_timestamp_window: truth(nonEmpty(environment['SEEDLING_STRICT_TIMESTAMP_WINDOW'])),
     apps_dir: nonEmpty(environment['SEEDLING_APPS_DIR']),
     join: nonEmpty(environment['SEEDLING_JOIN']),

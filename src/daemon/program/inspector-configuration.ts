@@ -1,14 +1,16 @@
-/** The inspector's settings on the command line, in the environment and in the config file. */
+/** The settings of the inspector and of the server for metrics: on the command line, in the environment and in the config file. */
 import { type Command, Option } from 'commander';
 import * as z from 'zod';
 import { parseAddress } from '../../protocol/index.ts';
-import { type InspectorSettings, inspectDefault } from '../node-inspector.ts';
+import { type InspectorSettings, inspectDefault, metricsDefault } from '../node-inspector.ts';
 
 /** Names a browser may use for one node. */
 const hostsMax = 16;
 
 const inspectRule = `must be true, false, or IP:PORT such as ${inspectDefault}`;
 const addressSchema = z.string(inspectRule).refine((text) => parseAddress(text, 0) !== null, inspectRule);
+const metricsRule = `must be true, false, or IP:PORT such as ${metricsDefault}`;
+const metricsSchema = z.string(metricsRule).refine((text) => parseAddress(text, 0) !== null, metricsRule);
 const hostSchema = z
   .string()
   .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i, 'must be a host name, without a scheme or a port');
@@ -20,6 +22,7 @@ export const inspectorSchemas = {
   inspect_hosts: z.array(hostSchema).max(hostsMax).optional(),
   inspect_tls_cert: z.string().min(1).optional(),
   inspect_tls_key: z.string().min(1).optional(),
+  metrics: z.union([z.boolean(), metricsSchema], metricsRule).optional(),
 };
 
 type Settings = {
@@ -27,17 +30,19 @@ type Settings = {
 };
 
 // w[impl page.configuration]
-/** The inspector's settings; empty when `inspect` is off. `home` reads `~` in a path. A mistake is returned as words for the operator. */
+/** The settings of the servers that are switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
 export function inspectorOf(
   settings: Settings,
   home: (path: string) => string,
-): { readonly inspector?: InspectorSettings } | string {
-  const { inspect = false, inspect_tls_cert: certificate, inspect_tls_key: key } = settings;
-  if (inspect === false) return {};
+): { readonly inspector?: InspectorSettings; readonly metrics?: string } | string {
+  const { inspect = false, metrics = false, inspect_tls_cert: certificate, inspect_tls_key: key } = settings;
+  const monitoring = metrics === false ? {} : { metrics: metrics === true ? metricsDefault : metrics };
+  if (inspect === false) return monitoring;
   if ((certificate === undefined) !== (key === undefined)) {
     return 'inspect_tls_cert and inspect_tls_key go together: give both or neither';
   }
   return {
+    ...monitoring,
     inspector: {
       address: inspect === true ? inspectDefault : inspect,
       readOnly: settings.inspect_read_only ?? false,
@@ -71,7 +76,13 @@ export function addInspectorOptions(command: Command): void {
     .addOption(
       new Option('--inspect-tls-cert <file>', 'certificate of the page, PEM [SEEDLING_INSPECT_TLS_CERT]'),
     )
-    .addOption(new Option('--inspect-tls-key <file>', 'its key, PEM [SEEDLING_INSPECT_TLS_KEY]'));
+    .addOption(new Option('--inspect-tls-key <file>', 'its key, PEM [SEEDLING_INSPECT_TLS_KEY]'))
+    .addOption(
+      new Option(
+        '--metrics [addr:port]',
+        `serve /metrics, /healthz and /readyz without the page [SEEDLING_METRICS] (default ${metricsDefault})`,
+      ),
+    );
 }
 
 /** As commander names them. */
@@ -81,6 +92,7 @@ export interface InspectorOptionsGiven {
   inspectHost?: string[];
   inspectTlsCert?: string;
   inspectTlsKey?: string;
+  metrics?: string | boolean;
 }
 
 export function inspectorFromLine(options: InspectorOptionsGiven): object {
@@ -90,6 +102,7 @@ export function inspectorFromLine(options: InspectorOptionsGiven): object {
     inspect_hosts: options.inspectHost,
     inspect_tls_cert: options.inspectTlsCert,
     inspect_tls_key: options.inspectTlsKey,
+    metrics: options.metrics,
   };
 }
 
@@ -103,6 +116,7 @@ export function inspectorFromEnvironment(
     inspect_hosts: list('SEEDLING_INSPECT_HOSTS'),
     inspect_tls_cert: read('SEEDLING_INSPECT_TLS_CERT'),
     inspect_tls_key: read('SEEDLING_INSPECT_TLS_KEY'),
+    metrics: truth(read('SEEDLING_METRICS')),
   };
 }
 

@@ -20,6 +20,8 @@ export interface LogOutput {
   write(line: string): void;
 }
 
+type Format = (line: string) => string;
+
 interface Piece {
   readonly bytes: Buffer;
   /** Number of log lines that are lost when this line is dropped. */
@@ -27,8 +29,12 @@ interface Piece {
 }
 
 // i[impl daemon.log-lost]
-export function logOutput(standard: number, { terminal }: { readonly terminal: boolean }): LogOutput {
-  const queue = new LineQueue(terminal ? openWithoutWaiting(standard) : standard);
+/** `format` makes the written text of each line. */
+export function logOutput(
+  standard: number,
+  { terminal, format = (line) => line }: { readonly terminal: boolean; readonly format?: Format },
+): LogOutput {
+  const queue = new LineQueue(terminal ? openWithoutWaiting(standard) : standard, format);
   let timer: unknown = null;
   const write = (): void => {
     timer = queue.flush() ? null : systemClock.setTimeout(write, retryMs);
@@ -47,6 +53,7 @@ export function logOutput(standard: number, { terminal }: { readonly terminal: b
 
 class LineQueue {
   readonly #descriptor: number;
+  readonly #format: Format;
   #waiting: Piece[] = [];
   #waitingBytes = 0;
   #lost = 0;
@@ -55,7 +62,8 @@ class LineQueue {
   /** The disk was full in the middle of a line, which the next one must not continue. */
   #isTorn = false;
 
-  constructor(descriptor: number) {
+  constructor(descriptor: number, format: Format) {
+    this.#format = format;
     this.#descriptor = descriptor;
   }
 
@@ -97,7 +105,8 @@ class LineQueue {
     this.#push(lostLine(lines), lines);
   }
 
-  #push(text: string, lines: number): void {
+  #push(line: string, lines: number): void {
+    const text = this.#format(line);
     const bytes = Buffer.from(this.#isTorn ? `\n${text}` : text);
     this.#isTorn = false;
     this.#waiting.push({ bytes, lines });

@@ -92,6 +92,7 @@ function settingsOf(configuration: Configuration): Settings {
     quic: configuration.quic,
     tcp: configuration.tcp,
     log_level: configuration.logLevel,
+    log_format: configuration.logFormat ?? 'auto',
     strict_timestamp_window: configuration.strictTimestampWindow,
     announce_first_bytes: configuration.announceFirstBytes,
     apps_dir: configuration.appsDir ?? null,
@@ -101,5 +102,6 @@ function settingsOf(configuration: Configuration): Settings {
     inspect_hosts: [...(inspector?.hosts ?? [])],
     inspect_tls_cert: inspector?.tls?.certificate ?? null,
     inspect_tls_key: inspector?.tls?.key ?? null,
+    metrics: configuration.metrics ?? null,
   };
 }

@@ -4,6 +4,7 @@ import { createLog } from '../log.ts';
 import { type GroveNode, startNode } from '../node.ts';
 import { type Configuration, ConfigurationError, readConfiguration } from './configuration.ts';
 import { compileAtFirstRun } from './first-runs.ts';
+import { isJournal, refusalText } from './journal.ts';
 import { ConfigurationReload } from './reload.ts';
 import type { StopSignals } from './stop-signals.ts';
 
@@ -14,11 +15,17 @@ const exitUsage = 2;
 /** Longest time for a clean stop. All reachable peers get the close message within this time. */
 const stopMsMax = 10_000;
 
+const journal = isJournal(2, process.env['JOURNAL_STREAM']);
+
+function writeRefusal(message: string): void {
+  process.stderr.write(refusalText(message, { journal }));
+}
+
 // i[impl daemon.refusals]
 /** Everything expected that keeps a node from starting has a message for the operator: address in use, directory in use, … */
 export function runDaemon(stops: StopSignals): Promise<void> {
   return run(stops).catch((error: unknown) => {
-    process.stderr.write(`seedlingd: ${error instanceof Error ? error.message : String(error)}\n`);
+    writeRefusal(error instanceof Error ? error.message : String(error));
     process.exit(exitFailed);
   });
 }
@@ -26,7 +33,8 @@ export function runDaemon(stops: StopSignals): Promise<void> {
 async function run(stops: StopSignals): Promise<void> {
   const configuration = configure();
   if (configuration === null) return;
-  const log = await createLog(configuration.logLevel, { terminal: process.stderr.isTTY === true });
+  const { logLevel, logFormat: format = 'auto' } = configuration;
+  const log = await createLog(logLevel, { terminal: process.stderr.isTTY === true, journal, format });
   for (const warning of configuration.warnings) log.warn(warning);
   // i[impl daemon.log-lost]
   process.stdout.on('error', ({ message }) =>
@@ -60,7 +68,7 @@ async function run(stops: StopSignals): Promise<void> {
 
   // i[impl daemon.join]
   const joinRefused = (message: string) => {
-    process.stderr.write(`seedlingd: ${message}\n`);
+    writeRefusal(message);
     stop(exitUsage);
   };
   const reload = new ConfigurationReload({ configuration, read, log });
@@ -85,6 +93,7 @@ async function run(stops: StopSignals): Promise<void> {
     const url = process.stderr.isTTY === true ? inspector.signInUrl : inspector.url;
     log.info({ url }, 'the page is served: seedling-ctl inspect prints its address with the token');
   }
+  if (node.metricsUrl !== null) log.info({ url: node.metricsUrl }, 'metrics are served');
   // i[impl daemon.problems]
   for (const { code, message } of node.control.status().problems) log.warn({ code }, message);
 }
@@ -103,7 +112,7 @@ function configure() {
       process.stdout.write(`${error.message}\n`);
       return null;
     }
-    process.stderr.write(`seedlingd: ${error.message}\n`);
+    writeRefusal(error.message);
     process.exit(exitUsage);
   }
 }

@@ -23,6 +23,12 @@ const problemCharactersMax = 512;
 const shownTextCharactersMax = 60;
 /** Nesting levels. The YAML library recurses, so deeper files would overflow the stack. */
 const depthMax = 32;
+/** Fields and items of lists. The largest app and the largest grove need less than half as many. */
+const entriesMax = 16_384;
+/** Words, marks, runs of blanks and line ends: the library keeps an object for each. */
+const lexemesMax = 12 * entriesMax;
+
+const entryMarks: ReadonlySet<string> = new Set([':', '-', ',', '?', '---', '...']);
 
 export class YamlFile {
   /** Null when the text is no YAML, or empty. */
@@ -34,10 +40,11 @@ export class YamlFile {
   readonly #problems: FileProblem[] = [];
   readonly #warnings: FileProblem[] = [];
 
-  constructor(text: string, bytesMax: number) {
+  /** `limitText` follows the refusal of a file with too many entries, and names the limit that its author has to keep. */
+  constructor(text: string, bytesMax: number, limitText?: string) {
     // Chats and web pages put a text like this between two such lines. The numbers of the others stay.
     this.#text = text.replace(/^\ufeff/, '').replace(/^```[\w-]*(\n[\s\S]*\n)```\s*$/, '$1');
-    this.document = this.#parse(bytesMax);
+    this.document = this.#parse(bytesMax, limitText);
     this.root = this.#problems.length === 0 ? ((this.document?.contents ?? null) as Node | null) : null;
   }
 
@@ -69,8 +76,9 @@ export class YamlFile {
   }
 
   /** Returns the one document with content, and ignores the empty document after a trailing `---`. */
-  #parse(bytesMax: number): Document | null {
-    const tooMuch = this.#bound(bytesMax) ?? this.#richText();
+  #parse(bytesMax: number, limitText: string | undefined): Document | null {
+    const tooMuch =
+      this.#tooLong(bytesMax) ?? this.#tooMany(limitText) ?? this.#tooDeep() ?? this.#richText();
     if (tooMuch !== null) {
       this.#problems.push(tooMuch);
       return null;
@@ -78,14 +86,17 @@ export class YamlFile {
     const parsed = parseAllDocuments(this.#text, {
       lineCounter: this.#lines,
       schema: 'core',
-      uniqueKeys: true,
+      // Both take quadratic time: the library compares each key with all before it, and copies the line of each error.
+      uniqueKeys: false,
+      prettyErrors: false,
     });
     const documents: readonly Document.Parsed[] = Array.isArray(parsed) ? parsed : [];
     this.#reportNoBreakSpaces();
     this.#reportUsualSuspect(documents.some(({ errors }) => errors.length > 0));
-    for (const { errors, warnings } of this.#problems.length === 0 ? documents : []) {
-      for (const { code, message, pos } of [...errors, ...warnings])
+    for (const document of this.#problems.length === 0 ? documents : []) {
+      for (const { code, message, pos } of [...document.errors, ...document.warnings])
         this.#reportSyntax(pos[0], syntaxProblem(code, message, this.#text, pos[0]));
+      this.#reportDuplicates(document);
     }
     const [first, second] = documents.filter(({ contents }) => !isEmpty(contents));
     if (second !== undefined)
@@ -95,6 +106,20 @@ export class YamlFile {
       this.#findCutTexts(first);
     }
     return first ?? null;
+  }
+
+  #reportDuplicates(document: Document.Parsed): void {
+    visit(document, {
+      Map: (_key, { items }) => {
+        const seen = new Set<unknown>();
+        for (const { key } of items) {
+          if (!isScalar(key)) continue;
+          if (seen.has(key.value))
+            this.#reportSyntax(offset(key), syntaxProblem('DUPLICATE_KEY', '', this.#text, offset(key)));
+          seen.add(key.value);
+        }
+      },
+    });
   }
 
   /** Web pages indent with these, and YAML takes them for letters of a name. */
@@ -107,7 +132,7 @@ export class YamlFile {
   /** Reports tabs and JSON comments first: the parser reads them as text, or reports a misleading error further down. */
   #reportUsualSuspect(hasErrors: boolean): void {
     const isJson = /^\s*(?:[[{]|\/[/*])/.test(this.#text);
-    const at = this.#text.search(isJson ? /^[ \t]*\/[/*]/m : /^ *\t\s*\S/m);
+    const at = this.#text.search(isJson ? /^[ \t]*\/[/*]/m : /^ *\t[^\S\n]*\S/m);
     if (at === -1 || !(isJson || hasErrors)) return;
     const problem = isJson ? 'has a comment that begins with a slash: write # instead' : '';
     this.#reportSyntax(at, problem || syntaxProblem('TAB_AS_INDENT', '', this.#text, at));
@@ -137,7 +162,7 @@ export class YamlFile {
     if (!isCollection(key) || key.flow !== true) return;
     const isDouble = this.#text.startsWith('{{', offset(parent));
     const from = isDouble ? offset(parent) : offset(key);
-    if (/\?\s*$/.test(this.#text.slice(0, from))) return;
+    if (this.#text.slice(0, from).trimEnd().endsWith('?')) return;
     const last = isDouble ? parent : (value ?? key);
     const whole = this.#text.slice(from, (last as Node).range?.[1] ?? from + 1);
     const [shown] = whole.split('\n', 1);
@@ -189,6 +214,7 @@ export class YamlFile {
 
   /** One mistake a line: the others follow from it. */
   #reportSyntax(at: number, problem: string): void {
+    if (this.#problems.length >= problemsMax) return;
     const { line, col } = this.#lines.linePos(at);
     if (this.#problems.some((known) => known.line === line)) return;
     this.#problems.push({
@@ -208,13 +234,38 @@ export class YamlFile {
   }
 
   // i[impl app.definition-bounds]
-  #bound(bytesMax: number): FileProblem | null {
+  #tooLong(bytesMax: number): FileProblem | null {
     const text = this.#text;
-    if (text.length > bytesMax || utf8Length(text) > bytesMax)
-      return { line: 1, field: 'file', problem: `is longer than ${bytesMax} bytes` };
+    if (text.length <= bytesMax && utf8Length(text) <= bytesMax) return null;
+    return { line: 1, field: 'file', problem: `is longer than ${bytesMax} bytes` };
+  }
+
+  // i[impl text.yaml-entries]
+  /** Counts with the lexer alone, which keeps nothing, and stops at the limit. */
+  #tooMany(limitText: string | undefined): FileProblem | null {
+    const refusal = (what: string) => {
+      const problem = `has more than ${what}${limitText === undefined ? '' : `: ${limitText}`}`;
+      return { line: 1, field: 'file', problem };
+    };
+    let [lexemes, entries] = [0, 0];
+    let mark = '';
+    for (const lexeme of new Lexer().lex(this.#text)) {
+      lexemes += 1;
+      if (entryMarks.has(lexeme)) {
+        // Between braces a field has a colon and a comma.
+        if (lexeme !== ',' || mark !== ':') entries += 1;
+        mark = lexeme;
+      }
+      if (entries > entriesMax) return refusal(`${entriesMax} fields and items`);
+      if (lexemes > lexemesMax) return refusal(`${lexemesMax} words, blanks and line ends`);
+    }
+    return null;
+  }
+
+  #tooDeep(): FileProblem | null {
     const parser = new Parser();
     let line = 1;
-    for (const lexeme of new Lexer().lex(text)) {
+    for (const lexeme of new Lexer().lex(this.#text)) {
       for (const _token of parser.next(lexeme)) {
         // Only how deep the parser stands is of interest.
       }

@@ -1,0 +1,145 @@
+/** What it costs to look at a large node: each request of an operator, the page and Prometheus, at two sizes ten times apart. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { figure, table, verdict } from '../lib/report.mjs';
+import { leaderOfApps, leaderOfMembers } from './leaders.mjs';
+
+const method = (name, params) => [
+  `\`${name}\`${params === undefined ? '' : ` ${JSON.stringify(params)}`}`,
+  (leader) => leader.ask(name, params),
+];
+const path = (name) => [`\`GET ${name}\``, (leader) => leader.http(name)];
+
+/** What an open page asks for every five seconds. */
+const pageRequests = [
+  ...['/server/status', '/grove/members', '/grove/peers', '/grove/params'].map((name) => ({ method: name })),
+  ...['/grove/mappings', '/apps/list', '/grove/standby/list'].map((name) => ({ method: name })),
+  { method: '/grove/history', params: { limit: 100 } },
+  { method: '/grove/rollout', params: { time_zone: 'Pacific/Auckland' } },
+];
+
+let published = 0;
+async function publish(leader) {
+  published += 1;
+  const value = `value-${published}`;
+  await leader.ask('/grove/params/set', { name: 'greeting', kind: 'text', value, force: true });
+  await leader.settled(value);
+}
+
+const everywhere = [
+  ...['/metrics', '/healthz', '/readyz'].map(path),
+  ...['/server/status', '/server/audit', '/grove/status', '/grove/params', '/grove/rollout'].map((name) =>
+    method(name),
+  ),
+  method('/server/debug', { seconds: 0 }),
+];
+const page = [
+  'one refresh of the page',
+  (leader) => Promise.all(pageRequests.map((request) => leader.http('/api/request', request))),
+];
+
+/** The publish comes last: afterwards the stored reports are of an earlier version. */
+const subjects = {
+  members: {
+    start: leaderOfMembers,
+    requests: [
+      ...everywhere,
+      ...['/grove/members', '/grove/peers', '/grove/history', '/grove/payload'].map((name) => method(name)),
+      ...['/grove/standby/list', '/grove/token/list', '/keys/list'].map((name) => method(name)),
+      method('/grove/members', { limit: 50 }),
+      page,
+      ['a publish', publish],
+    ],
+  },
+  apps: {
+    start: leaderOfApps,
+    requests: [
+      ...everywhere,
+      ...['/apps/list', '/grove/mappings'].map((name) => method(name)),
+      ...['/apps/show', '/apps/diff'].map((name) => method(name, { app: 'app-7' })),
+      page,
+      ['a publish, until every file is written', publish, { repeats: 1 }],
+    ],
+  },
+};
+
+/** Returns a section of the report. */
+export async function benchScale(settings, log) {
+  const data = {};
+  for (const [name, subject] of Object.entries(subjects)) {
+    data[name] = [];
+    for (const size of settings[name]) {
+      log(`scale: a leader with ${size} ${name}`);
+      data[name].push(await measureLeader(subject, size, settings));
+    }
+  }
+  const memory = Object.entries(data).map(([name, [, { size, scrapedMiB }]]) => [
+    `${size} ${name}`,
+    `${figure(scrapedMiB)} ${verdict(scrapedMiB, { atMost: 200 })}`,
+  ]);
+  return {
+    title: 'Scale',
+    tables: [
+      ...Object.entries(data).map(([name, sizes]) => requestsTable(name, sizes)),
+      table(['leader with', `peak memory during ${settings.scrapes} scrapes (MiB)`], memory),
+    ],
+    notes: [
+      `Processor time is the leader's, the mean of ${settings.repeats} requests after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
+      'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the leader ran.',
+      'Members: one runs and is linked; the signed reports of the others were put into the store. The history has over 100 versions, and 8 members were just revoked.',
+      'Apps: each writes one file and follows the published param.',
+    ],
+    data,
+  };
+}
+
+async function measureLeader({ start, requests }, size, settings) {
+  const directory = mkdtempSync(join(tmpdir(), 'grove-bench-scale-'));
+  let leader = null;
+  try {
+    leader = await start(directory, size);
+    const costs = {};
+    let scrapedMiB = null;
+    for (const [name, request, own] of requests) {
+      costs[name] = await measureRequest(leader, request, { ...settings, ...own });
+      // After the first request, which is the first scrape, and before the others leave their garbage.
+      scrapedMiB ??= (await watched(leader, () => leader.http('/metrics'), settings.scrapes)).peakMiB;
+    }
+    return { size, scrapedMiB, costs };
+  } finally {
+    await leader?.stop();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Processor time is taken apart from the blocks, because the probe's timer costs some. */
+async function measureRequest(leader, request, { repeats }) {
+  const first = await watched(leader, request, 2);
+  const before = await leader.probe.call('processorMs');
+  for (let done = 0; done < repeats; done += 1) await request(leader);
+  return { ...first, processorMs: ((await leader.probe.call('processorMs')) - before) / repeats };
+}
+
+async function watched(leader, request, times) {
+  await leader.probe.call('watch');
+  for (let done = 0; done < times; done += 1) await request(leader);
+  return leader.probe.call('watched');
+}
+
+function requestsTable(name, [small, large]) {
+  const rows = Object.entries(large.costs).map(([request, { processorMs, blockMs, peakMiB }]) => {
+    const smallMs = small.costs[request].processorMs;
+    const growth = Math.max(1, processorMs) / Math.max(1, smallMs);
+    return [
+      request,
+      figure(smallMs),
+      figure(processorMs),
+      `${figure(growth)} ${verdict(growth, { atMost: 12 })}`,
+      `${figure(blockMs)} ${verdict(blockMs, { atMost: 100 })}`,
+      figure(peakMiB),
+    ];
+  });
+  const times = [small, large].map(({ size }) => `${size} ${name} (ms)`);
+  return table(['request', ...times, 'growth', 'longest block (ms)', 'peak memory (MiB)'], rows);
+}

@@ -1,0 +1,152 @@
+/** Leaders of a given size, as real `seedlingd` processes with the page switched on and the probe loaded. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { startNode } from '../../dist/src/daemon/index.js';
+import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import {
+  connectOperator,
+  readLocalOperatorKey,
+  readNodeAddresses,
+  readNodeFingerprint,
+} from '../../dist/src/operator/index.js';
+import { formatTimestamp, signReport } from '../../dist/src/protocol/index.js';
+import { openStore } from '../../dist/src/store/index.js';
+import { createEphemeralIdentity, createNodeSigner } from '../../dist/src/transport/index.js';
+import { Child } from '../lib/child.mjs';
+import { startDaemon } from '../lib/daemon.mjs';
+import { sleep } from '../lib/time.mjs';
+
+const program = new URL('../../dist/src/daemon/seedlingd.js', import.meta.url);
+const probe = fileURLToPath(new URL('./probe.mjs', import.meta.url));
+const actor = { kind: 'program', id: 'bench', display: 'bench' };
+/** As many as the page asks for. */
+const versions = 100;
+const revoked = 8;
+const waitMsMax = 120_000;
+
+/** A leader with a history, recently revoked members, and a signed report of each member. One member runs and is linked. */
+export async function leaderOfMembers(directory, count) {
+  const dataDir = join(directory, 'leader');
+  const member = await startDaemon(join(directory, 'member'));
+  const signers = Array.from({ length: count - 2 }, () => createNodeSigner(createEphemeralIdentity()));
+  const status = await found(dataDir, member, signers);
+  storeReports(dataDir, status, signers.slice(revoked));
+  const leader = await startLeader(dataDir);
+  await until('the member is linked', async () => (await leader.ask('/grove/status')).connected_peers === 1);
+  return { ...leader, settled: () => sleep(100), stop: () => Promise.all([leader.stop(), member.stop()]) };
+}
+
+async function found(dataDir, member, signers) {
+  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
+  const change = async (wanted) => {
+    const outcome = await node.control.execute({ type: 'change', change: wanted, force: true }, actor);
+    if (!outcome.ok) throw new Error(`${wanted.kind}: ${outcome.reason.message}`);
+  };
+  try {
+    await node.control.execute({ type: 'init', label: 'office' }, actor);
+    const newcomers = signers.map(({ fingerprint: fp }, index) => ({
+      fp,
+      wanted: `clinic-${index}`,
+      isNumbered: false,
+    }));
+    await change({ kind: 'enrol', newcomers });
+    for (let version = 0; version < versions; version += 1)
+      await change({
+        kind: 'params',
+        set: [{ name: 'greeting', kind: 'text', value: `${version}` }],
+        unset: [],
+      });
+    for (const { fp } of newcomers.slice(0, revoked)) await change({ kind: 'revoke', fp });
+    await change({ kind: 'invite', member: { fp: member.fingerprint, label: 'linked' } });
+    const [address] = node.listening;
+    await member.ask('/grove/join', { address, inviter_fp: node.fingerprint, leader_fp: node.fingerprint });
+    const [reachedAt] = readNodeAddresses(member.directory);
+    await node.control.execute(
+      { type: 'add-address', fingerprint: member.fingerprint, address: reachedAt },
+      actor,
+    );
+    return node.control.status();
+  } finally {
+    await node.close();
+  }
+}
+
+/** The reports arrived over the last five minutes, as in a running grove. */
+function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_hash: hash }, signers) {
+  const facts = { seq, hash, lost: [], problems: [], apps: { followed: 1, waiting: 0, failing: 0 } };
+  const rows = signers.map((signer, index) => {
+    const count = Date.now() - (index % 300) * 1_000;
+    const at = formatTimestamp(count);
+    const report = signReport(facts, { groveId, at, count }, signer);
+    return { fingerprint: signer.fingerprint, report, heardAt: at, since: at };
+  });
+  const store = openStore({ directory: dataDir });
+  store.keepReports(rows);
+  store.close();
+}
+
+/** A leader whose apps each write a file and follow the param `greeting`. */
+export async function leaderOfApps(directory, count) {
+  const leader = await startLeader(join(directory, 'leader'));
+  await leader.ask('/grove/init', { label: 'office' });
+  await leader.ask('/grove/params/set', { name: 'greeting', kind: 'text', value: 'first', force: true });
+  const files = Array.from({ length: count }, (_, number) => join(directory, `file-${number}`));
+  for (const [number, target] of files.entries()) {
+    const render = [{ target, template: '{{greeting}}' }];
+    const app = {
+      app: `app-${number}`,
+      params: [{ name: 'greeting' }],
+      follow: { greeting: 'greeting' },
+      render,
+    };
+    await leader.ask('/apps/apply', { text: JSON.stringify(app) });
+  }
+  // Reads the files, because asking the node would add to the cost that is measured.
+  const settled = async (value) => {
+    const holds = (file) => existsSync(file) && readFileSync(file, 'utf8') === value;
+    await until(`every file has "${value}"`, () => files.every(holds));
+    await sleep(300);
+  };
+  await settled('first');
+  return { ...leader, settled };
+}
+
+async function startLeader(dataDir) {
+  const args = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--inspect', '127.0.0.1:0'];
+  const child = new Child(program, { args, execArgv: [helperThreadFlag, '--import', probe] });
+  const urlFile = join(dataDir, 'inspector.url');
+  await until('the leader has started', () => existsSync(urlFile));
+  const url = new URL(readFileSync(urlFile, 'utf8'));
+  const [address] = readNodeAddresses(dataDir);
+  const fingerprint = readNodeFingerprint(dataDir);
+  const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(dataDir) });
+  return {
+    probe: child,
+    ask: async (method, params = {}) => {
+      const answer = await client.request(method, params);
+      if (!answer.ok) throw new Error(`${method}: ${answer.reason.message}`);
+      return answer.value;
+    },
+    http: async (path, body) => {
+      const headers = {
+        Authorization: `Bearer ${url.searchParams.get('token')}`,
+        'Content-Type': 'application/json',
+      };
+      const posted = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
+      const response = await fetch(new URL(path, url), { headers, ...posted });
+      const text = await response.text();
+      if (!response.ok || text.startsWith('{"error"')) throw new Error(`${path}: ${text}`);
+    },
+    stop: async () => {
+      await client.dispose();
+      await child.stop();
+    },
+  };
+}
+
+async function until(what, holds) {
+  for (const endMs = Date.now() + waitMsMax; !(await holds()); await sleep(100)) {
+    if (Date.now() > endMs) throw new Error(`waited ${waitMsMax} ms in vain until ${what}`);
+  }
+}

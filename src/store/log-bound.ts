@@ -1,0 +1,53 @@
+/** Keeps a table that only grows at its end, such as the event log, within a number of rows and of bytes. */
+import type { DamageReport } from './damage.ts';
+import type { Writer } from './database.ts';
+
+export interface BoundedLog {
+  /** Its primary key is `sequence`, without gaps. */
+  readonly table: string;
+  /** The columns of text that count towards `bytesMax`. */
+  readonly columns: readonly string[];
+  readonly rowsMax: number;
+  readonly bytesMax: number;
+}
+
+// g[impl store.log-bytes]
+/**
+ * Returns the function that deletes the oldest rows. Call it in the transaction that appended rows, with their number. The newest
+ * row always stays, and stays whole.
+ */
+export function logPruner(
+  connection: Writer,
+  damage: DamageReport,
+  { table, columns, rowsMax, bytesMax }: BoundedLog,
+): (appended: number) => void {
+  const size = columns.map((column) => `coalesce(octet_length(${column}), 0)`).join(' + ');
+  const newestRows = connection.prepare<{ readonly sequence: number; readonly bytes: number }>(
+    `SELECT sequence, ${size} AS bytes FROM ${table} ORDER BY sequence DESC LIMIT ?`,
+  );
+  const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
+  /** Bytes by sequence, as a ring. A running total would be wrong after a rollback; here the next row overwrites the lost one. */
+  const sizes: number[] = [];
+
+  /** Returns the newest sequence. */
+  function measure(count: number): number {
+    const rows = newestRows.all(Math.min(count, rowsMax));
+    for (const { sequence, bytes } of rows.toReversed()) sizes[sequence % rowsMax] = bytes;
+    return rows[0]?.sequence ?? 0;
+  }
+
+  // Old rows are read now, outside any transaction: a damaged page among them would fail the write, and with it a publish.
+  damage.readable(table, [rowsMax], () => 'the sizes of all rows', measure);
+
+  return (appended) => {
+    const newest = measure(Math.max(1, appended));
+    const beyondCount = Math.max(0, newest - rowsMax);
+    let bytes = sizes[newest % rowsMax] ?? 0;
+    let dropped = newest - 1;
+    for (; dropped > beyondCount; dropped -= 1) {
+      bytes += sizes[dropped % rowsMax] ?? 0;
+      if (bytes > bytesMax) break;
+    }
+    dropUpTo.run(dropped);
+  };
+}
