@@ -1,6 +1,7 @@
 /** The dependencies of a node's actors on the outside: ports, counters and a log. */
 import type {
   AppActions,
+  AppChanges,
   Clock,
   GroveStore,
   HookRunner,
@@ -22,6 +23,7 @@ export interface GrovePorts {
   /** For the apps of this node. */
   readonly runner: HookRunner;
   readonly actions: AppActions;
+  readonly changes: AppChanges;
   readonly secrets: SecretBox;
   /**
    * Calls `work` once the code that awaits an answer has run, before any timer or input. Default: at once, so that a leader

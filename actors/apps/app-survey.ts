@@ -6,8 +6,8 @@
 import type { DiffLine } from '../../src/apps/rules/index.ts';
 import {
   type AppDefinition,
-  type AppRender,
   type AppRestart,
+  effectiveValues,
   type HeldApp,
   isStepDue,
   lineDiff,
@@ -18,10 +18,10 @@ import {
   sharedTargets,
   withValues,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, FileStanding } from '../../src/ports/index.ts';
+import type { AppRow, Comparison, FileStanding } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { readApp, renderRequest, unitRequest } from './app-values.ts';
+import { readApp } from './app-values.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 export interface FileDifference {
@@ -79,23 +79,11 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
 async function differenceOf(ports: GrovePorts, row: AppRow): Promise<AppDifference> {
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
-  const files = await compareFiles(ports, held, row);
+  const { files, unit } = await compare(ports, held);
   const runs = plan.ok ? runsOf(held, plan.value.run?.reason ?? null, files) : [];
-  const unit = await stoppedUnit(ports, row);
   const { restart } = row.definition;
   const start = unit === null || restart === null ? [] : [systemctlWords(restart)];
   return { app: row.definition.name, files, unit, runs: [...new Set([...runs, ...start])] };
-}
-
-function stoppedUnit(ports: GrovePorts, { definition }: AppRow): Promise<string | null> {
-  const known = ports.store.apps.files(definition.name);
-  const request = unitRequest(definition, known, `diff-${definition.name}`);
-  if (request === null) return Promise.resolve(null);
-  return new Promise((resolve) => {
-    ports.actions.compareUnit(request, (outcome) =>
-      resolve(outcome.ok && outcome.result === 'stopped' ? request.unit : null),
-    );
-  });
 }
 
 function systemctlWords({ action, unit }: AppRestart): string {
@@ -116,8 +104,7 @@ async function previewOf(
   const plan = planChange(held, waiting, null, redefinition?.stored);
   if (!plan.ok) return plan;
   const after = withValues(held, plan.value.values, plan.value.generation);
-  const isSame = redefinition === null;
-  const files = await compareFiles(ports, after, { ...row, revision: row.revision + (isSame ? 0 : 1) });
+  const { files } = await compare(ports, after);
   const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
     app_param: mapping.appParam,
     grove_param: mapping.groveParam,
@@ -150,7 +137,7 @@ async function previewNew(
   });
   const none = { generation: 1, toldGeneration: 1, attempts: 0, owed: null, values: {}, mappings: [] };
   const held = withValues({ definition, installed: definition.install === null, ...none }, values, 1);
-  const files = await compareFiles(ports, held, { revision: 1, generation: 1 });
+  const { files } = await compare(ports, held);
   const reason =
     values.length > 0 ? 'changed' : files.some(({ state }) => state === 'differs') ? 'drift' : null;
   return {
@@ -189,37 +176,22 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
   });
 }
 
-async function compareFiles(
-  ports: GrovePorts,
-  held: HeldApp,
-  row: Pick<AppRow, 'revision' | 'generation'>,
-): Promise<readonly FileDifference[]> {
-  const found: FileDifference[] = [];
-  for (const render of held.definition.render) found.push(await compareOne(ports, held, row, render));
-  return found;
-}
-
-function compareOne(
-  ports: GrovePorts,
-  held: HeldApp,
-  row: Pick<AppRow, 'revision' | 'generation'>,
-  render: AppRender,
-): Promise<FileDifference> {
-  const { target } = render;
-  // Without known files, the comparison reads the content instead of trusting size and times.
-  const request = renderRequest(held, row, render, []);
-  return new Promise((resolve) => {
-    ports.actions.compareFile(request, (outcome) => {
-      if (!outcome.ok) {
-        resolve({ target, state: 'unknown', detail: outcome.failure.message, diff: null });
-      } else if (outcome.result.state === 'same') {
-        resolve({ target, state: 'same', detail: null, diff: null });
-      } else {
-        const diff = shownDiff(outcome.result, secretsOf(held));
-        resolve({ target, state: 'differs', detail: outcome.result.how, diff });
-      }
-    });
+/** Without a stamp, the comparison reads the content instead of trusting size and times. */
+async function compare(ports: GrovePorts, held: HeldApp): Promise<Pick<AppDifference, 'files' | 'unit'>> {
+  const { definition } = held;
+  const values = effectiveValues(definition, held.values);
+  const { files, unit } = await new Promise<Comparison>((resolve) => {
+    ports.changes.compare({ id: 'diff', definition, values, stamp: null, remembers: false }, resolve);
   });
+  return {
+    unit: unit?.standing === 'stopped' ? unit.name : null,
+    files: files.map(({ target, outcome }): FileDifference => {
+      if (!outcome.ok) return { target, state: 'unknown', detail: outcome.failure.message, diff: null };
+      if (outcome.result.state === 'same') return { target, state: 'same', detail: null, diff: null };
+      const diff = shownDiff(outcome.result, secretsOf(held));
+      return { target, state: 'differs', detail: outcome.result.how, diff };
+    }),
+  };
 }
 
 const secretMark = '[secret]';

@@ -1,21 +1,8 @@
 /** An app as the rules see it: its row and its values, those of secret params opened. */
 
-import type { AppDefinition, AppRender, HookReason } from '../../src/apps/rules/app-types.ts';
-import {
-  effectiveValues,
-  type HeldApp,
-  type HeldValue,
-  type HookNews,
-  runningUnit,
-} from '../../src/apps/rules/index.ts';
-import type {
-  AppFileRow,
-  AppRow,
-  MappingRow,
-  OperationRow,
-  RenderRequest,
-  UnitRequest,
-} from '../../src/ports/index.ts';
+import type { AppDefinition, HookReason } from '../../src/apps/rules/app-types.ts';
+import { effectiveValues, type HeldApp, type HeldValue, type HookNews } from '../../src/apps/rules/index.ts';
+import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
@@ -78,37 +65,9 @@ export function newsOf(held: HeldApp, row: OperationRow): HookNews {
   };
 }
 
-/** Template and values for writing or comparing one file of an app. */
-export function renderRequest(
-  held: HeldApp,
-  { revision, generation }: Pick<AppRow, 'revision' | 'generation'>,
-  render: AppRender,
-  files: readonly AppFileRow[],
-): RenderRequest {
-  const { definition, values } = held;
-  return {
-    app: definition.name,
-    render,
-    values: effectiveValues(definition, values),
-    secretNames: definition.params.filter(({ secret }) => secret).map(({ name }) => name),
-    known: files.find(({ target }) => target === render.target) ?? null,
-    stamp: `${revision}.${generation}`,
-  };
-}
-
-/** Null for an app that keeps no unit running. */
-export function unitRequest(
-  definition: AppDefinition,
-  files: readonly AppFileRow[],
-  id: string,
-): UnitRequest | null {
-  const unit = runningUnit(definition);
-  return unit === null ? null : { id, unit, wasRunning: files.some(({ target }) => target === unit) };
-}
-
-/** The stored row of a unit that was seen running. */
-export function runningRow(unit: string): AppFileRow {
-  return { target: unit, seal: 'runs', madeFrom: '' };
+/** Changes whenever the definition or a value of the app does. */
+export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'generation'>): string {
+  return `${revision}.${generation}`;
 }
 
 /** The values with secrets encrypted, ready for the store. */

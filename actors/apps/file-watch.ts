@@ -5,11 +5,11 @@
  */
 import { appDelays } from '../../machines/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
-import { type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
-import type { AppFileRow, AppRow, FileStanding } from '../../src/ports/index.ts';
+import { effectiveValues, type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
+import type { AppRow, Comparison, RunningTask } from '../../src/ports/index.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { readApp, renderRequest, runningRow, unitRequest } from './app-values.ts';
+import { readApp, stampOf } from './app-values.ts';
 
 interface FileWatchParts {
   readonly ports: GrovePorts;
@@ -18,7 +18,6 @@ interface FileWatchParts {
 
 /** How the files of one app compare with its definition and values. */
 interface Findings {
-  readonly same: AppFileRow[];
   readonly differs: { readonly text: string; readonly byOthers: boolean }[];
   /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
   readonly failed: string[];
@@ -31,6 +30,7 @@ export class FileWatch {
   #differs: ((app: string) => void) | null = null;
   #waiting: string[] = [];
   #isLooking = false;
+  #comparing: RunningTask | null = null;
   #sweep: unknown = null;
   #soon: unknown = null;
   readonly #heard = new Set<string>();
@@ -58,6 +58,7 @@ export class FileWatch {
     this.#isLooking = false;
     clock.clearTimeout(this.#sweep);
     clock.clearTimeout(this.#soon);
+    this.#comparing?.cancel();
     this.#unwatch();
   }
 
@@ -146,7 +147,7 @@ export class FileWatch {
     }
     const begun = this.#guarded(() => this.#begin(app), null);
     if (begun === null) this.#next();
-    else this.#compare(begun, begun.targets, { same: [], differs: [], failed: [] });
+    else this.#compare(begun);
   }
 
   /** Returns null for an app that needs no comparison now: a running operation writes the files itself. */
@@ -163,7 +164,6 @@ export class FileWatch {
       row,
       operation: newest?.id ?? null,
       held: readApp(this.#parts, row),
-      files: store.apps.files(app),
       // Two apps that share a file would overwrite each other's text in turn.
       targets: row.definition.render.filter(({ target }) => !shared.has(actions.placeOf(target))),
     };
@@ -176,45 +176,18 @@ export class FileWatch {
     return new Set(found.map(({ target }) => actions.placeOf(target)));
   }
 
-  #compare(look: Look, left: Look['targets'], found: Findings): void {
-    const [render, ...others] = left;
-    if (this.#differs === null) return;
-    if (render === undefined) {
-      this.#compareUnit(look, found, () => {
-        this.#guarded(() => this.#conclude(look, found), undefined);
-        this.#next();
-      });
-      return;
-    }
-    const request = renderRequest(look.held, look.row, render, look.files);
-    this.#parts.ports.actions.compareFile(request, (outcome) => {
-      if (outcome.ok) note(found, render.target, outcome.result);
-      // Without a value that its template needs, a file that was never written is no difference.
-      else if (request.known === null && outcome.failure.kind === 'value') found.failed.push('');
-      else found.failed.push(outcome.failure.message);
-      this.#compare(look, others, found);
+  #compare(look: Look): void {
+    const { row, held, targets } = look;
+    const definition = { ...row.definition, render: targets };
+    const values = effectiveValues(definition, held.values);
+    const request = { id: 'look', definition, values, stamp: stampOf(row), remembers: true };
+    this.#comparing = this.#parts.ports.changes.compare(request, (comparison) => {
+      this.#guarded(() => this.#conclude(look, findingsOf(comparison)), undefined);
+      this.#next();
     });
   }
 
-  // g[impl apps.unit]
-  #compareUnit({ app, row, files }: Look, { same, differs }: Findings, done: () => void): void {
-    const request = unitRequest(row.definition, files, `unit-${app}`);
-    if (request === null) {
-      done();
-      return;
-    }
-    const { unit } = request;
-    this.#parts.ports.actions.compareUnit(request, (outcome) => {
-      if (this.#differs === null) return;
-      if (outcome.ok && outcome.result === 'runs')
-        same.push(files.find(({ target }) => target === unit) ?? runningRow(unit));
-      if (outcome.ok && outcome.result === 'stopped')
-        differs.push({ text: `${unit} does not run`, byOthers: true });
-      done();
-    });
-  }
-
-  #conclude({ app, row, operation, files }: Look, { same, differs, failed }: Findings): void {
+  #conclude({ app, row, operation }: Look, { differs, failed }: Findings): void {
     const { store, clock } = this.#parts.ports;
     const isOnlyNoted = this.#noted.delete(app);
     const now = store.apps.app(app);
@@ -223,7 +196,6 @@ export class FileWatch {
       now.generation === row.generation &&
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
     if (!isAsBefore) return;
-    for (const file of same) if (!files.includes(file)) store.apps.saveFile(app, file);
     if (differs.length === 0 && failed.every((reason) => reason === '')) {
       if (failed.length === 0) store.apps.noteFiles(app, 'same', null);
       return;
@@ -253,7 +225,6 @@ interface Look {
   readonly row: AppRow;
   readonly operation: number | null;
   readonly held: HeldApp;
-  readonly files: readonly AppFileRow[];
   readonly targets: AppRow['definition']['render'];
 }
 
@@ -261,7 +232,16 @@ function isCompared(definition: AppDefinition): boolean {
   return definition.render.length > 0 || runningUnit(definition) !== null;
 }
 
-function note({ same, differs }: Findings, target: string, standing: FileStanding): void {
-  if (standing.state === 'same') same.push(standing.file);
-  else differs.push({ text: `${target} ${standing.how}`, byOthers: standing.byOthers });
+// g[impl apps.unit]
+function findingsOf({ files, unit }: Comparison): Findings {
+  const found: Findings = { differs: [], failed: [] };
+  for (const { target, isKnown, outcome } of files) {
+    // Without a value that its template needs, a file that was never written is no difference.
+    if (!outcome.ok)
+      found.failed.push(!isKnown && outcome.failure.kind === 'value' ? '' : outcome.failure.message);
+    else if (outcome.result.state === 'differs')
+      found.differs.push({ text: `${target} ${outcome.result.how}`, byOthers: outcome.result.byOthers });
+  }
+  if (unit?.standing === 'stopped') found.differs.push({ text: `${unit.name} does not run`, byOthers: true });
+  return found;
 }

@@ -20,7 +20,7 @@ import { formatTimestamp, printable } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { runIds } from './operation-actor.ts';
+import { taskId } from './operation-actor.ts';
 import { operationFinished } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
 
@@ -148,7 +148,7 @@ function seedOf(row: NewAppRow & Pick<AppRow, 'held'>, interrupted: readonly Ope
     work: false,
     failed: false,
     installAgain: !row.installed && row.held === null && interrupted.some(({ kind }) => kind === 'install'),
-    leftovers: interrupted.flatMap(({ id }) => runIds(id)),
+    leftovers: interrupted.map(({ id }) => taskId(id)),
   };
 }
 

@@ -1,11 +1,11 @@
 /** The daemon's built-in actions behind the port. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
-import type { AppActions, HookRunner } from '../ports/index.ts';
+import type { ActionOutcome, AppActions, HookRunner, RenderRequest, RenderResult } from '../ports/index.ts';
 import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
-import { compareFile, FileRenderer } from './render-file.ts';
+import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
 import { restartUnit } from './restart-unit.ts';
 import { signalProcess } from './signal-process.ts';
 import { activeUnitsDirectory, unitStanding } from './unit-standing.ts';
@@ -18,6 +18,13 @@ export interface AppActionsOptions {
   readonly path?: string | undefined;
   /** Where systemd keeps its links to active units. */
   readonly activeUnits?: string;
+  /** Where files lie while they are checked. Without it, the check of a file fails. */
+  readonly candidates?: string;
+}
+
+export interface LocalActions extends AppActions {
+  /** Drafts one file and puts it in place, without a check. */
+  renderFile(request: RenderRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void;
 }
 
 export function createAppActions({
@@ -25,11 +32,15 @@ export function createAppActions({
   kept,
   path = '',
   activeUnits = activeUnitsDirectory,
-}: AppActionsOptions): AppActions {
+  candidates,
+}: AppActionsOptions): LocalActions {
   const renderer = new FileRenderer(kept);
   const units = ownUnits();
   return {
     renderFile: (request, done) => deliver(() => renderer.render(request), done),
+    draftFile: (request, done) => deliver(() => draftFile(request), done),
+    stageFile: (request, done) => deliver(() => stageFile(candidates, request), done),
+    putFile: (request, done) => deliver(() => renderer.put(request), done),
     compareFile: (request, done) => deliver(() => compareFile(request), done),
     watchFiles,
     placeOf,
@@ -42,7 +53,7 @@ export function createAppActions({
 
 function placeOf(target: string): string {
   try {
-    return join(realpathSync(dirname(target)), basename(target));
+    return join(realpathSync.native(dirname(target)), basename(target));
   } catch {
     // The directory does not exist yet, so that no link can be followed.
     return normalize(target);

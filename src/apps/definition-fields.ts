@@ -1,18 +1,24 @@
 /** The schemas of the fields in an app's definition, with error texts that follow the field's name. */
 import * as z from 'zod';
 import { isName, isWellFormed, nameRule, paramKinds } from '../protocol/index.ts';
-import type { AppRestartAction, AppSignalName } from './rules/app-types.ts';
+import type { AppConfirm, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
+  changeWaitMsMax,
   commandBytesMax,
   commandWordsMax,
+  confirmSlackMsDefault,
   descriptionCharactersMax,
+  durationText,
   hookTimeoutMsDefault,
   hookTimeoutMsMax,
   hookTimeoutMsMin,
+  parseDuration,
   pathBytesMax,
+  patternCharactersMax,
   processNameBytesMax,
   templateBytesMax,
   unitCharactersMax,
+  userCharactersMax,
 } from './rules/index.ts';
 
 const signals = [
@@ -130,8 +136,9 @@ export const renderField = z
         .transform((digits) => `0${digits.slice(-3)}`)
         .nullable()
         .default(null),
+      check: commandField.exactOptional(),
     },
-    shapeError('must have target, and template or template_file'),
+    shapeError('must have target, and template or template_file, and may have mode and check'),
   )
   .refine(
     ({ template, template_file }) => (template === null) !== (template_file === null),
@@ -181,6 +188,63 @@ export const followField = z
 export const onDriftField = z
   .preprocess(lowerCase, z.enum(['repair', 'report'], 'must be repair or report').nullish())
   .transform((given) => given ?? 'repair');
+
+export const userField = text
+  .regex(/^[A-Za-z_][A-Za-z0-9_.-]*\$?$/, 'is no name of a user: write one such as root or www-data')
+  .max(userCharactersMax, `is longer than ${userCharactersMax} characters`);
+
+export const patternField = text
+  .max(patternCharactersMax, `is longer than ${patternCharactersMax} characters`)
+  .refine(isExpression, 'is no regular expression');
+
+function isExpression(pattern: string): boolean {
+  try {
+    return new RegExp(pattern) instanceof RegExp;
+  } catch {
+    return false;
+  }
+}
+
+/** Milliseconds. A bare number could mean seconds or milliseconds, so only 0 is taken without a unit. */
+export const durationField = z.preprocess(
+  (given) => (typeof given === 'string' || typeof given === 'number' ? parseDuration(String(given)) : null),
+  z
+    .number('must be a time with its unit, such as 500ms, 30s, 5m or 2h')
+    .max(changeWaitMsMax, `must be at most ${durationText(changeWaitMsMax)}`),
+);
+
+// i[impl app.definition-safety]
+/** `true`, `false`, a command alone, or the map. Undefined: changes are not judged. */
+export const confirmField = z.preprocess(
+  (given) => {
+    const truth = truthIn(given);
+    if (typeof truth === 'boolean') return truth ? {} : undefined;
+    return Array.isArray(given) ? { command: given } : given;
+  },
+  z
+    .strictObject(
+      {
+        command: commandField.nullable().default(null),
+        link: flag.default(false),
+        for: durationField.default(0),
+        within: durationField.optional(),
+      },
+      shapeError('must be true, or have command, link, for and within'),
+    )
+    .refine((given) => given.within === undefined || given.within > given.for, {
+      path: ['within'],
+      error: 'must be longer than for, or no change could be confirmed',
+    })
+    .transform(
+      ({ command, link, for: for_ms, within }): AppConfirm => ({
+        command,
+        link,
+        for_ms,
+        within_ms: within ?? for_ms + confirmSlackMsDefault,
+      }),
+    )
+    .optional(),
+);
 
 /**
  * The error for a value that is not a map, and for fields that the map cannot have. Other mistakes have specific error

@@ -1,23 +1,35 @@
 /** The schema of an app's definition, for `/apps/create` and definition files, and the function that writes one. */
 import * as z from 'zod';
-import { isSecretKind, type Json, paramValueProblem, plainValue } from '../protocol/index.ts';
+import { isSecretKind, type Json, plainValue } from '../protocol/index.ts';
 import { withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
+  confirmField,
   descriptionField,
+  durationField,
   flag,
   followField,
   kindField,
   nameField,
   onDriftField,
+  patternField,
   renderField,
   restartField,
   shapeError,
   signalField,
   text,
+  userField,
 } from './definition-fields.ts';
 import type { AppDefinition, AppParam } from './rules/app-types.ts';
-import { appParamsMax, definitionBytesMax, paramVariable, rendersMax } from './rules/index.ts';
+import {
+  appParamsMax,
+  appValueProblem,
+  candidateMark,
+  definitionBytesMax,
+  durationText,
+  paramVariable,
+  rendersMax,
+} from './rules/index.ts';
 import { templateProblem } from './template.ts';
 
 /** Fields that `apps show` adds to a definition. They are ignored, so that its output can be applied again. */
@@ -29,6 +41,9 @@ export const appStateFields = [
   'last_error',
   'difference',
   'operations',
+  'hold',
+  'probation',
+  'rolled_back',
 ] as const;
 export const paramStateFields = ['value', 'is_set', 'grove_param'] as const;
 
@@ -44,25 +59,28 @@ const paramField = z
       default_value: text.nullable().default(null),
       description: descriptionField.default(''),
       secret: flag.default(false),
+      pattern: patternField.optional(),
       ...fieldsIgnored(paramStateFields),
     },
-    shapeError('must have name, and may have kind, required, default_value, description and secret'),
+    shapeError('must have name, and may have kind, required, default_value, description, secret and pattern'),
   )
   .transform(
-    ({ name, kind, required, default_value, description, secret }): AppParam => ({
+    ({ name, kind, required, default_value, description, secret, pattern }): AppParam => ({
       name,
       kind,
       required,
       default_value: default_value === null ? null : plainValue(kind, default_value),
       description,
       secret: secret || isSecretKind(kind),
+      ...(pattern === undefined ? {} : { pattern }),
     }),
   )
-  .superRefine(({ kind, default_value, secret }, context) => {
+  .superRefine((param, context) => {
+    const { default_value, secret } = param;
     if (default_value === null) return;
     const problem = secret
       ? 'cannot be there: whoever reads the definition could read the secret'
-      : paramValueProblem(kind, default_value);
+      : appValueProblem(param, default_value);
     if (problem !== null) context.addIssue({ code: 'custom', path: ['default_value'], message: problem });
   });
 
@@ -85,14 +103,34 @@ const filledSchema = z
       restart: restartField.nullish().transform(orNull),
       follow: followField,
       on_drift: onDriftField,
+      user: userField.optional(),
+      check: commandField.optional(),
+      confirm: confirmField.optional(),
+      rest: durationField.optional(),
+      spread: durationField.optional(),
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow and on_drift',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread',
     ),
   )
   .transform(
-    ({ app, params, install, on_change, render, signal, restart, follow, on_drift }): AppDefinition => ({
+    ({
+      app,
+      params,
+      install,
+      on_change,
+      render,
+      signal,
+      restart,
+      follow,
+      on_drift,
+      user,
+      check,
+      confirm,
+      rest,
+      spread,
+    }): AppDefinition => ({
       name: app,
       params,
       install,
@@ -102,6 +140,11 @@ const filledSchema = z
       restart,
       follow,
       on_drift,
+      ...(user === undefined ? {} : { user }),
+      ...(check === undefined ? {} : { check }),
+      ...(confirm === undefined ? {} : { confirm }),
+      ...(rest === undefined ? {} : { rest_ms: rest }),
+      ...(spread === undefined ? {} : { spread_ms: spread }),
     }),
   )
   .superRefine(checkTogether)
@@ -116,16 +159,46 @@ export const appDefinitionSchema = z.preprocess(withoutEmptyFields, filledSchema
 /** What `appDefinitionSchema` takes and gives back unchanged: fields in the order a person would write them. */
 export function definitionToJson(definition: AppDefinition): { readonly [key: string]: Json } {
   const { name, params, install, on_change, render, signal, restart, follow, on_drift } = definition;
+  const { user, check, confirm, rest_ms, spread_ms } = definition;
   return {
     app: name,
     params: params.map((param) => ({ ...param })),
     install: install === null ? null : { ...install },
     on_change: on_change === null ? null : { ...on_change },
-    render: render.map((file) => ({ ...file })),
+    render: render.map(({ check: own, ...file }) => ({
+      ...file,
+      ...(own === undefined ? {} : { check: { ...own } }),
+    })),
     signal: signal === null ? null : { ...signal },
     restart: restart === null ? null : { ...restart },
     follow: { ...follow },
     on_drift: on_drift ?? 'repair',
+    ...(user === undefined ? {} : { user }),
+    ...(check === undefined ? {} : { check: { ...check } }),
+    ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
+    ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),
+    ...(spread_ms === undefined ? {} : { spread: durationText(spread_ms) }),
+  };
+}
+
+// i[impl app.older-nodes]
+/** For `/apps/create`: without the fields that hold their default and that the first version refuses. */
+export function definitionToRequest(definition: AppDefinition): { readonly [key: string]: Json } {
+  const { follow = {}, on_drift = 'repair' } = definition;
+  const isDefault = (field: string) =>
+    (field === 'follow' && Object.keys(follow).length === 0) ||
+    (field === 'on_drift' && on_drift === 'repair');
+  return Object.fromEntries(
+    Object.entries(definitionToJson(definition)).filter(([field]) => !isDefault(field)),
+  );
+}
+
+function confirmToJson({ command, link, for_ms, within_ms }: NonNullable<AppDefinition['confirm']>): Json {
+  return {
+    command: command === null ? null : { ...command },
+    link,
+    for: durationText(for_ms),
+    within: durationText(within_ms),
   };
 }
 
@@ -150,6 +223,11 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     const problem = template === null ? null : templateProblem(template, names);
     if (problem !== null) report(['render', index, 'template'], `line ${problem.line}: ${problem.message}`);
   }
+  if (definition.check?.command.some((word) => word.includes(candidateMark)))
+    report(
+      ['check'],
+      `cannot name ${candidateMark}: it runs with all files in place, so write the path, or move it to the file in render`,
+    );
   if (definition.signal !== null && definition.restart !== null)
     report(['restart'], 'cannot be there together with signal');
   if (Buffer.byteLength(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)

@@ -82,9 +82,11 @@ export class HookProcess {
   }
 
   #start(options: HookProcessOptions): void {
-    const { command, workingDirectory } = this.#run;
+    const { command, workingDirectory, umask } = this.#run;
     const [program = '', ...words] = command;
     const input = openInputFile(this.#run.stdin, options.memoryDirectory);
+    // Node has no option for the umask of a child, which inherits ours during the synchronous start.
+    const ownUmask = umask === undefined ? null : process.umask(umask);
     try {
       const child = spawn(program, words, {
         cwd: workingDirectory ?? '/',
@@ -109,6 +111,7 @@ export class HookProcess {
       // Node throws some start errors and emits others. Both go to the handler.
       this.#after(0, () => this.#cannotStart(error));
     } finally {
+      if (ownUmask !== null) process.umask(ownUmask);
       if (input !== null) closeSync(input);
     }
   }

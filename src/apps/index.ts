@@ -1,13 +1,16 @@
 /** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
 export { createAppActions } from './app-actions.ts';
+export type { ClosableChanges } from './changes/index.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
 export {
   appDefinitionSchema,
   appStateFields,
   definitionToJson,
+  definitionToRequest,
   paramStateFields,
 } from './definition-schema.ts';
 export { createHookRunner, type HookRunnerOptions } from './hook-runner.ts';
+export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts';
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';

@@ -1,22 +1,30 @@
 /** Renders a config file from a template and an app's values, and writes it or compares it with the existing one. */
 import { constants } from 'node:fs';
-import { open, realpath, stat } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { isCode } from '../files/index.ts';
-import type { ActionOutcome, FileStanding, RenderRequest, RenderResult } from '../ports/index.ts';
+import type {
+  ActionOutcome,
+  FileDraft,
+  FileStanding,
+  PutRequest,
+  RenderRequest,
+  RenderResult,
+  StageRequest,
+} from '../ports/index.ts';
 import { decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
-import { readHeld, replaceFile, sealOf } from './replace-file.ts';
+import { readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { renderTemplate } from './template.ts';
 
 const modeOfNewSecret = 0o600;
 const modeOfNew = 0o644;
 
-/** Renders files. Two renderings of the same target run one after the other. */
+/** Writes files. Two writes of the same target run one after the other. */
 export class FileRenderer {
-  /** By target: the last rendering that was started. */
+  /** By target: the last write that was started. */
   readonly #underWay = new Map<string, Promise<ActionOutcome<RenderResult>>>();
   readonly #kept: KeptFiles;
 
@@ -24,34 +32,91 @@ export class FileRenderer {
     this.#kept = kept;
   }
 
-  async render(request: RenderRequest): Promise<ActionOutcome<RenderResult>> {
-    const target = await realTarget(request.render.target);
+  render(request: RenderRequest): Promise<ActionOutcome<RenderResult>> {
+    const { app, known, render } = request;
+    return this.#inTurn(render.target, async () => {
+      const draft = await draftFile(request);
+      return draft.ok ? this.#put({ app, known, target: render.target, ...draft.result }) : draft;
+    });
+  }
+
+  put(request: PutRequest): Promise<ActionOutcome<RenderResult>> {
+    return this.#inTurn(request.target, () => this.#put(request));
+  }
+
+  async #inTurn(
+    path: string,
+    write: () => Promise<ActionOutcome<RenderResult>>,
+  ): Promise<ActionOutcome<RenderResult>> {
+    const target = await realTarget(path);
     const before = this.#underWay.get(target) ?? Promise.resolve();
-    const rendering = before
-      .then(() => this.#renderOne(request))
-      .catch((error: unknown) => failedFile(error, 'written', target));
-    this.#underWay.set(target, rendering);
-    const outcome = await rendering;
-    if (this.#underWay.get(target) === rendering) this.#underWay.delete(target);
+    const writing = before.then(write).catch((error: unknown) => failedFile(error, 'written', target));
+    this.#underWay.set(target, writing);
+    const outcome = await writing;
+    if (this.#underWay.get(target) === writing) this.#underWay.delete(target);
     return outcome;
   }
 
-  async #renderOne(request: RenderRequest): Promise<ActionOutcome<RenderResult>> {
-    const made = await make(request);
-    if ('ok' in made) return made;
-    const { app, render, known } = request;
-    const { target } = render;
-    const written = await replaceFile({
+  async #put({ app, target, content, known, madeFrom }: PutRequest): Promise<ActionOutcome<RenderResult>> {
+    const place = {
       path: target,
-      bytes: made.bytes,
-      mode: made.mode,
-      modeWhenNew: made.holdsSecret ? modeOfNewSecret : modeOfNew,
       knownSeal: known?.seal ?? null,
-      keep: (bytes) => this.#kept.keep(app, target, bytes),
-    });
+      keep: (bytes: Buffer) => this.#kept.keep(app, target, bytes),
+    };
+    const written =
+      content === null
+        ? await removeFile(place)
+        : await replaceFile({
+            ...place,
+            bytes: Buffer.from(content.bytes),
+            mode: content.mode,
+            modeWhenNew: content.mode,
+          });
     if (!written.ok) return written;
     const { changed, seal, kept } = written.result;
-    return { ok: true, result: { changed, kept, file: { target, seal, madeFrom: made.madeFrom } } };
+    return { ok: true, result: { changed, kept, file: { target, seal, madeFrom } } };
+  }
+}
+
+export async function draftFile(request: RenderRequest): Promise<ActionOutcome<FileDraft>> {
+  const { target } = request.render;
+  try {
+    const made = await make(request);
+    if ('ok' in made) return made;
+    const held = await readHeld(target);
+    if (held !== null && 'ok' in held) return held;
+    const { bytes } = made;
+    const mode = made.mode ?? held?.mode ?? (made.holdsSecret ? modeOfNewSecret : modeOfNew);
+    const result = {
+      content: { bytes, mode },
+      found: held === null ? null : { bytes: held.bytes, mode: held.mode },
+      seal: held?.seal ?? null,
+      isSame: held !== null && held.mode === mode && held.bytes.equals(bytes),
+      madeFrom: made.madeFrom,
+    };
+    return { ok: true, result };
+  } catch (error) {
+    return failedFile(error, 'written', target);
+  }
+}
+
+/** Not beside the target, where a service that reads the whole directory would find a file that no check has passed. */
+export async function stageFile(
+  candidates: string | undefined,
+  { app, target, bytes }: StageRequest,
+): Promise<ActionOutcome<string>> {
+  if (candidates === undefined)
+    return failed('file', `there is no directory in which ${target} could be checked`);
+  const directory = resolve(candidates, app);
+  const path = join(directory, basename(target));
+  try {
+    await rm(directory, { recursive: true, force: true });
+    if (bytes === null) return { ok: true, result: path };
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await writeFile(path, bytes, { flag: 'wx', mode: 0o600 });
+    return { ok: true, result: path };
+  } catch (error) {
+    return failedFile(error, 'written', path);
   }
 }
 
@@ -76,21 +141,23 @@ export async function compareFile(request: RenderRequest): Promise<ActionOutcome
     const held = await readHeld(target);
     if (held !== null && 'ok' in held) return held;
     const wanted = made.bytes.toString();
+    const file = { target, seal: held?.seal ?? 'missing', madeFrom: made.madeFrom };
     if (held === null)
       return {
         ok: true,
-        result: { state: 'differs', how: 'is missing', byOthers: true, found: null, wanted },
+        result: { state: 'differs', how: 'is missing', byOthers: true, found: null, wanted, file },
       };
     const isSame = held.bytes.equals(made.bytes);
-    if (isSame && (made.mode === null || made.mode === held.mode)) {
-      const file = { target, seal: held.seal, madeFrom: made.madeFrom };
+    if (isSame && (made.mode === null || made.mode === held.mode))
       return { ok: true, result: { state: 'same', file } };
-    }
     const how = isSame
       ? `has mode ${octal(held.mode)} instead of ${octal(made.mode ?? 0)}`
       : 'has another content';
     const byOthers = held.seal !== known?.seal;
-    return { ok: true, result: { state: 'differs', how, byOthers, found: held.bytes.toString(), wanted } };
+    return {
+      ok: true,
+      result: { state: 'differs', how, byOthers, found: held.bytes.toString(), wanted, file },
+    };
   } catch (error) {
     return failedFile(error, 'compared', target);
   }

@@ -74,6 +74,25 @@ export async function replaceFile(wanted: WantedFile): Promise<ActionOutcome<Rep
   }
 }
 
+/** Deletes a file that a change had created. Never throws. */
+export async function removeFile({
+  path,
+  knownSeal,
+  keep,
+}: Pick<WantedFile, 'path' | 'knownSeal' | 'keep'>): Promise<ActionOutcome<ReplacedFile>> {
+  const held = await readHeld(path);
+  if (held === null) return done({ changed: false, seal: 'missing', kept: null });
+  if ('ok' in held) return held;
+  try {
+    const kept = held.bytes.length > 0 && held.seal !== knownSeal ? await keep(held.bytes) : null;
+    await rm(path);
+    await syncDirectory(dirname(path));
+    return done({ changed: true, seal: 'missing', kept });
+  } catch (error) {
+    return failedFile(error, 'deleted', path);
+  }
+}
+
 /** Identifies a version of a file without reading it: every write, chmod, chown and rename changes the seal. */
 export function sealOf({ ino, size, mtimeNs, ctimeNs, mode, uid, gid }: BigIntStats): string {
   return [ino, size, mtimeNs, ctimeNs, mode, uid, gid].join(' ');

@@ -2,7 +2,14 @@
 
 import { resolve } from 'node:path';
 import type { GrovePorts } from '../../actors/index.ts';
-import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../apps/index.ts';
+import {
+  createAppActions,
+  createHookRunner,
+  KeptFiles,
+  openAppChanges,
+  openSecretBox,
+} from '../apps/index.ts';
+import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';
 import { systemClock } from './system-ports.ts';
@@ -11,14 +18,19 @@ import { systemClock } from './system-ports.ts';
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
-  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'secrets'>;
+  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'changes' | 'secrets'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   /** Resolves when no command of an app runs any more. */
   close(): Promise<void>;
 }
 
-export function createAppPorts(dataDir: string, fingerprint: string, log: NodeLog): AppPorts {
+export function createAppPorts(
+  dataDir: string,
+  fingerprint: string,
+  log: NodeLog,
+  seals?: FileSeals,
+): AppPorts {
   const runner = createHookRunner({
     clock: systemClock,
     environment: process.env,
@@ -28,11 +40,18 @@ export function createAppPorts(dataDir: string, fingerprint: string, log: NodeLo
   });
   const first = beFirstProcess({ clock: systemClock, log, isOwnChild: runner.owns });
   const kept = new KeptFiles(dataDir, systemClock.now);
-  const actions = createAppActions({ runner, kept, path: process.env['PATH'] });
+  const local = { runner, kept, path: process.env['PATH'] };
+  const changes = openAppChanges({
+    ...local,
+    ...(seals === undefined ? {} : { seals }),
+    directory: dataDir,
+    warn: (message, details) => log.warn(details, message),
+  });
   return {
-    ports: { runner, actions, secrets: openSecretBox(dataDir) },
+    ports: { runner, actions: createAppActions(local), changes, secrets: openSecretBox(dataDir) },
     kept,
     close: async () => {
+      await new Promise<void>((resolve) => changes.close(resolve));
       await new Promise<void>((resolve) => runner.close(resolve));
       await first?.close();
     },

@@ -205,7 +205,7 @@ function assemble(
   const uptimeSeconds = countSeconds();
   const transport = createGroveLinks(endpoint, { advertise });
   const { loopbackOnly, onLoopback } = reachOf(endpoint.listening, advertise);
-  const apps = createAppPorts(dataDir, signer.fingerprint, log);
+  const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps);
   // Some happen while it starts.
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(

@@ -50,6 +50,35 @@ export interface RenderRequest {
   readonly stamp: string;
 }
 
+export interface FileContent {
+  readonly bytes: Uint8Array;
+  readonly mode: number;
+}
+
+/** A rendered file that is not written yet. Both contents may hold secrets. */
+export interface FileDraft {
+  readonly content: FileContent;
+  /** What the target holds now, and its seal; null when it is missing. */
+  readonly found: FileContent | null;
+  readonly seal: string | null;
+  readonly isSame: boolean;
+  readonly madeFrom: string;
+}
+
+export interface PutRequest extends Pick<RenderRequest, 'app' | 'known'> {
+  readonly target: string;
+  /** Null deletes the file. */
+  readonly content: FileContent | null;
+  readonly madeFrom: string;
+}
+
+export interface StageRequest {
+  readonly app: string;
+  readonly target: string;
+  /** Null deletes the app's candidate. */
+  readonly bytes: Uint8Array | null;
+}
+
 export interface RenderResult {
   readonly changed: boolean;
   /** Pass it as `known` with the next request. */
@@ -70,6 +99,8 @@ export type FileStanding =
       /** Null: there is none. May hold secrets, as `wanted` may. */
       readonly found: string | null;
       readonly wanted: string;
+      /** The file and its template as they are now. Absent where nobody needs to tell one difference from the next. */
+      readonly file?: AppFileRow;
     };
 
 export interface RestartRequest {
@@ -91,13 +122,17 @@ export interface UnitRequest {
 export type UnitStanding = 'runs' | 'stopped' | 'unknown';
 
 export interface AppActions {
+  /** Renders the template and reads the target. Writes nothing. */
+  draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void;
+  /** Writes a private copy with the target's file name for a check to read, and answers with its path. */
+  stageFile(request: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void;
   /**
-   * Writes the rendered template to the target. Readers see the complete old or the complete new file, also after a
+   * Writes the content to the target. Readers see the complete old or the complete new file, also after a
    * power loss, unless the file cannot be replaced by renaming. Owner, mode, access list and security label stay, or
    * nothing is written. A symbolic link as target is refused. `changed` is false when the file already had the right
    * content; when it is true, the file is on the disk.
    */
-  renderFile(request: RenderRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void;
+  putFile(request: PutRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void;
   /** Compares the target with what template and values say, and writes nothing. */
   compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileStanding>) => void): () => void;
   /**

@@ -25,6 +25,8 @@ export interface HookRun {
   readonly workingDirectory: string | null;
   /** Texts that are replaced by `[secret]` in the output. */
   readonly secrets: readonly string[];
+  /** Absent: that of this process. */
+  readonly umask?: number;
 }
 
 /** Why the program could not start. `message` is printable and tells the operator what to do. */

@@ -183,6 +183,7 @@ export class TestNode {
         host: { networkState: () => '' },
         runner: this.hooks,
         actions: this.hooks,
+        changes: this.hooks.changes(this.store.apps),
         secrets: this.secrets,
         ...(options.afterAnswers === undefined ? {} : { afterAnswers: options.afterAnswers }),
       },

@@ -19,13 +19,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import type { ActionOutcome, AppActions, RenderRequest, RenderResult } from '../../src/ports/index.ts';
+import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/ports/index.ts';
 import { temporaryDirectory } from './fixture.ts';
 
 const isRoot = process.getuid?.() === 0;
 const nobody = 65_534;
 
-function openActions(environment: NodeJS.ProcessEnv = process.env, activeUnits = '/nowhere'): AppActions {
+function openActions(environment: NodeJS.ProcessEnv = process.env, activeUnits = '/nowhere') {
   const runner = createHookRunner({ clock: systemClock, environment, node: `actions-${process.pid}` });
   onTestFinished(() => new Promise<void>((resolve) => runner.close(resolve)));
   return createAppActions({
@@ -46,10 +46,7 @@ function wanted(render: Partial<AppRender>, values: AppValues = {}): RenderReque
   };
 }
 
-function render(
-  request: RenderRequest,
-  actions: AppActions = openActions(),
-): Promise<ActionOutcome<RenderResult>> {
+function render(request: RenderRequest, actions = openActions()): Promise<ActionOutcome<RenderResult>> {
   return new Promise((resolve) => actions.renderFile(request, resolve));
 }
 

@@ -107,12 +107,9 @@ describe('a definition', () => {
   it.each([
     [
       '',
-      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow and on_drift',
+      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread',
     ],
-    [
-      '[]',
-      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow and on_drift',
-    ],
+    ['[]', '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow'],
     ['params: []', '1 app: must be there'],
     [
       'app: a',
@@ -124,7 +121,7 @@ describe('a definition', () => {
     ['app: web\nparams:\n  port: 80', '2 params: must be a list of params'],
     [
       'app: web\nparams:\n  - port',
-      '3 params[0]: must have name, and may have kind, required, default_value, description and secret',
+      '3 params[0]: must have name, and may have kind, required, default_value, description, secret and pattern',
     ],
     [
       'app: web\nparams:\n  - name: port\n    kind: number',

@@ -120,7 +120,7 @@ describe('apps on the page', () => {
     browser.forget(/400/);
     expect(await mistakes.allTextContents()).toEqual([
       expect.stringMatching(/^Line 4: params\[0\]\.kind /),
-      `Line 5: on_chnage no such field: must have app, and may have params, install, on_change, render, signal, restart, follow and on_drift.`,
+      `Line 5: on_chnage no such field: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread.`,
     ]);
 
     const target = join(place.path, 'site.conf');

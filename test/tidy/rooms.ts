@@ -17,6 +17,7 @@ const rooms: { readonly [room: string]: Room } = {
   'src/text': { rooms: [], packages: [] },
   'src/files': { rooms: ['src/text'], packages: ['node:*'] },
   'src/apps/rules': { rooms: ['src/protocol'], packages: [] },
+  'src/apps/changes': { rooms: ['src/apps/rules', 'src/ports'], packages: [] },
   'src/ports': { rooms: ['src/protocol', 'src/apps/rules'], packages: [] },
   machines: { rooms: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
   actors: {
@@ -33,7 +34,15 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/apps': {
-    rooms: ['src/text/yaml', 'src/text', 'src/files', 'src/protocol', 'src/apps/rules', 'src/ports'],
+    rooms: [
+      'src/text/yaml',
+      'src/text',
+      'src/files',
+      'src/protocol',
+      'src/apps/rules',
+      'src/apps/changes',
+      'src/ports',
+    ],
     packages: ['*', 'node:*'],
   },
   'src/operator': {
@@ -73,6 +82,7 @@ const rooms: { readonly [room: string]: Room } = {
       'actors',
       'src/protocol',
       'src/apps/rules',
+      'src/apps/changes',
       'src/ports',
       'src/keys',
       'src/store',

@@ -18,6 +18,16 @@ export const rendersMax = 16;
 export const pathBytesMax = 1_024;
 export const unitCharactersMax = 255;
 export const processNameBytesMax = 15;
+export const patternCharactersMax = 1_024;
+export const userCharactersMax = 32;
+
+// Safe changes.
+/** The longest `rest`, `spread` and probation: a timer holds 24 days at most. */
+export const changeWaitMsMax = 7 * 24 * 60 * 60_000;
+/** systemd gives a unit up after five starts in ten seconds. */
+export const restAfterRestartMs = 3_000;
+/** Without `within`, a probation may last this much longer than `for`. */
+export const confirmSlackMsDefault = 60_000;
 
 // Runs.
 export const hookTimeoutMsDefault = 60_000;

@@ -3,8 +3,9 @@
  * command has to run, and which mapped params cannot take their value.
  */
 
-import { isParamKind, isSecretKind, paramValueProblem, plainValue } from '../../protocol/index.ts';
+import { isParamKind, isSecretKind, plainValue } from '../../protocol/index.ts';
 import type { ErrorCode, Json, Param, Refusal, Verdict } from '../../protocol/types.ts';
+import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
 
@@ -233,7 +234,7 @@ function judgeRequest(
     return { ok: true, value: { name, value: null, seq: null } };
   }
   const value = plainValue(param.kind, request.value);
-  const problem = paramValueProblem(param.kind, value);
+  const problem = appValueProblem(param, value);
   if (problem !== null) return refuse('requirements_invalid', `the value of ${name} ${problem}`, { name });
   return { ok: true, value: { name, value, seq: null } };
 }
@@ -262,9 +263,10 @@ function judgeMap(
 // g[impl mapping.fits]
 /** Why a grove param's value cannot be that of an app param of `kind`, to end a sentence; null when it can. */
 export function boundValueProblem(
-  { kind, secret }: Pick<AppParam, 'kind' | 'secret'>,
+  param: Pick<AppParam, 'kind' | 'secret' | 'pattern'>,
   groveValue: GroveValue,
 ): string | null {
+  const { kind, secret } = param;
   if (!isParamKind(groveValue.kind))
     return `is of kind ${groveValue.kind}, which only a newer program knows: upgrade this node`;
   // g[impl secret.secret-params]
@@ -273,7 +275,7 @@ export function boundValueProblem(
   if (groveValue.unreadable !== undefined) return groveValue.unreadable;
   const isOneLine = kind === 'text' || kind === 'email';
   if (isOneLine && groveValue.kind === 'multiline') return `is of kind multiline, and the app's is ${kind}`;
-  return paramValueProblem(kind, groveValue.value);
+  return appValueProblem(param, groveValue.value);
 }
 
 // g[impl mapping.incompatible]

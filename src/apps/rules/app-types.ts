@@ -1,6 +1,7 @@
 /**
  * The definition of a local app, in the form that `/apps/create` accepts, the store keeps and `apps show --json`
- * prints. Every field is present, because optional fields have been filled with their defaults.
+ * prints. Fields of the first version are filled with their defaults. Later fields are absent unless the app uses
+ * them, so that older programs read every definition that they can carry out.
  */
 import type { ParamKind } from '../../protocol/types.ts';
 
@@ -15,6 +16,8 @@ export interface AppParam {
   readonly description: string;
   /** Encrypted at rest and never shown. Always true for kinds `password` and `weak-password`. */
   readonly secret: boolean;
+  /** A regular expression that the whole value must match. */
+  readonly pattern?: string;
 }
 
 /** A program and its arguments, run without a shell: whoever wants one names it, `["/bin/sh", "-c", "…"]`. */
@@ -34,6 +37,8 @@ export interface AppRender {
   readonly target: string;
   /** Octal digits such as `"0640"`; null keeps the mode a file has. */
   readonly mode: string | null;
+  /** Judges the candidate before any file is replaced. `{{file}}` in its words is the candidate's path. */
+  readonly check?: AppCommand;
 }
 
 export type AppSignalName = 'SIGHUP' | 'SIGINT' | 'SIGQUIT' | 'SIGTERM' | 'SIGUSR1' | 'SIGUSR2' | 'SIGWINCH';
@@ -58,6 +63,17 @@ export interface AppRestart {
 /** What happens when a file of an app was changed by somebody else: write it again, or only report the change. */
 export type DriftManner = 'repair' | 'report';
 
+/** How a change is judged. Without a command and without `link`, by the steps of the change alone. */
+export interface AppConfirm {
+  readonly command: AppCommand | null;
+  /** New connections to and from other members must still be possible. */
+  readonly link: boolean;
+  /** The change is good once all probes have passed for this long. */
+  readonly for_ms: number;
+  /** The change is bad when it is not good after this time. */
+  readonly within_ms: number;
+}
+
 export interface AppDefinition {
   readonly name: string;
   /** Ascending by name. */
@@ -72,7 +88,29 @@ export interface AppDefinition {
   readonly follow?: { readonly [appParam: string]: string };
   /** Absent: repair. */
   readonly on_drift?: DriftManner;
+  /** Makes it a system app, whose files and commands are this user's. */
+  readonly user?: string;
+  /** Judges the app with all new files in place, before anything else runs. */
+  readonly check?: AppCommand;
+  /** Absent: a change is never undone. */
+  readonly confirm?: AppConfirm;
+  /** The least time between two runs. Absent: 3 s with `restart`, else none. */
+  readonly rest_ms?: number;
+  /** The members of a grove take a new value at different moments within this time. */
+  readonly spread_ms?: number;
 }
+
+/** The step at which a change failed. */
+export type AppStepName =
+  | 'render'
+  | 'check'
+  | 'install'
+  | 'on_change'
+  | 'signal'
+  | 'restart'
+  | 'confirm'
+  | 'link'
+  | 'undo';
 
 /**
  * Why something is to be run for an app although none of its values changed: its definition did, a template did, a file was
@@ -80,8 +118,8 @@ export interface AppDefinition {
  */
 export type OwedReason = 'definition' | 'template' | 'drift' | 'run';
 
-/** Why a command runs, in `REASON`: bound to a grove param, changed by the grove, unset by it, by an operator, once more. */
-export type HookReason = 'bound' | 'changed' | 'removed' | 'operator' | 'retry' | OwedReason;
+/** Why a command runs, in `REASON`: bound to a grove param, changed by the grove, unset by it, by an operator, once more, to undo a change. */
+export type HookReason = 'bound' | 'changed' | 'removed' | 'operator' | 'retry' | 'undo' | OwedReason;
 
 /** A param with its old and new value for one operation. Null: the param had no value before, or has none now. */
 export interface ParamChange {

@@ -1,8 +1,8 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
-import { paramValueProblem } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
+import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, OwedReason } from './app-types.ts';
 
 export interface DefinitionChange {
@@ -36,9 +36,10 @@ export function changeDefinition(app: HeldApp, after: AppDefinition): Verdict<De
   const isFollowed = (name: string) =>
     mapped.some(({ appParam }) => appParam === name) ||
     mappings.some(({ appParam }) => appParam === name && !unmapped.some((one) => one.appParam === name));
-  for (const { name, kind } of after.params) {
+  for (const param of after.params) {
+    const { name } = param;
     const value = values[name]?.value ?? null;
-    const problem = value === null || isFollowed(name) ? null : paramValueProblem(kind, value);
+    const problem = value === null || isFollowed(name) ? null : appValueProblem(param, value);
     if (problem === null) continue;
     const message = `the value that ${name} has now ${problem}: set another with \`apps param set\` first`;
     return { ok: false, reason: { code: 'requirements_invalid', message, details: { name } } };
@@ -96,13 +97,18 @@ const fieldsInOrder = [
   'restart',
   'follow',
   'on_drift',
+  'user',
+  'check',
+  'confirm',
+  'rest_ms',
+  'spread_ms',
 ] as const;
 
 function changedFields(before: AppDefinition, after: AppDefinition): string[] {
   const defaults: Partial<AppDefinition> = { follow: {}, on_drift: 'repair' };
-  return fieldsInOrder.filter(
-    (field) => !isSame(before[field] ?? defaults[field], after[field] ?? defaults[field]),
-  );
+  return fieldsInOrder
+    .filter((field) => !isSame(before[field] ?? defaults[field], after[field] ?? defaults[field]))
+    .map((field) => field.replace(/_ms$/, ''));
 }
 
 /** A changed command or changed values run `on_change`; changed templates run it only when a rendered file differs. */

@@ -9,7 +9,7 @@ import type { AppValues, HookReason, ParamChange } from './app-types.ts';
 
 export interface HookNews {
   readonly app: string;
-  readonly operation: 'install' | 'on_change';
+  readonly operation: 'install' | 'on_change' | 'check' | 'confirm';
   readonly reason: HookReason;
   /** Of the payload that caused it; null when an operator did. */
   readonly groveSeq: number | null;

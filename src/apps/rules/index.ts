@@ -2,6 +2,7 @@
 
 export * from './app-limits.ts';
 export * from './app-plan.ts';
+export * from './app-safety.ts';
 export type * from './app-types.ts';
 export * from './definition-change.ts';
 export * from './hook-input.ts';

@@ -14,6 +14,8 @@ export interface Program {
   readonly app: string;
   /** The param values that the command received. */
   readonly params: ParamValues;
+  /** A check or a probe: it looks at the app and tells it nothing. */
+  readonly isJudge?: boolean;
 }
 
 export type ParamValues = { readonly [param: string]: string | null };
@@ -47,12 +49,12 @@ export class Programs {
   ): void {
     const timer = this.#timers.setTimeout(() => {
       this.#running.delete(program.id);
-      if (well) this.told.set(program.app, program.params);
+      if (well && program.isJudge !== true) this.told.set(program.app, program.params);
       this.#watch.ended?.(program, well ? 'well' : 'badly');
       done();
     }, ms);
     this.#running.set(program.id, { program, timer });
-    this.told.set(program.app, null);
+    if (program.isJudge !== true) this.told.set(program.app, null);
     this.#watch.began?.(program);
   }
 

@@ -4,6 +4,7 @@
  */
 import type { GroveStore, PayloadCommit } from '../../ports/index.ts';
 import { type NodeStore, StoreError } from '../../store/index.ts';
+import type { ChangePoint } from './simulated-hooks.ts';
 import type { UnflushedWrites } from './unflushed-writes.ts';
 
 /** The moments of a process at which it can be made to die, around a payload. */
@@ -17,7 +18,7 @@ export const appPoints = [
   'after-record',
 ] as const;
 export const crashPoints = [...payloadPoints, ...appPoints] as const;
-export type CrashPoint = (typeof crashPoints)[number];
+export type CrashPoint = (typeof crashPoints)[number] | ChangePoint;
 
 export interface DiskCircumstances {
   readonly isDead: () => boolean;
@@ -116,6 +117,8 @@ function appsOf(
       between('before-change', (change.durable ? writing : relaxed)(apps.changeApp), 'after-change')(change),
     finishOperation: between('before-record', relaxed(apps.finishOperation), 'after-record'),
     noteFailure: relaxed(apps.noteFailure),
+    noteRestart: relaxed(apps.noteRestart),
+    saveFile: relaxed(apps.saveFile),
     interruptOperations: relaxed(apps.interruptOperations),
     unmap: writing(apps.unmap),
     markMissed: writing(apps.markMissed),

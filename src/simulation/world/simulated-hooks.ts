@@ -3,26 +3,34 @@
  * one and answers after the time and with the result that a test sets.
  */
 
+import { createAppChanges } from '../../apps/changes/index.ts';
 import type { AppSignal } from '../../apps/rules/app-types.ts';
 import type {
   ActionOutcome,
   AppActions,
+  AppChanges,
+  AppJournal,
+  FileDraft,
+  FileSeals,
   FileStanding,
   HookEnd,
   HookHandler,
   HookRun,
   HookRunner,
+  PutRequest,
   RenderRequest,
   RenderResult,
   RestartRequest,
   SecretBox,
   SecretFailure,
   SecretPlace,
+  StageRequest,
   UnitRequest,
   UnitStanding,
 } from '../../ports/index.ts';
 import type { Verdict } from '../../protocol/types.ts';
 import { type ParamValues, Programs } from './programs.ts';
+import { renderedText, SimulatedFiles } from './simulated-files.ts';
 
 interface Timers {
   setTimeout(callback: () => void, delayMs: number): unknown;
@@ -45,26 +53,52 @@ export interface NotedRun {
   state: 'running' | 'ended' | 'cancelled';
 }
 
+/** The moments within a change or an undo of an app. */
+export const changePoints = [
+  'before-journal',
+  'after-journal',
+  'before-file',
+  'after-file',
+  'checking',
+  'running',
+  'probing',
+] as const;
+export type ChangePoint = (typeof changePoints)[number];
+
 /** The process that starts commands, and the machine that they run on. */
 export interface HookHost {
   readonly programs: Programs;
   /** The process is dead, so its calls have no effect. */
   readonly isDead: () => boolean;
-  /** A program was just started. */
-  readonly started: () => void;
+  /** The process passes a moment at which it can be made to die. */
+  readonly reach: (point: ChangePoint) => void;
   /** Delivers a result to the process when it is free; a dead process gets nothing. */
   readonly deliver: (action: () => void) => void;
 }
 
 export class SimulatedHooks implements HookRunner, AppActions {
+  /** The machine's files: set them to those of the process before. */
+  files = new SimulatedFiles();
   readonly runs: NotedRun[] = [];
   readonly rendered: RenderRequest[] = [];
   readonly signalled: AppSignal[] = [];
   readonly restarted: RestartRequest[] = [];
   readonly stopped: string[] = [];
-  /** The state of an app's file when it is compared. By default the file has the expected content. */
-  standing: (request: RenderRequest) => FileStanding = ({ known, render: { target }, stamp }) => {
-    return { state: 'same', file: known ?? { target, seal: 'found', madeFrom: stamp } };
+  /** The state of an app's file when it is compared. A file that no app has written counts as right. */
+  standing: (request: RenderRequest) => FileStanding = (request) => {
+    const { known, render, stamp } = request;
+    const [found, wanted] = [this.files.text(render.target), renderedText(request)];
+    const seal = this.files.file(render.target)?.seal ?? 'found';
+    const file = { target: render.target, seal, madeFrom: stamp };
+    if (found === null || found === wanted) return { state: 'same', file };
+    return {
+      state: 'differs',
+      how: 'has another content',
+      byOthers: seal !== known?.seal,
+      found,
+      wanted,
+      file,
+    };
   };
   /** The state of a unit; unknown unless a test sets it. */
   unitStanding: (request: UnitRequest) => UnitStanding = () => 'unknown';
@@ -81,12 +115,30 @@ export class SimulatedHooks implements HookRunner, AppActions {
     this.#host = host;
   }
 
+  /** The port for changes of apps as the daemon has it, on this machine's files and commands. */
+  changes(seals: FileSeals): AppChanges {
+    const { reach, isDead } = this.#host;
+    const journal: AppJournal = {
+      read: (app) => ({ ok: true, result: this.files.journal.get(app) ?? null }),
+      write: ({ name }, entry) => {
+        reach('before-journal');
+        if (isDead()) return { ok: false, failure: { kind: 'file', message: 'the process is gone' } };
+        if (entry === null) this.files.journal.delete(name);
+        else this.files.journal.set(name, entry);
+        reach('after-journal');
+        return { ok: true, result: null };
+      },
+    };
+    // Seals fail only with the simulated disk, whose failure the node's own next write reports.
+    return createAppChanges({ runner: this, actions: this, journal, seals, warn: () => {} });
+  }
+
   get running(): number {
     return this.runs.filter(({ state }) => state === 'running').length;
   }
 
   run(run: HookRun, handler: HookHandler): () => void {
-    const { programs, isDead, started, deliver } = this.#host;
+    const { programs, isDead, reach, deliver } = this.#host;
     if (isDead()) return () => {};
     const { ms = 1, exitCode = 0, cannotStart, output = '' } = this.manner(run);
     const input = JSON.parse(new TextDecoder().decode(run.stdin)) as NotedRun['input'];
@@ -97,7 +149,8 @@ export class SimulatedHooks implements HookRunner, AppActions {
     const durationMs = Math.min(ms, timeoutMs);
     const timedOut = ms > timeoutMs;
     const well = cannotStart === undefined && exitCode === 0 && !timedOut;
-    const program = { id, app: String(input.app), params: input.params as ParamValues };
+    const isJudge = input.operation === 'check' || input.operation === 'confirm';
+    const program = { id, app: String(input.app), params: input.params as ParamValues, isJudge };
     programs.begin(program, { ms: durationMs, well }, () => {
       if (noted.state !== 'running') return;
       noted.state = 'ended';
@@ -108,7 +161,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
         handler.ended(endOf({ exitCode: timedOut ? null : exitCode, timedOut, output, durationMs }));
       });
     });
-    started();
+    reach(input.operation === 'check' ? 'checking' : isJudge ? 'probing' : 'running');
     return () => {
       // A process that was killed stops nothing.
       if (noted.state !== 'running' || isDead()) return;
@@ -161,12 +214,36 @@ export class SimulatedHooks implements HookRunner, AppActions {
     return target;
   }
 
-  renderFile(request: RenderRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void {
-    const before = this.rendered.findLast(({ render }) => render.target === request.render.target);
-    const changed = JSON.stringify(before?.values) !== JSON.stringify(request.values);
+  draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void {
     this.rendered.push(request);
-    const { stamp: madeFrom, render } = request;
-    const file = { target: render.target, seal: 'written', madeFrom };
+    const text = renderedText(request);
+    const found = this.files.file(request.render.target);
+    const result = {
+      content: { bytes: new TextEncoder().encode(text), mode: 0o644 },
+      found,
+      seal: found?.seal ?? null,
+      isSame: this.files.text(request.render.target) === text,
+      madeFrom: request.stamp,
+    };
+    return this.#soon(() => done({ ok: true, result }));
+  }
+
+  stageFile({ app }: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void {
+    return this.#soon(() => done({ ok: true, result: `/candidates/${app}` }));
+  }
+
+  putFile(
+    { target, content, madeFrom }: PutRequest,
+    done: (outcome: ActionOutcome<RenderResult>) => void,
+  ): () => void {
+    const { reach, isDead } = this.#host;
+    const text = content === null ? null : new TextDecoder().decode(content.bytes);
+    const changed = this.files.text(target) !== text;
+    reach('before-file');
+    if (isDead()) return () => {};
+    if (changed) this.files.write(target, text, content?.mode);
+    reach('after-file');
+    const file = { target, seal: this.files.file(target)?.seal ?? 'missing', madeFrom };
     return this.#soon(() => done({ ok: true, result: { changed, file, kept: null } }));
   }
 
@@ -194,7 +271,7 @@ function aloneWith(timers: Timers): HookHost {
   return {
     programs: new Programs(timers),
     isDead: () => false,
-    started: () => {},
+    reach: () => {},
     deliver: (action) => action(),
   };
 }

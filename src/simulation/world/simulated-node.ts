@@ -23,6 +23,7 @@ import { Programs } from './programs.ts';
 import { SeededRandom } from './seeded-random.ts';
 import type { SharedPayloads } from './shared-payloads.ts';
 import { type CrashPoint, diskOf } from './simulated-disk.ts';
+import { SimulatedFiles } from './simulated-files.ts';
 import { SimulatedHooks, SimulatedSecrets } from './simulated-hooks.ts';
 import { type DiskTimers, UnflushedWrites } from './unflushed-writes.ts';
 import type { Tamper, VirtualLink, VirtualNetwork, VirtualTransport } from './virtual-network.ts';
@@ -114,6 +115,7 @@ export class SimulatedNode {
   hookManner: SimulatedHooks['manner'] = () => ({});
   /** What runs for its apps. */
   readonly programs: Programs;
+  readonly files = new SimulatedFiles();
   readonly #unflushed: UnflushedWrites | null;
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
@@ -401,9 +403,10 @@ export class SimulatedNode {
     const hooks = new SimulatedHooks(clock, {
       programs: this.programs,
       isDead: () => transport.isDead,
-      started: () => this.#reach(transport, 'running'),
+      reach: (point) => this.#reach(transport, point),
       deliver: (action) => clock.whenFree(action),
     });
+    hooks.files = this.files;
     hooks.manner = (run) => (this.manners.get(run.environment.APP ?? '') ?? this.hookManner)(run);
     return hooks;
   }
@@ -429,6 +432,7 @@ export class SimulatedNode {
       host: { networkState: () => '' },
       runner: hooks,
       actions: hooks,
+      changes: hooks.changes(this.store.apps),
       secrets: new SimulatedSecrets(),
       signer: {
         ...signer,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { FileWatch } from '../../../actors/apps/file-watch.ts';
+import { createAppChanges } from '../../../src/apps/changes/index.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../../src/apps/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { openStore } from '../../../src/store/index.ts';
@@ -47,8 +48,10 @@ it('the files of two hundred apps are read once, and only looked at when they ar
         done(outcome);
       }),
   };
-  const ports = { store, actions: counted, clock: systemClock, secrets: openSecretBox(directory) };
   const log = { warn: (message: string) => expect.unreachable(message) };
+  const journal = { read: () => expect.unreachable(), write: () => expect.unreachable() };
+  const changes = createAppChanges({ runner, actions: counted, journal, seals: store.apps, ...log });
+  const ports = { store, actions, changes, clock: systemClock, secrets: openSecretBox(directory) };
   /** How many files were read until every app's were compared. */
   async function look(): Promise<number> {
     store.apps.forgetFilesSeen();

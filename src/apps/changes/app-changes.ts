@@ -1,0 +1,93 @@
+/** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
+import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
+import { change, compare, confirm, recover, undo, writeJournal } from './change-steps.ts';
+import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-run.ts';
+
+export type { AppChangesParts };
+
+export interface ClosableChanges extends AppChanges {
+  /** Cancels every task, and calls `done` when unchecked files are back. */
+  close(done: () => void): void;
+}
+
+interface Queued {
+  readonly task: RunningTask;
+  readonly begin: () => void;
+}
+
+export function createAppChanges(parts: AppChangesParts): ClosableChanges {
+  /** By app. The first task of a queue runs. */
+  const queues = new Map<string, Queued[]>();
+  /** Comparisons that no task of their app has overtaken. */
+  const comparing = new Set<TaskRun>();
+  const closing: (() => void)[] = [];
+
+  function enqueue(
+    request: AppTask,
+    handler: ChangeHandler,
+    steps: (run: TaskRun) => Steps<ChangeFailure | null>,
+  ): RunningTask {
+    const run = new TaskRun(parts, request, handler.begins?.bind(handler));
+    const queue = queues.get(run.app) ?? [];
+    let isCancelled = false;
+    const task = {
+      stop: () => run.stop(),
+      cancel: () => {
+        isCancelled = true;
+        run.cancel();
+      },
+    };
+    const leave = () => {
+      if (queue[0]?.task !== task) return;
+      queue.shift();
+      if (queue.length === 0) queues.delete(run.app);
+      queue[0]?.begin();
+      if (queues.size === 0) for (const done of closing.splice(0)) done();
+    };
+    const end = (failure: ChangeFailure | null) => {
+      leave();
+      if (!isCancelled) handler.done(run.outcome(failure));
+    };
+    const begin = () => (isCancelled ? leave() : drive(steps(run), end, leave));
+    for (const comparison of comparing) if (comparison.app === run.app) comparing.delete(comparison);
+    queues.set(run.app, queue);
+    if (queue.push({ task, begin }) === 1) begin();
+    return task;
+  }
+
+  return {
+    change: (request, handler) => enqueue(request, handler, (run) => change(run, request)),
+    undo: (request, handler) => enqueue(request, handler, (run) => undo(run, request)),
+    confirm: (request, handler) => enqueue(request, handler, (run) => confirm(run, request)),
+    recover: (task, handler) => enqueue(task, handler, recover),
+    forget: (task, handler) =>
+      enqueue(task, handler, (run) => wait((resume) => resume(writeJournal(run, null)))),
+    compare(request, done) {
+      const run = new TaskRun(parts, request);
+      let isCancelled = false;
+      if (request.remembers && !queues.has(run.app)) comparing.add(run);
+      drive(
+        compare(run, request, () => comparing.has(run)),
+        (comparison) => {
+          comparing.delete(run);
+          if (!isCancelled) done(comparison);
+        },
+        () => comparing.delete(run),
+      );
+      return {
+        stop: () => run.stop(),
+        cancel: () => {
+          isCancelled = true;
+          comparing.delete(run);
+          run.cancel();
+        },
+      };
+    },
+    close(done) {
+      comparing.clear();
+      if (queues.size === 0) return done();
+      closing.push(done);
+      for (const { task } of [...queues.values()].flat().reverse()) task.cancel();
+    },
+  };
+}

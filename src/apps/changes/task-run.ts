@@ -1,0 +1,253 @@
+/**
+ * One task of an app: its commands, signal and restart, and the outcome that they add up to. Steps are generators
+ * that wait for callbacks, because a promise would go on outside the simulation's clock.
+ */
+import type {
+  ActionOutcome,
+  AppActions,
+  AppFileRow,
+  AppJournal,
+  AppTask,
+  ChangeFailure,
+  ChangeHandler,
+  ChangeOutcome,
+  FileSeals,
+  HookEnd,
+  HookRunner,
+  UnitStanding,
+} from '../../ports/index.ts';
+import {
+  type AppCommand,
+  type AppDefinition,
+  type AppRestart,
+  type AppStepName,
+  type HookNews,
+  hookEnvironment,
+  hookInput,
+  isStepDue,
+  operationSteps,
+  runningUnit,
+  type StepProgress,
+} from '../rules/index.ts';
+
+export interface AppChangesParts {
+  readonly runner: HookRunner;
+  readonly actions: AppActions;
+  readonly journal: AppJournal;
+  readonly seals: FileSeals;
+  readonly warn: (message: string, details: { readonly [key: string]: unknown }) => void;
+}
+
+export type Steps<Result> = Generator<(resume: (value: unknown) => void) => void, Result, unknown>;
+
+/** Waits until `start` calls its argument. */
+export function* wait<Value>(start: (resume: (value: Value) => void) => void): Steps<Value> {
+  return (yield start) as Value;
+}
+
+/** `broke` is called before a programming error is thrown on. */
+export function drive<Result>(steps: Steps<Result>, done: (result: Result) => void, broke: () => void): void {
+  const resume = (value: unknown): void => {
+    try {
+      const next = steps.next(value);
+      if (next.done === true) done(next.value);
+      else next.value(resume);
+    } catch (error) {
+      broke();
+      throw error;
+    }
+  };
+  resume(undefined);
+}
+
+// i[impl app.umask]
+/** Commands of an app with `user` create files that services can read, whatever the umask of the process is. */
+const systemUmask = 0o022;
+const stoppedMessage = 'it was stopped';
+
+export class TaskRun {
+  readonly parts: AppChangesParts;
+  readonly definition: AppDefinition;
+  readonly remarks: string[] = [];
+  isTouched = false;
+  readonly #id: string;
+  readonly #begins: ChangeHandler['begins'];
+  #output = '';
+  #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
+  #isStopped = false;
+  /** Cancels the program that runs now, and lets the steps go on without it. */
+  #abandon: (() => void) | null = null;
+
+  constructor(parts: AppChangesParts, { id, definition }: AppTask, begins?: ChangeHandler['begins']) {
+    this.parts = parts;
+    this.definition = definition;
+    this.#id = id;
+    this.#begins = begins;
+  }
+
+  get app(): string {
+    return this.definition.name;
+  }
+
+  get runIds(): readonly string[] {
+    const { check, render } = this.definition;
+    const hasChecks = check !== undefined || render.some((file) => file.check !== undefined);
+    return [this.#id, `${this.#id}-restart`, ...(hasChecks ? [`${this.#id}-check`] : [])];
+  }
+
+  /** The failure of a step that is not begun because the task was stopped; null while it goes on. */
+  stopped(step: AppStepName): ChangeFailure | null {
+    return this.#isStopped ? { step, message: stoppedMessage } : null;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const id of this.runIds) this.parts.runner.stop(id);
+  }
+
+  cancel(): void {
+    this.#isStopped = true;
+    this.#abandon?.();
+  }
+
+  outcome(failure: ChangeFailure | null): ChangeOutcome {
+    return { failure, isTouched: this.isTouched, remarks: this.remarks, output: this.#output, ...this.#exit };
+  }
+
+  // i[impl app.steps]
+  /** Runs the command, then the signal or the restart, as far as each is due. */
+  *tell(news: HookNews, progress: StepProgress): Steps<ChangeFailure | null> {
+    const operation = news.operation === 'install' ? 'install' : 'on_change';
+    for (const step of operationSteps(this.definition, operation)) {
+      if (step.kind === 'render') continue;
+      const name = step.kind === 'command' ? operation : step.kind;
+      const isDue =
+        isStepDue(step, progress) || (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
+      if (!isDue) continue;
+      const refusal =
+        this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins?.(step.kind));
+      if (typeof refusal === 'string') return { step: name, message: refusal };
+      this.isTouched = true;
+      let failure: ChangeFailure | null;
+      if (step.kind === 'command') failure = yield* this.command(name, step.command, news);
+      else if (step.kind === 'restart') failure = yield* this.#restart(step.restart);
+      else
+        failure = failureOf(
+          name,
+          yield* wait((resume) => this.parts.actions.signalProcess(step.signal, resume)),
+        );
+      if (failure !== null) return failure;
+    }
+    return null;
+  }
+
+  /** `what` names the command in a message. */
+  *command(
+    step: AppStepName,
+    { command, timeout_ms, working_directory }: AppCommand,
+    news: HookNews,
+    what: string = step,
+  ): Steps<ChangeFailure | null> {
+    const run = {
+      id: step === 'check' ? `${this.#id}-check` : this.#id,
+      command,
+      environment: hookEnvironment(news),
+      stdin: new TextEncoder().encode(hookInput(news)),
+      timeoutMs: timeout_ms,
+      workingDirectory: working_directory,
+      secrets: secretsIn(this.definition, news),
+      ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
+    };
+    const end = yield* this.#program<HookEnd | string>((resume) =>
+      this.parts.runner.run(run, {
+        started: () => {},
+        cannotStart: ({ message }) => resume(message),
+        ended: resume,
+      }),
+    );
+    if (end === null) return { step, message: stoppedMessage };
+    if (typeof end === 'string') return { step, message: `${what} cannot start: ${end}` };
+    this.#output += end.output;
+    this.#exit = { exitCode: end.exitCode, signal: end.signal };
+    const problem = problemOf(end, timeout_ms);
+    if (problem !== null) return { step, message: `${what} ${problem}` };
+    if (end.leftBehind) this.remarks.push(`${what} left processes behind`);
+    return null;
+  }
+
+  /** Whether the app's unit runs. With `remembers`, a unit that runs now is expected to run from now on. */
+  *unit(remembers: boolean): Steps<UnitStanding> {
+    const unit = runningUnit(this.definition);
+    if (unit === null) return 'unknown';
+    const request = { id: `${this.#id}-unit`, unit, wasRunning: this.known(unit) !== null };
+    const outcome = yield* this.#program<ActionOutcome<UnitStanding>>((resume) =>
+      this.parts.actions.compareUnit(request, resume),
+    );
+    const standing = outcome?.ok === true ? outcome.result : 'unknown';
+    if (remembers && standing === 'runs' && !request.wasRunning)
+      this.remember({ target: unit, seal: 'runs', madeFrom: '' });
+    return standing;
+  }
+
+  known(target: string): AppFileRow | null {
+    return this.#withSeals((seals) => seals.files(this.app).find((file) => file.target === target)) ?? null;
+  }
+
+  remember(file: AppFileRow): void {
+    this.#withSeals((seals) => seals.saveFile(this.app, file));
+  }
+
+  /** A failure stops no change: without its seal a file is read again at the next comparison. */
+  #withSeals<Result>(use: (seals: FileSeals) => Result): Result | undefined {
+    try {
+      return use(this.parts.seals);
+    } catch (error) {
+      const detail = error instanceof Error ? error.message : String(error);
+      this.parts.warn('a file of an app could not be noted', { app: this.app, detail });
+      return undefined;
+    }
+  }
+
+  *#restart(restart: AppRestart): Steps<ChangeFailure | null> {
+    const outcome = yield* this.#program<ActionOutcome<HookEnd>>((resume) =>
+      this.parts.actions.restartUnit({ id: `${this.#id}-restart`, restart }, resume),
+    );
+    if (outcome === null) return { step: 'restart', message: stoppedMessage };
+    if (!outcome.ok) return failureOf('restart', outcome);
+    this.#output += outcome.result.output;
+    yield* this.unit(true);
+    return null;
+  }
+
+  /** Null: the task was stopped before the program began, or cancelled while it ran. */
+  *#program<End>(start: (resume: (end: End) => void) => () => void): Steps<End | null> {
+    if (this.#isStopped) return null;
+    const end = yield* wait<End | null>((resume) => {
+      const cancel = start(resume);
+      this.#abandon = () => {
+        cancel();
+        resume(null);
+      };
+    });
+    this.#abandon = null;
+    return end;
+  }
+}
+
+export function failureOf(step: AppStepName, outcome: ActionOutcome<unknown>): ChangeFailure | null {
+  return outcome.ok ? null : { step, message: outcome.failure.message };
+}
+
+/** The new and the old values of secret params. */
+function secretsIn({ params }: AppDefinition, { values, changes }: HookNews): string[] {
+  return params.flatMap(({ name, secret }) => {
+    const old = changes.find((change) => change.name === name)?.old_value;
+    return secret ? [values[name], old].filter((value) => typeof value === 'string') : [];
+  });
+}
+
+function problemOf({ exitCode, signal, timedOut }: HookEnd, timeoutMs: number): string | null {
+  if (timedOut) return `took longer than ${timeoutMs / 1_000} s and was stopped`;
+  if (exitCode === 0) return null;
+  return exitCode === null ? `was ended by ${signal ?? 'a signal'}` : `exited with ${exitCode}`;
+}

@@ -1,0 +1,127 @@
+/**
+ * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` while a change is under
+ * way or undone, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import { isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import type { AppFileRow, AppJournal, FileSeals, JournalEntry, SecretBox } from '../ports/index.ts';
+import { failed, failedFile } from './action-failure.ts';
+import { type AppActionsOptions, createAppActions } from './app-actions.ts';
+import { type AppChangesParts, type ClosableChanges, createAppChanges } from './changes/index.ts';
+import { openSecretBox } from './secret-box.ts';
+
+export interface OpenChangesOptions
+  extends Omit<AppActionsOptions, 'candidates'>,
+    Pick<AppChangesParts, 'warn'> {
+  /** Exists, and only this process's user can write it. The key of secrets, `apps.key`, is made there when needed. */
+  readonly directory: string;
+  /** Default: in `seals/` of the directory. */
+  readonly seals?: FileSeals;
+}
+
+export function openAppChanges({ directory, seals, warn, ...options }: OpenChangesOptions): ClosableChanges {
+  return createAppChanges({
+    runner: options.runner,
+    actions: createAppActions({ ...options, candidates: join(directory, 'candidates') }),
+    journal: openJournal(join(directory, 'journal'), openSecretBox(directory)),
+    seals: seals ?? openSeals(join(directory, 'seals')),
+    warn,
+  });
+}
+
+const entrySchema = () =>
+  z.object({
+    phase: z.enum(['replacing', 'placed', 'undone']),
+    earlier: z.array(
+      z.object({
+        target: z.string(),
+        isLost: z.boolean(),
+        content: z
+          .object({ bytes: z.string().transform((text) => Buffer.from(text, 'base64')), mode: z.int() })
+          .nullable(),
+      }),
+    ),
+    tried: z.record(z.string(), z.string().nullable()).nullable(),
+  });
+
+// i[impl app.journal]
+function openJournal(directory: string, secrets: SecretBox): AppJournal {
+  const pathOf = (app: string) => join(directory, `${app}.json`);
+  // No param has this name, so an entry cannot be passed off as a value.
+  const placeOf = (app: string) => ({ app, param: '.journal' });
+  return {
+    read(app) {
+      try {
+        const text = readIfThere(pathOf(app));
+        if (text === null) return { ok: true, result: null };
+        const opened = text.startsWith('{')
+          ? ({ ok: true, value: text } as const)
+          : secrets.open(text, placeOf(app));
+        if (!opened.ok) return failed('file', `${pathOf(app)} cannot be read: ${opened.reason.message}`);
+        return { ok: true, result: entrySchema().parse(JSON.parse(opened.value)) };
+      } catch (error) {
+        const isDamaged = error instanceof SyntaxError || error instanceof z.ZodError;
+        return isDamaged
+          ? failed('file', `${pathOf(app)} is damaged`)
+          : failedFile(error, 'read', pathOf(app));
+      }
+    },
+    write({ name, params }, entry) {
+      const path = pathOf(name);
+      try {
+        if (entry !== null) {
+          const text = encode(entry);
+          const hasSecret = params.some(({ secret }) => secret);
+          const sealed = hasSecret ? secrets.seal(text, placeOf(name)) : ({ ok: true, value: text } as const);
+          if (!sealed.ok) return failed('file', `${path} cannot be written: ${sealed.reason.message}`);
+          writePrivately(path, sealed.value);
+        } else if (existsSync(path)) {
+          rmSync(path);
+          syncDirectory(directory);
+        }
+        return { ok: true, result: null };
+      } catch (error) {
+        return failedFile(error, 'written', path);
+      }
+    },
+  };
+}
+
+function encode(entry: JournalEntry): string {
+  const earlier = entry.earlier.map(({ content, ...file }) => ({
+    ...file,
+    content: content === null ? null : { ...content, bytes: Buffer.from(content.bytes).toString('base64') },
+  }));
+  return JSON.stringify({ ...entry, earlier });
+}
+
+function openSeals(directory: string): FileSeals {
+  const pathOf = (app: string) => join(directory, `${app}.json`);
+  const files = (app: string) => JSON.parse(readIfThere(pathOf(app)) ?? '[]') as readonly AppFileRow[];
+  return {
+    files,
+    saveFile(app, file) {
+      const before = files(app);
+      const known = before.find(({ target }) => target === file.target);
+      if (known?.seal === file.seal && known.madeFrom === file.madeFrom) return;
+      writePrivately(pathOf(app), JSON.stringify([...before.filter((other) => other !== known), file]));
+    },
+  };
+}
+
+function readIfThere(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return null;
+    throw error;
+  }
+}
+
+function writePrivately(path: string, text: string): void {
+  const made = mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  if (made !== undefined) syncDirectory(dirname(made));
+  replaceFileDurably(path, Buffer.from(text), 0o600);
+}

@@ -1,0 +1,149 @@
+/**
+ * The port that changes an app: it renders and checks all files, replaces all or none, runs the app's commands, and
+ * keeps the journal from which a change is undone. It knows no store, grove or timer: when to change and how to judge
+ * a change is decided by the app's machine.
+ *
+ * Promises of every implementation: no method throws. `done` is called exactly once, possibly inside the call, and
+ * never after `cancel`. Calls for one app take effect in their order, one at a time; only `compare` does not wait.
+ * After a crash or a power cut at any moment, `recover` leaves the files of one change or those from before it.
+ */
+import type {
+  AppDefinition,
+  AppStepName,
+  AppValues,
+  HookReason,
+  ParamChange,
+} from '../apps/rules/app-types.ts';
+import type { ActionOutcome, FileContent, FileStanding, UnitStanding } from './app-actions.ts';
+import type { AppFileRow } from './app-store.ts';
+
+export interface AppTask {
+  /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
+  readonly id: string;
+  readonly definition: AppDefinition;
+}
+
+/** What the commands of a change are told besides the values. */
+export interface ChangeNews {
+  readonly reason: HookReason;
+  readonly groveSeq: number | null;
+  readonly changes: readonly ParamChange[];
+  /**
+   * Changes whenever the definition or the values do, so that an untouched file need not be rendered to be compared.
+   * Null: files are always rendered.
+   */
+  readonly stamp: string | null;
+}
+
+export interface ChangeRequest extends AppTask, ChangeNews {
+  readonly values: AppValues;
+  readonly operation: 'install' | 'on_change';
+  /** The change before failed or was cut short, so every step runs although no file differs. */
+  readonly isAfterFailure: boolean;
+}
+
+/** With the reason `drift`, commands run only when a file was written. */
+export interface UndoRequest extends AppTask, ChangeNews {
+  /** The last good values; null for an app that has none. */
+  readonly values: AppValues | null;
+}
+
+export interface ConfirmRequest extends AppTask {
+  readonly values: AppValues;
+  /** `probe` runs the command of `confirm` once. `accept` makes the files in place the last good ones. */
+  readonly step: 'probe' | 'accept';
+}
+
+export interface CompareRequest extends AppTask, Pick<ChangeNews, 'stamp'> {
+  readonly values: AppValues;
+  /** Remember the files that are right. False for a question about a definition or values that are not in force. */
+  readonly remembers: boolean;
+}
+
+export interface ChangeFailure {
+  readonly step: AppStepName;
+  /** Printable, says what an operator can do, and holds no value. */
+  readonly message: string;
+}
+
+export interface ChangeOutcome {
+  /** Null: every step succeeded. */
+  readonly failure: ChangeFailure | null;
+  /** A file was left changed, or a step after the checks was begun. False: the app is as it was. */
+  readonly isTouched: boolean;
+  /** Warnings, also of a success. */
+  readonly remarks: readonly string[];
+  /** Of all commands, without secrets. */
+  readonly output: string;
+  /** Of the last command or check. */
+  readonly exitCode: number | null;
+  readonly signal: string | null;
+}
+
+export interface ChangeHandler {
+  /** Called before the command and before the restart. A returned problem ends the change without that step. */
+  begins?(step: 'command' | 'restart'): string | null;
+  done(outcome: ChangeOutcome): void;
+}
+
+export interface Comparison {
+  readonly files: readonly {
+    readonly target: string;
+    /** The file was written for this app, or found right, at some time. */
+    readonly isKnown: boolean;
+    readonly outcome: ActionOutcome<FileStanding>;
+  }[];
+  /** Null for an app that keeps no unit running. */
+  readonly unit: { readonly name: string; readonly standing: UnitStanding } | null;
+}
+
+export interface RunningTask {
+  /** Ends what runs as its time limit does, and begins no further command. `done` still follows. */
+  stop(): void;
+  /** The same without `done`. Idempotent, and harmless after `done`. */
+  cancel(): void;
+}
+
+export interface AppChanges {
+  /** For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change. */
+  change(request: ChangeRequest, handler: ChangeHandler): RunningTask;
+  /** Writes no file of the app. */
+  compare(request: CompareRequest, done: (comparison: Comparison) => void): RunningTask;
+  confirm(request: ConfirmRequest, handler: ChangeHandler): RunningTask;
+  /** Brings the last good files back, from the journal or else from the values, and runs the app's commands. */
+  undo(request: UndoRequest, handler: ChangeHandler): RunningTask;
+  /** After a crash during the task `id`: kills what is left of its commands, and puts unchecked files back. */
+  recover(task: AppTask, handler: ChangeHandler): RunningTask;
+  /** Deletes the journal of a removed app. Its files stay. */
+  forget(task: AppTask, handler: ChangeHandler): RunningTask;
+}
+
+/** A file as it was before a change. */
+export interface EarlierFile {
+  readonly target: string;
+  /** Null: there was none. */
+  readonly content: FileContent | null;
+  /** The file had been written for the app and was missing, as after a boot that emptied `/run`. */
+  readonly isLost: boolean;
+}
+
+export interface JournalEntry {
+  /** `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: the earlier ones are back. */
+  readonly phase: 'replacing' | 'placed' | 'undone';
+  readonly earlier: readonly EarlierFile[];
+  /** The unconfirmed values that the app's commands may have received; null when they have the last good ones. */
+  readonly tried: AppValues | null;
+}
+
+/** One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole or absent. */
+export interface AppJournal {
+  read(app: string): ActionOutcome<JournalEntry | null>;
+  /** Null deletes the entry. The entry of an app with a secret param is encrypted. */
+  write(definition: AppDefinition, entry: JournalEntry | null): ActionOutcome<null>;
+}
+
+/** Tells the files that were written for an app from those that somebody else wrote. A lost row costs one needless copy. */
+export interface FileSeals {
+  files(app: string): readonly AppFileRow[];
+  saveFile(app: string, file: AppFileRow): void;
+}

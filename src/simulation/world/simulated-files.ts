@@ -1,0 +1,34 @@
+/** The files that apps write on a simulated machine, and their journal. Both are flushed, so they outlive a power cut. */
+import type { FileContent, JournalEntry, RenderRequest } from '../../ports/index.ts';
+
+export interface SimulatedFile extends FileContent {
+  readonly seal: string;
+}
+
+export class SimulatedFiles {
+  readonly journal = new Map<string, JournalEntry>();
+  readonly #files = new Map<string, SimulatedFile>();
+  #writes = 0;
+
+  file(path: string): SimulatedFile | null {
+    return this.#files.get(path) ?? null;
+  }
+
+  text(path: string): string | null {
+    const file = this.file(path);
+    return file === null ? null : new TextDecoder().decode(file.bytes);
+  }
+
+  /** Null deletes the file. */
+  write(path: string, text: string | null, mode = 0o644): void {
+    this.#writes += 1;
+    if (text === null) this.#files.delete(path);
+    else
+      this.#files.set(path, { bytes: new TextEncoder().encode(text), mode, seal: `write ${this.#writes}` });
+  }
+}
+
+/** The simulation knows one form of the templates' language: `{{name}}`. */
+export function renderedText({ render, values }: Pick<RenderRequest, 'render' | 'values'>): string {
+  return (render.template ?? '').replace(/\{\{([\w-]+)\}\}/g, (_mark, name: string) => values[name] ?? '');
+}

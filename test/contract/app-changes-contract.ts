@@ -1,0 +1,215 @@
+/** What every implementation of the port for changes of apps must do, shown with real files and commands. */
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import type { AppDefinition, AppValues } from '../../src/apps/rules/index.ts';
+import type { AppChanges, ChangeHandler, ChangeOutcome, Comparison } from '../../src/ports/index.ts';
+
+export interface ChangesHarness {
+  readonly changes: AppChanges;
+  /** For the files of the app. */
+  readonly work: string;
+  /** Makes a definition known to the implementation, and returns it as the node would hold it. */
+  define(definition: AppDefinition): AppDefinition;
+  /** Another process with the same directory, as after a crash. The first one is not told. */
+  reopen(): AppChanges;
+}
+
+export function appChangesContract(name: string, open: () => ChangesHarness | Promise<ChangesHarness>): void {
+  let harness: ChangesHarness;
+  let definition: AppDefinition;
+  let tasks = 0;
+  const path = (file: string) => join(harness.work, file);
+  const read = (file: string) => (existsSync(path(file)) ? readFileSync(path(file), 'utf8') : null);
+  const files = () => [read('a.conf'), read('b.conf')];
+  const shell = (script: string) => ({ command: ['/bin/sh', '-c', script], working_directory: harness.work });
+  const file = (target: string, more = {}) => ({ target: path(target), template: '{{size}}', ...more });
+
+  function define(fields: object = {}): void {
+    const on_change = shell('echo "$REASON $OLD_VALUE>$PARAM_SIZE" >> ran');
+    const render = [file('a.conf'), file('b.conf')];
+    const whole = { app: 'web', params: [{ name: 'size' }], render, on_change, ...fields };
+    definition = harness.define(appDefinitionSchema.parse(whole));
+  }
+
+  const task = () => {
+    tasks += 1;
+    return { id: `op-${tasks}`, definition };
+  };
+  const ended = (begin: (handler: ChangeHandler) => unknown) =>
+    new Promise<ChangeOutcome>((done) => void begin({ done }));
+  const request = (size: string) => {
+    const news = { reason: 'changed', groveSeq: 7, stamp: null, isAfterFailure: false } as const;
+    const changes = [{ name: 'size', old_value: null, new_value: size }];
+    return { ...task(), ...news, operation: 'on_change', values: { size }, changes } as const;
+  };
+  const change = (size: string) => ended((handler) => harness.changes.change(request(size), handler));
+  const confirm = (step: 'probe' | 'accept', size: string) =>
+    ended((handler) => harness.changes.confirm({ ...task(), values: { size }, step }, handler));
+  const undo = (values: AppValues | null, changes = harness.changes) =>
+    ended((handler) =>
+      changes.undo({ ...task(), values, reason: 'undo', groveSeq: null, changes: [], stamp: null }, handler),
+    );
+  const compare = (size: string) =>
+    new Promise<Comparison>((done) => {
+      harness.changes.compare({ ...task(), values: { size }, stamp: null, remembers: true }, done);
+    });
+
+  describe(name, () => {
+    beforeEach(async () => {
+      harness = await open();
+    });
+
+    it('writes all files and then runs the command', async () => {
+      define();
+      expect(await change('1')).toMatchObject({ failure: null, isTouched: true, exitCode: 0 });
+      expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
+    });
+
+    // i[verify app.all-or-none]
+    it.each([
+      ['cannot be rendered', () => ({ target: path('b.conf'), template_file: path('missing') })],
+      ['cannot be written', () => file('missing/b.conf')],
+    ])('replaces no file when the last one %s', async (_how, last) => {
+      writeFileSync(path('a.conf'), 'before', { mode: 0o640 });
+      define({ render: [file('a.conf'), last()] });
+      expect(await change('1')).toMatchObject({ failure: { step: 'render' }, isTouched: false });
+      expect([...files(), read('ran')]).toEqual(['before', null, null]);
+      expect(statSync(path('a.conf')).mode & 0o777).toBe(0o640);
+    });
+
+    // i[verify app.check]
+    it('shows the candidate to the check of a file before any file is replaced', async () => {
+      const check = shell('echo "$(cat a.conf) $(basename {{file}})" >> seen; grep -qx "[0-9]" {{file}}');
+      define({ render: [file('a.conf'), file('b.conf', { check })] });
+      await change('1');
+      const failure = { step: 'check', message: `the check of ${path('b.conf')} exited with 1` };
+      expect(await change('x')).toMatchObject({ failure, isTouched: false });
+      expect([...files(), read('seen'), read('ran')]).toEqual([
+        '1',
+        '1',
+        ' b.conf\n1 b.conf\n',
+        'changed >1\n',
+      ]);
+    });
+
+    // i[verify app.check]
+    it('puts the files back and runs nothing when the check of the app fails', async () => {
+      define({ check: shell('echo looked; cat a.conf b.conf | grep -qx "[0-9]*"') });
+      expect(await change('x')).toMatchObject({
+        failure: { step: 'check' },
+        isTouched: false,
+        output: 'looked\n',
+      });
+      expect(files()).toEqual([null, null]);
+      await change('1');
+      await change('x');
+      expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
+    });
+
+    it('leaves the new files when the command fails', async () => {
+      define({ on_change: shell('exit 3') });
+      const failure = { step: 'on_change', message: 'on_change exited with 3' };
+      expect(await change('1')).toMatchObject({ failure, isTouched: true, exitCode: 3 });
+      expect(files()).toEqual(['1', '1']);
+    });
+
+    // i[verify app.undo] i[verify app.journal]
+    it('undoes two unconfirmed changes to the confirmed one, also in another process', async () => {
+      define({ confirm: true });
+      await change('1');
+      await confirm('accept', '1');
+      await change('2');
+      await change('3');
+      expect(await undo({ size: '1' }, harness.reopen())).toMatchObject({ failure: null });
+      expect([...files(), read('ran')]).toEqual([
+        '1',
+        '1',
+        'changed >1\nchanged >2\nchanged 2>3\nundo 3>1\n',
+      ]);
+    });
+
+    // i[verify app.undo]
+    it('undoes a first change to the earlier files, and takes new ones away', async () => {
+      writeFileSync(path('a.conf'), 'before');
+      define({ confirm: true });
+      await change('1');
+      expect(await undo(null)).toMatchObject({ failure: null });
+      expect([...files(), read('ran')]).toEqual(['before', null, 'changed >1\nundo 1>\n']);
+    });
+
+    // i[verify app.undo]
+    it('undoes a wrong template although the values are the last good ones', async () => {
+      define({ confirm: true });
+      await change('1');
+      await confirm('accept', '1');
+      define({ confirm: true, render: [file('a.conf', { template: 'wrong' }), file('b.conf')] });
+      await change('1');
+      await undo({ size: '1' });
+      expect(files()).toEqual(['1', '1']);
+    });
+
+    it('renders the last good values when the journal has no files', async () => {
+      define();
+      await change('2');
+      await undo({ size: '1' });
+      expect(files()).toEqual(['1', '1']);
+    });
+
+    it('forgets the earlier files of a removed app', async () => {
+      define({ confirm: true });
+      await change('1');
+      await ended((handler) => harness.changes.forget(task(), handler));
+      await undo(null);
+      expect(files()).toEqual(['1', '1']);
+    });
+
+    it('runs the command of confirm with the values', async () => {
+      define({ confirm: { command: shell('test "$PARAM_SIZE" = 1') } });
+      expect(await confirm('probe', '1')).toMatchObject({ failure: null });
+      expect(await confirm('probe', '2')).toMatchObject({ failure: { step: 'confirm' } });
+    });
+
+    it('tells a file that somebody wrote from one that is right', async () => {
+      define();
+      await change('1');
+      rmSync(path('b.conf'));
+      expect((await compare('1')).files).toMatchObject([
+        { isKnown: true, outcome: { result: { state: 'same' } } },
+        { isKnown: true, outcome: { result: { state: 'differs', how: 'is missing', byOthers: true } } },
+      ]);
+    });
+
+    describe('during the check of the app', () => {
+      async function beginSlowCheck(handler: ChangeHandler) {
+        define({ check: shell('grep -qx 1 a.conf || { echo > checking; exec sleep 60; }') });
+        await change('1');
+        const slow = request('2');
+        const running = harness.changes.change(slow, handler);
+        await expect.poll(() => read('checking')).not.toBeNull();
+        expect(files()).toEqual(['2', '2']);
+        return { running, slow };
+      }
+
+      it.each(['stop', 'cancel'] as const)('%s puts the files back', async (end) => {
+        const heard: ChangeOutcome[] = [];
+        const { running } = await beginSlowCheck({ done: (outcome) => void heard.push(outcome) });
+        running[end]();
+        await confirm('probe', '1');
+        expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
+        expect(heard).toMatchObject(end === 'stop' ? [{ failure: { step: 'check' } }] : []);
+      });
+
+      // i[verify app.journal]
+      it('the next process puts the files back', async () => {
+        const { running, slow } = await beginSlowCheck({ done: () => {} });
+        // The id of another task, so that the first process is not woken by the end of its check.
+        const outcome = await ended((handler) => harness.reopen().recover({ ...slow, id: 'op-0' }, handler));
+        expect([outcome.failure, ...files()]).toEqual([null, '1', '1']);
+        running.cancel();
+        await confirm('probe', '1');
+      });
+    });
+  });
+}
