@@ -24,7 +24,7 @@ export const publisherDelays = {
   holdTimeout: 30_000,
 };
 
-export const supervisorDelays = {
+export const joinDelays = {
   /** Time-out of a join. */
   joinTimeout: 30_000,
   /**
@@ -34,6 +34,9 @@ export const supervisorDelays = {
   joinAnswerTimeout: 7_000,
   /** Delay before a member that does not know the invitation is asked again. */
   joinRetryDelay: 500,
+};
+
+export const supervisorDelays = {
   /** One child failure is forgiven after this long. */
   restartForgiven: 60_000,
   /** Delay before a member that was handed the grove retries a failed takeover. */

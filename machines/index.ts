@@ -12,6 +12,7 @@ export * from './ordinary-payload.ts';
 export { peerMachine } from './peer/peer-machine.ts';
 export { publishedOf, publisherMachine } from './publisher-machine.ts';
 export { reportsMachine } from './reports-machine.ts';
+export { joinMachine } from './supervisor/join-machine.ts';
 export { supervisorMachine } from './supervisor/supervisor-machine.ts';
 export { verifiedOfPublished } from './supervisor/supervisor-payloads.ts';
 export { treeMachine } from './tree-machine.ts';

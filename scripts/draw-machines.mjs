@@ -11,6 +11,7 @@ import { diagramOf, statesOf } from './machine-diagram.mjs';
 /** Every machine, in the order of the page. */
 const machines = [
   { title: 'Supervisor', file: 'supervisor/supervisor-machine', exported: 'supervisorMachine' },
+  { title: 'Join', file: 'supervisor/join-machine', exported: 'joinMachine' },
   { title: 'Peer', file: 'peer/peer-machine', exported: 'peerMachine' },
   { title: 'Dial loop', file: 'dial/dial-machine', exported: 'dialMachine' },
   { title: 'Dial attempt', file: 'dial/dial-attempt-machine', exported: 'dialAttemptMachine' },

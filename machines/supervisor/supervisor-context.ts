@@ -5,7 +5,6 @@ import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
 import type { Json, PeerEntry, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { ActuatorToSupervisor, AppRequest, SupervisorToActuator } from '../apps/app-events.ts';
-import type { DialAttemptInput, DialAttemptOutput } from '../dial/dial-attempt-machine.ts';
 import type { BookSave, DialLoopToSupervisor, SupervisorToDialLoop } from '../dial/dial-events.ts';
 import type {
   ApplierToSupervisor,
@@ -28,6 +27,7 @@ import type { PeerInput } from '../peer/peer-context.ts';
 import type { PeerToSupervisor, SupervisorToPeer } from '../peer/peer-events.ts';
 import type { ReportsInput } from '../reports-machine.ts';
 import type { SupervisorToTree } from '../tree-machine.ts';
+import type { JoinToSupervisor, SupervisorToJoin } from './join-machine.ts';
 
 export interface SupervisorInput {
   readonly ownFingerprint: string;
@@ -77,28 +77,14 @@ export interface LinkRecord {
   readonly retiring: boolean;
 }
 
-/** A running join with the errors of the addresses tried so far. */
+/** The request that a running join answers. */
 export interface JoinInProgress {
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly pin: JoinPin;
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
-  readonly failures: readonly JoinFailure[];
-  /** Attempts made, to tell their actors apart. */
-  readonly attempts: number;
-  /** Waits for a member to hear of the invitation. */
-  readonly retries: number;
   /** The open link of the current attempt; null without one. Links of the previous grove may still be closing. */
   readonly linkId: string | null;
-  /** The target that link came from; a name, where the link has the IP address. */
-  readonly reachedAt: string | null;
-}
-
-export interface JoinFailure {
-  readonly address: string;
-  /** A dial failure's kind, an abort reason, a close code's name, or why the payload does not fit. */
-  readonly kind: string;
-  readonly detail: string;
 }
 
 export interface Departure {
@@ -144,7 +130,7 @@ export interface SupervisorContext {
   readonly failure: string | null;
 }
 
-type JoinDone = DoneActorEvent<DialAttemptOutput, `join.${number}`>;
+type JoinDone = DoneActorEvent<Refusal, 'join'>;
 type ChildBroke = ErrorActorEvent<unknown, string>;
 
 export type SupervisorEvent =
@@ -158,6 +144,7 @@ export type SupervisorEvent =
   | WorldChanged
   | OperatorToSupervisor
   | DepartDone
+  | JoinToSupervisor
   | JoinDone
   | ChildBroke
   | { readonly type: 'restart.forgiven' }
@@ -184,12 +171,12 @@ export type SupervisorEffect =
   | { readonly do: 'tree'; readonly event: SupervisorToTree }
   | { readonly do: 'dialLoop'; readonly event: SupervisorToDialLoop }
   | { readonly do: 'publisher'; readonly event: SupervisorToPublisher }
+  | { readonly do: 'join'; readonly event: SupervisorToJoin }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
   | { readonly do: 'endpoint'; readonly event: TrustSet | LinkReject }
   | { readonly do: 'bookkeeper'; readonly event: BookSave }
   | { readonly do: 'peer'; readonly linkId: string; readonly event: SupervisorToPeer }
   | { readonly do: 'spawn-peer'; readonly input: PeerInput }
-  | { readonly do: 'spawn-join'; readonly input: DialAttemptInput }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
   | { readonly do: 'stop'; readonly id: string }
   /** A failure of a child, or of a link to the given peer. */

@@ -94,7 +94,7 @@ function isKnownPeer({ links, boots }: SupervisorContext, fingerprint: string): 
 /** Closes a link that the node cannot use in its current state. */
 export function turnAway(
   _context: SupervisorContext,
-  { linkId }: LinkAccepted | LinkDialled,
+  { linkId }: { readonly linkId: string },
 ): SupervisorStep {
   const reason = 'this node is in no grove';
   return {

@@ -10,7 +10,6 @@ import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { expectType, hasChanges } from '../changes.ts';
 import { supervisorDelays } from '../delays.ts';
-import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
 import type { LinkReject, TrustSet } from '../events.ts';
@@ -19,6 +18,7 @@ import { publisherMachine } from '../publisher-machine.ts';
 import { reportsMachine } from '../reports-machine.ts';
 import { treeMachine } from '../tree-machine.ts';
 import { unprovidedActor } from '../unprovided.ts';
+import { joinMachine } from './join-machine.ts';
 import {
   initialContext,
   inSequence,
@@ -50,7 +50,7 @@ export const base = setup({
     tree: treeMachine,
     reports: reportsMachine,
     dialLoop: dialMachine,
-    dialAttempt: dialAttemptMachine,
+    join: joinMachine,
     publisher: publisherMachine,
     paramActuator: actuatorMachine,
     peer: peerMachine,
@@ -76,15 +76,9 @@ export const base = setup({
     leavesUnforced: ({ context, event }) =>
       event.type === 'leave' && !event.force && context.standing?.role === 'leader',
     joinsOwnGrove: ({ context, event }) => event.type === 'join' && joins.isOwnGrove(context, event),
-    connected: ({ event }) => joinOutput(event)?.outcome === 'connected',
     // g[impl membership.withdraw-join]
     withdrawsJoin: ({ context, event }) =>
       event.type === 'request.withdraw' && event.requestId === context.join?.requestId,
-    closedElsewhere: ({ context, event }) =>
-      event.type === 'peer.closed' && !joins.isJoinLink(context, event),
-    answersJoin: ({ context, event }) => event.type === 'peer.answered' && joins.isJoinLink(context, event),
-    comesTooEarly: ({ context, event }) => joins.comesTooEarly(joinAfter(context, event)),
-    leavesTargets: ({ context, event }) => joins.hasTargets(joinAfter(context, event)),
     accepts: ({ context }) => context.accepting !== null,
     failsTooOften: ({ context, event }) => isBroken(event) && services.failsTooOften(context, event.actorId),
     linksFailTooOften: ({ context, event }) =>
@@ -148,11 +142,7 @@ export const supervisorMachine = base
           ? links.greetPeer(context, event)
           : nothing,
       ),
-      turnAway: take((context, event) =>
-        event.type === 'link.accepted' || event.type === 'link.dialled'
-          ? links.turnAway(context, event)
-          : nothing,
-      ),
+      turnAway: take((context, event) => ('linkId' in event ? links.turnAway(context, event) : nothing)),
       noteGreeted: on('peer.greeted', links.noteGreeted),
       noteConflict: on('peer.cloned', links.noteConflict),
       judgeBoots: on('peer.greeted', links.judgeBoots),
@@ -240,15 +230,17 @@ export const supervisorMachine = base
       acceptJump: on('jump.accept', payloads.acceptJump),
       settleJump: on('jump.settled', payloads.settleJump),
       beginJoin: on('join', joins.beginJoin),
-      tryTargets: take(joins.tryTargets),
-      greetInviter: take((context, event) => joins.greetInviter(context, joinOutput(event))),
-      forgetEarlyRefusals: take(joins.forgetEarlyRefusals),
-      noteDialsFailed: take((context, event) => joins.noteDialsFailed(context, joinOutput(event))),
-      noteJoinLinkClosed: on('peer.closed', joins.noteJoinLinkClosed),
-      giveUpInviter: take(joins.giveUpInviter),
-      noteJoinVerdict: on('candidate.judged', joins.noteJoinVerdict),
+      greetInviter: on('join.reached', joins.greetInviter),
+      dropInviter: on('join.dropped', joins.dropInviter),
+      tellJoin: take((context, event) =>
+        event.type === 'peer.closed' || event.type === 'peer.answered' || event.type === 'candidate.judged'
+          ? joins.tellJoin(context, event)
+          : nothing,
+      ),
       settleJoined: on('payload.applied', joins.settleJoined),
-      giveUpJoin: take((context, event) => joins.giveUpJoin(context, event.type)),
+      failJoin: on('xstate.done.actor.join', (context, { output }) => joins.failJoin(context, output)),
+      withdrawJoin: take(joins.withdrawJoin),
+      abandonJoin: take(joins.abandonJoin),
       noteLeaving: on('leave', requests.noteLeaving),
       settleLeft: on('grove.departed', requests.settleLeft),
       settleLeaveFailed: on('depart.failed', (context, { detail }) =>
@@ -268,6 +260,7 @@ export const supervisorMachine = base
       'peer.closed': { actions: 'forgetLink' },
       'link.accepted': { actions: 'turnAway' },
       'link.dialled': { actions: 'turnAway' },
+      'join.reached': { actions: 'turnAway' },
       'publish.refused': { actions: 'settleRefused' },
       'publish.unchanged': { actions: 'settleUnchanged' },
       'candidate.judged': { actions: 'passVerdict' },
@@ -328,25 +321,21 @@ export const supervisorMachine = base
         },
       },
       joining: {
-        initial: 'trying',
-        after: { joinTimeout: { target: 'outside', actions: 'giveUpJoin' } },
+        invoke: { src: 'join', id: 'join', input: ({ context }) => joins.joinInput(context) },
         on: {
-          'xstate.done.actor.join.*': [
-            { guard: 'connected', target: '.awaiting', actions: 'greetInviter' },
-            { guard: 'comesTooEarly', target: '.waiting', actions: 'noteDialsFailed' },
-            { target: 'outside', actions: ['noteDialsFailed', 'giveUpJoin'] },
+          'join.reached': { actions: 'greetInviter' },
+          'join.dropped': { actions: 'dropInviter' },
+          'xstate.done.actor.join': { target: 'outside', actions: 'failJoin' },
+          'xstate.error.actor.join': [
+            { guard: 'failsTooOften', target: 'failed', actions: ['noteFailure', 'abandonJoin'] },
+            { target: 'outside', actions: ['replaceChild', 'abandonJoin'] },
           ],
-          'peer.closed': [
-            { guard: 'closedElsewhere', actions: 'forgetLink' },
-            { guard: 'leavesTargets', target: '.trying', actions: ['noteJoinLinkClosed', 'forgetLink'] },
-            { guard: 'comesTooEarly', target: '.waiting', actions: ['noteJoinLinkClosed', 'forgetLink'] },
-            { target: 'outside', actions: ['noteJoinLinkClosed', 'forgetLink', 'giveUpJoin'] },
-          ],
-          'request.withdraw': { guard: 'withdrawsJoin', target: 'outside', actions: 'giveUpJoin' },
+          'request.withdraw': { guard: 'withdrawsJoin', target: 'outside', actions: 'withdrawJoin' },
+          'peer.closed': { actions: ['forgetLink', 'tellJoin'] },
           'peer.greeted': { actions: 'noteGreeted' },
           'world.changed': { actions: 'passWorldChange' },
-          'peer.answered': { guard: 'answersJoin', target: '.answered' },
-          'candidate.judged': { actions: ['noteJoinVerdict', 'passVerdict'] },
+          'peer.answered': { actions: 'tellJoin' },
+          'candidate.judged': { actions: ['tellJoin', 'passVerdict'] },
           'payload.rejected': { actions: 'reportRejected' },
           // A leader that lost its disk joins its own grove, and leads again.
           'payload.applied': [
@@ -359,15 +348,6 @@ export const supervisorMachine = base
           ],
           found: { actions: refuse('busy') },
           join: { actions: refuse('busy') },
-        },
-        states: {
-          trying: { entry: 'tryTargets' },
-          // g[impl membership.join-silent]
-          awaiting: { after: { joinAnswerTimeout: { actions: 'giveUpInviter' } } },
-          // No time-out here: verifying and storing a payload may take long on a slow machine.
-          answered: {},
-          // g[impl membership.join-early]
-          waiting: { after: { joinRetryDelay: { target: 'trying', actions: 'forgetEarlyRefusals' } } },
         },
       },
       member: {
@@ -595,9 +575,6 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
         case 'spawn-peer':
           enqueue.spawnChild('peer', { ...named(peerName(effect.input.linkId)), input: effect.input });
           break;
-        case 'spawn-join':
-          enqueue.spawnChild('dialAttempt', { id: effect.input.attempt, input: effect.input });
-          break;
         case 'spawn-service':
           switch (effect.name) {
             case 'applier':
@@ -666,17 +643,4 @@ function isBroken(
   event: SupervisorEvent,
 ): event is Extract<SupervisorEvent, { type: `xstate.error.actor.${string}` }> {
   return event.type.startsWith('xstate.error.actor.');
-}
-
-function joinOutput(event: SupervisorEvent): DialAttemptOutput | null {
-  return 'output' in event && event.type.startsWith('xstate.done.actor.join.') ? event.output : null;
-}
-
-/** The context with the failure of the current event added to the join. */
-function joinAfter(context: SupervisorContext, event: SupervisorEvent): SupervisorContext {
-  const { changes } =
-    event.type === 'peer.closed'
-      ? joins.noteJoinLinkClosed(context, event)
-      : joins.noteDialsFailed(context, joinOutput(event));
-  return { ...context, ...changes };
 }

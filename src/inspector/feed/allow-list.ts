@@ -134,11 +134,10 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     book: 'hidden',
     peerEntries: 'hidden',
     join: fields({
-      ...plain('requestId', 'attempts', 'retries', 'linkId', 'reachedAt'),
+      ...plain('requestId', 'linkId'),
       actor: requestActor,
       pin,
       targets: each(target),
-      failures: each(failure),
     }),
     leaving: fields({ ...plain('requestId'), actor: requestActor }),
     publishing: each('plain'),
@@ -193,6 +192,12 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     hintsLooked: each('plain'),
     unsaved: each('plain'),
     untold: fields({ ...plain('everything'), members: each('plain') }),
+  },
+  join: {
+    ...plain('leaderFingerprint', 'retries', 'timedOut'),
+    targets: each(target),
+    failures: each(failure),
+    link: fields(plain('linkId', 'address')),
   },
   dialAttempt: {
     ...plain('attempt', 'started'),

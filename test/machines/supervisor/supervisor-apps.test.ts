@@ -10,7 +10,6 @@ import { step, walk } from '../transition-rows.ts';
 import {
   applied,
   broken,
-  failed,
   following,
   founding,
   joining,
@@ -21,7 +20,6 @@ import {
   published,
   refusedRow,
   revoked,
-  stopping,
 } from './supervisor-cases.ts';
 
 const request: AppRequest = { type: 'app.request', requestId: 'r', app: 'web', what: 'set' };
@@ -50,15 +48,6 @@ describe('a request about an app', () => {
     });
     expect(rows).toEqual([{ emit: { type: 'request.settled', requestId: 'r', verdict } }]);
     expect(changes).toEqual({ appRequests: [] });
-  });
-
-  it('is refused while the node stops or after it failed', () => {
-    const stops = step(supervisorMachine, stopping, request);
-    expect(stops.rows).toEqual([refusedRow('r', 'operation_in_progress', 'the node is stopping')]);
-    const fails = step(supervisorMachine, failed, request);
-    expect(fails.rows).toEqual([
-      refusedRow('r', 'internal', expect.stringContaining('tree failed again after 5 restarts')),
-    ]);
   });
 
   // g[verify membership.supervision]

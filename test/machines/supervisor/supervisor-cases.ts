@@ -124,23 +124,7 @@ export function published(standing: Standing, more: Partial<PayloadPublished> = 
 export const judged = (linkId: string, outcome: CandidateOutcome) =>
   ({ type: 'candidate.judged', linkId, outcome }) as const;
 
-export const joinFailed = (
-  ...failures: { address: string; kind: string; code?: number; detail?: string }[]
-) =>
-  ({
-    type: 'xstate.done.actor.join.1',
-    actorId: 'join.1',
-    output: {
-      outcome: 'failed',
-      attempts: failures.map((failure) => ({ code: null, detail: `${failure.kind} there`, ...failure })),
-    },
-  }) as never;
-export const joinConnected = (attempt: number, linkId: string, target = join.targets[0]) =>
-  ({
-    type: `xstate.done.actor.join.${attempt}`,
-    actorId: `join.${attempt}`,
-    output: { outcome: 'connected', linkId, ...target },
-  }) as never;
+export const joinReached = { type: 'join.reached', linkId: '9', fingerprint: second, address } as const;
 export const broken = (actorId: string) =>
   ({ type: `xstate.error.actor.${actorId}`, actorId, error: new Error('a mistake') }) as never;
 
@@ -154,7 +138,7 @@ export const founding = walk(supervisorMachine, outside, found);
 export const joining = walk(supervisorMachine, outside, join);
 export const leaving = walk(supervisorMachine, following, leave);
 /** Joining, with a link to the first target that said hello. */
-export const reached = walk(supervisorMachine, joining, joinConnected(1, '9'), greeted('9', second));
+export const reached = walk(supervisorMachine, joining, joinReached, greeted('9', second));
 /** A member with a greeted link to `second` and one to `third`. */
 export const linked = walk(
   supervisorMachine,

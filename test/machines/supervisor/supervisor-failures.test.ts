@@ -20,19 +20,14 @@ import {
   held,
   inputOf,
   join,
-  joinConnected,
-  joinFailed,
   joining,
-  judged,
   leadingLinked,
   ledHere,
   linked,
   opened,
-  outside,
   publish,
   refusedRow,
   revoked,
-  settled,
   stopping,
   trust,
   trustNobodyForGood,
@@ -77,18 +72,6 @@ describe('stopping', () => {
     expect(walk(supervisorMachine, snapshot, { type: 'shutdown' }, { type: 'book.flushed' }).status).toBe(
       'done',
     );
-  });
-});
-
-describe('a child that fails while the node stops', () => {
-  // g[verify membership.stop]
-  it.each(['dialLoop', 'tree', 'peer.1'])('is not replaced, and keeps no node from its end: %s', (name) => {
-    const tired = walk(supervisorMachine, linked, ...Array.from({ length: 5 }, () => broken('tree')));
-    const before = walk(supervisorMachine, tired, { type: 'shutdown' });
-    const { value, rows, snapshot } = step(supervisorMachine, before, broken(name));
-    expect([value, rows]).toEqual([{ stopping: 'flushing' }, []]);
-    const late = { type: 'xstate.after.shutdownTimeout.supervisor.stopping' } as never;
-    expect(walk(supervisorMachine, snapshot, { type: 'book.flushed' }, late).status).toBe('done');
   });
 });
 
@@ -145,11 +128,9 @@ describe('a child that fails', () => {
   });
 
   // g[verify membership.supervision]
-  it('while joining, a failed applier restarts with the awaited invitation, and a failed dial is only stopped', () => {
+  it('while joining, a failed applier restarts with the awaited invitation', () => {
     const applier = step(supervisorMachine, joining, broken('applier'));
     expect(applier.rows.at(-1)).toEqual({ to: 'applier', event: { type: 'join.began', pin: join.pin } });
-    const dial = step(supervisorMachine, joining, broken('join.1'));
-    expect([dial.value, dial.rows]).toEqual([{ joining: 'trying' }, [forgiven, { stop: 'join.1' }]]);
   });
 
   // g[verify membership.supervision]
@@ -291,89 +272,5 @@ describe('a member whose peers say that it was revoked', () => {
     const link = walk(supervisorMachine, two.snapshot, accepted('4', third));
     const back = step(supervisorMachine, link, greeted('4', third));
     expect([back.value, back.rows.at(-1)]).toEqual([{ member: { following: 'trusted' } }, suspect(false)]);
-  });
-
-  // g[verify membership.suspected]
-  it('believes the leader alone, and nobody who merely hangs up', () => {
-    const link = walk(supervisorMachine, linked, accepted('3', leader.fingerprint));
-    const ordinary = walk(supervisorMachine, link, closed('3', leader.fingerprint, { code: 0 }));
-    expect(ordinary.value).toEqual({ member: { following: 'trusted' } });
-    const told = walk(supervisorMachine, link, voice('3', leader.fingerprint));
-    expect(told.value).toEqual({ member: { following: 'suspectedRevoked' } });
-    // Another dial loop hears of it too.
-    expect(step(supervisorMachine, told, broken('dialLoop')).rows.at(-1)).toEqual(suspect(true));
-  });
-
-  // g[verify gossip.suspicion]
-  it.each([
-    ['an older number, even from the leader', leader.fingerprint, 'seq=41', 'trusted'],
-    ['the number it holds', leader.fingerprint, 'seq=42', 'trusted'],
-    ['a newer number from the leader', leader.fingerprint, 'seq=43', 'suspectedRevoked'],
-    ['no number from the leader', leader.fingerprint, 'go away', 'suspectedRevoked'],
-  ])('weighs what it is told: %s', (_title, fingerprint, reason, following) => {
-    const link = walk(supervisorMachine, linked, accepted('3', fingerprint));
-    const { value } = step(supervisorMachine, link, closed('3', fingerprint, { code: 4, reason }));
-    expect(value).toEqual({ member: { following } });
-  });
-
-  // g[verify gossip.suspicion]
-  it('believes no two members that name no number, and nobody any more once a newer payload lists it', () => {
-    const vague = (linkId: string, fingerprint: string) => closed(linkId, fingerprint, { code: 4 });
-    const unmoved = walk(supervisorMachine, linked, vague('1', second), vague('2', third));
-    expect(unmoved.context.revocationVoices).toEqual([]);
-    const told = walk(supervisorMachine, linked, voice('1', second), voice('2', third));
-    const { value, rows, snapshot } = step(supervisorMachine, told, applied(standingOf({ seq: 44 })));
-    expect([value, rows.at(-1)]).toEqual([{ member: { following: 'trusted' } }, suspect(false)]);
-    expect(snapshot.context.revocationVoices).toEqual([]);
-  });
-});
-
-describe('a join through a node that was reached', () => {
-  const reason = (code: string, why: string) => [
-    code,
-    `the node at ${address} was reached, but the join did not work: ${why}`,
-  ];
-  const [first] = join.targets;
-  const oneTarget = { ...join, targets: [first] } as typeof join;
-  const joiningOne = walk(supervisorMachine, outside, oneTarget);
-  const reachedOne = walk(supervisorMachine, joiningOne, joinConnected(1, '9'), greeted('9', second));
-  const answers = (rows: ReturnType<typeof step>['rows']) =>
-    settled(rows).map((row) => {
-      const { verdict } = row as { verdict: { reason: { code: string; message: string } } };
-      return [verdict.reason.code, verdict.reason.message];
-    });
-
-  // g[verify membership.join-failures]
-  it.each([
-    [{ code: 6 }, reason('operation_in_progress', 'busy: try again later')],
-    [{ code: 7 }, reason('operation_in_progress', 'shutting_down: try again later')],
-    [{ code: 3, aborted: 'version_too_old' }, reason('requirements_invalid', 'aborted: version_too_old')],
-    [{ code: 3, aborted: 'payload_too_large' }, reason('requirements_invalid', 'aborted: payload_too_large')],
-    [
-      { by: 'us', code: 3, aborted: { other: 'malformed' } },
-      reason('requirements_invalid', 'aborted: malformed'),
-    ],
-  ] as const)('is answered with what stood in the way: %o', (end, answer) => {
-    const { value, rows } = step(supervisorMachine, reachedOne, closed('9', second, end));
-    expect([value, answers(rows)]).toEqual(['outside', [answer]]);
-  });
-
-  // g[verify membership.join-failures]
-  it('is answered so when the number of the payload jumps', () => {
-    const parked = { kind: 'parked', version: { seq: 9, hash: '' }, why: 'seq_jump' } as const;
-    const refused = walk(supervisorMachine, reachedOne, judged('9', parked));
-    const { rows } = step(supervisorMachine, refused, closed('9', second));
-    expect(answers(rows)).toEqual([
-      reason(
-        'requirements_invalid',
-        'the number of its payload is more than a million ahead of the one this node held',
-      ),
-    ]);
-  });
-
-  // g[verify membership.join-failures]
-  it('is answered so when the dial was closed as busy', () => {
-    const { rows } = step(supervisorMachine, joiningOne, joinFailed({ address, kind: 'refused', code: 6 }));
-    expect(answers(rows)).toEqual([reason('operation_in_progress', 'refused there: try again later')]);
   });
 });

@@ -2,41 +2,19 @@
 import { describe, expect, it } from 'vitest';
 import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { step, walk } from '../transition-rows.ts';
-import {
-  acceptJump,
-  broken,
-  failed,
-  following,
-  held,
-  joining,
-  leading,
-  leaving,
-  outside,
-  refusedWith,
-  revoked,
-  settled,
-  stopping,
-} from './supervisor-cases.ts';
+import { acceptJump, broken, following, held, leading, refusedWith, settled } from './supervisor-cases.ts';
 
 const { leaderFingerprint: leader_fp, groveId: grove_id } = held;
 const accepting = walk(supervisorMachine, following, acceptJump);
 
 describe('a wish to take a parked payload', () => {
   // g[verify membership.requests]
-  it.each([
-    ['outside', outside, 'not_found', 'in no grove'],
-    ['joining', joining, 'not_found', 'in no grove'],
-    ['accepting', accepting, 'operation_in_progress', 'another payload is just being accepted'],
-    ['revoked', revoked, 'requirements_invalid', 'was revoked'],
-    ['leaving', leaving, 'operation_in_progress', 'leaving a grove'],
-    ['stopping', stopping, 'operation_in_progress', 'is stopping'],
-    ['failed', failed, 'internal', 'must be restarted'],
-  ] as const)('is refused and changes nothing: %s', (_state, from, code, message) => {
-    const { value, rows, changes } = step(supervisorMachine, from, acceptJump);
+  it('is refused while another one runs', () => {
+    const { value, rows, changes } = step(supervisorMachine, accepting, acceptJump);
     expect([value, changes, rows]).toEqual([
-      from.value,
+      accepting.value,
       {},
-      [{ emit: refusedWith('a', code, expect.stringContaining(message)) }],
+      [{ emit: refusedWith('a', 'operation_in_progress', expect.stringContaining('just being accepted')) }],
     ]);
   });
 

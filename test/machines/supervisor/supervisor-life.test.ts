@@ -2,17 +2,15 @@
 import { describe, expect, it } from 'vitest';
 import type { SupervisorToDialLoop } from '../../../machines/dial/dial-events.ts';
 import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
-import { restartsMax } from '../../../src/protocol/index.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, own, second, standingOf, third } from '../grove-fixtures.ts';
-import { begin, type Row, step, walk } from '../transition-rows.ts';
+import { step, walk } from '../transition-rows.ts';
 import {
   accepted,
   address,
   applied,
   broken,
   close,
-  closed,
   dialLeader,
   dialNobody,
   forgotten,
@@ -21,10 +19,9 @@ import {
   greeted,
   held,
   heldStill,
-  inputOf,
   join,
-  joinConnected,
   joining,
+  joinReached,
   leadingLinked,
   leave,
   ledHere,
@@ -46,24 +43,6 @@ import {
 } from './supervisor-cases.ts';
 
 const { members } = held;
-const services = ['endpoint', 'bookkeeper', 'applier', 'tree', 'reports', 'dialLoop', 'paramActuator'];
-const withoutSpawns = (rows: readonly Row[]) => rows.filter((row) => !('spawn' in row));
-
-describe('a node that starts', () => {
-  it.each([
-    ['outside', inputOf({ standing: null }), 'outside', []],
-    ['a member', inputOf(), { member: { following: 'trusted' } }, [trust(members)]],
-    ['the leader', inputOf({ standing: ledHere }), { member: 'leading' }, [trust(members)]],
-    ['revoked', inputOf({ revoked: true }), 'revoked', [trustLeader(), dialLeader, lost, heldStill(held)]],
-  ])('%s has its services and trusts whom its payload lists', (_title, input, state, rows) => {
-    const { value, rows: all } = begin(supervisorMachine, input);
-    const spawned = all.flatMap((row) => ('spawn' in row ? [row.spawn] : []));
-    const publisher = state === 'outside' || typeof state === 'string' || !('member' in state);
-    expect(value).toEqual(state);
-    expect(spawned).toEqual(publisher || state.member !== 'leading' ? services : [...services, 'publisher']);
-    expect(withoutSpawns(all)).toEqual(rows);
-  });
-});
 
 describe('founding', () => {
   // g[verify membership.founding]
@@ -137,23 +116,6 @@ describe('founding', () => {
       { stop: 'publisher' },
     ]);
   });
-
-  // g[verify membership.founding]
-  it('continues when an unrelated actor fails', () => {
-    const { value, rows } = step(supervisorMachine, founding, broken('tree'));
-    expect([value, settled(rows)]).toEqual(['founding', []]);
-    expect(rows).toContainEqual(expect.objectContaining({ spawn: 'tree' }));
-  });
-
-  // g[verify membership.supervision]
-  it.each(['publisher', 'tree'])('ends with the node when actors fail too often, the last being %s', (id) => {
-    const tired = Array.from({ length: restartsMax }, () => broken('tree'));
-    const { value, rows } = step(supervisorMachine, walk(supervisorMachine, founding, ...tired), broken(id));
-    expect([value, rows]).toEqual([
-      'failed',
-      expect.arrayContaining([{ emit: expect.objectContaining({ type: 'node.failed' }) }]),
-    ]);
-  });
 });
 
 describe('joining', () => {
@@ -161,18 +123,16 @@ describe('joining', () => {
   it('dials every target, and greets the first to connect with what the invite pins', () => {
     const began = step(supervisorMachine, outside, join);
     expect([began.value, began.rows]).toEqual([
-      { joining: 'trying' },
+      'joining',
       [
         { to: 'applier', event: { type: 'join.began', pin: join.pin } },
-        { after: 'joinTimeout', delay: 30_000 },
-        { spawn: 'join.1', input: { attempt: 'join.1', targets: join.targets } },
+        { spawn: 'join', input: { leaderFingerprint: leader.fingerprint, targets: join.targets } },
       ],
     ]);
-    const connected = step(supervisorMachine, joining, joinConnected(1, '9'));
+    const connected = step(supervisorMachine, joining, joinReached);
     expect([connected.value, connected.rows]).toEqual([
-      { joining: 'awaiting' },
+      'joining',
       [
-        { stop: 'join.1' },
         {
           spawn: 'peer.9',
           input: {
@@ -188,28 +148,8 @@ describe('joining', () => {
           },
         },
         opened('9', second),
-        { after: 'joinAnswerTimeout', delay: 7_000 },
       ],
     ]);
-  });
-
-  // g[verify membership.join-silent]
-  it('gives up on a node that sends no payload in time, but not while its payload is judged', () => {
-    const late = { type: 'xstate.after.joinAnswerTimeout.supervisor.joining.awaiting' } as never;
-    const silent = step(supervisorMachine, reached, late);
-    expect(silent.rows).toEqual([close('9', 0, 'no payload in time')]);
-    expect(silent.snapshot.context.join?.failures).toEqual([
-      { address, kind: 'silent', detail: 'it took the link and sent no payload in time' },
-    ]);
-    const next = step(supervisorMachine, silent.snapshot, closed('9', second, { by: 'us' }));
-    expect([next.value, next.rows]).toMatchObject([
-      { joining: 'trying' },
-      expect.arrayContaining([{ spawn: 'join.2', input: { attempt: 'join.2', targets: [join.targets[1]] } }]),
-    ]);
-    const answered = walk(supervisorMachine, reached, { type: 'peer.answered', linkId: '9' });
-    expect(step(supervisorMachine, answered, late).rows).toEqual([]);
-    const other = walk(supervisorMachine, reached, { type: 'peer.answered', linkId: '8' });
-    expect(step(supervisorMachine, other, late).rows).toEqual(silent.rows);
   });
 
   // g[verify membership.join]
@@ -227,7 +167,7 @@ describe('joining', () => {
       lastSeenAt: null,
     }));
     expect([value, snapshot.context.join]).toEqual([{ member: { following: 'trusted' } }, null]);
-    expect(rows.filter((row) => !('cancel' in row))).toEqual([
+    expect(rows.filter((row) => !('stop' in row))).toEqual([
       { emit: { type: 'grove.payload-applied', seq: 42, params_changed: [], members_changed: true } },
       trust(members),
       stored(held),
@@ -259,7 +199,7 @@ describe('joining', () => {
   it('keeps every address the invite names for one node', () => {
     const [first, third] = join.targets;
     const more = { ...join, targets: [first, { ...first, address: '192.0.2.7:7891' }, third] } as typeof join;
-    const arrived = walk(supervisorMachine, outside, more, joinConnected(1, '9'), greeted('9', second));
+    const arrived = walk(supervisorMachine, outside, more, joinReached, greeted('9', second));
     const { rows } = step(supervisorMachine, arrived, applied(held, { membersAdded: members }));
     const events = rows.flatMap((row) => ('to' in row ? [row.event as SupervisorToDialLoop] : []));
     const told = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
@@ -310,20 +250,6 @@ describe('leaving', () => {
       boots: {},
       leaving: null,
     });
-  });
-
-  // g[verify membership.leave-failed]
-  it.each([
-    ['cannot be stored', { type: 'depart.failed', detail: 'the disk is full' }, 'the disk is full'],
-    ['fails inside the node', broken('departGrove'), 'a mistake'],
-  ] as const)('that %s leaves the node where it was, links and all', (_title, event, detail) => {
-    const before = walk(supervisorMachine, linked, leave);
-    const { value, rows, snapshot } = step(supervisorMachine, before, event);
-    expect([value, rows.filter((row) => !('stop' in row))]).toEqual([
-      { member: { following: 'trusted' } },
-      [refusedRow('l', 'internal', `leaving could not be stored: ${detail}`), trust(members)],
-    ]);
-    expect(snapshot.context).toEqual(linked.context);
   });
 
   // g[verify membership.leave-failed]

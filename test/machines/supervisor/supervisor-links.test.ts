@@ -26,6 +26,20 @@ const ownAddresses = ['192.0.2.9:7891'];
 const { listensOnLoopback } = linked.context.input;
 
 describe('a link', () => {
+  // g[verify gossip.fresh]
+  it('is reported to the tree with whether its peer was linked before', () => {
+    const before = walk(
+      supervisorMachine,
+      following,
+      accepted('1', second),
+      greeted('1', second),
+      closed('1', second),
+    );
+    const told = (fingerprint: string) => step(supervisorMachine, before, accepted('2', fingerprint)).rows;
+    expect(told(second)).toContainEqual(opened('2', second, true));
+    expect(told(third)).toContainEqual(opened('2', third, false));
+  });
+
   it.each([
     ['that comes in', 'link.accepted', 'inbound'],
     ['that was dialled', 'link.dialled', 'outbound'],
@@ -157,26 +171,6 @@ describe('a link', () => {
       to: 'publisher',
       event: { type: 'member.heard', fingerprint: own, seq: 50 },
     });
-  });
-
-  it('retires the surplus one of two links to the same peer', () => {
-    const twice = walk(supervisorMachine, linked, {
-      type: 'link.dialled',
-      linkId: '3',
-      fingerprint: second,
-      address,
-    });
-    const { rows } = step(supervisorMachine, twice, greeted('3', second));
-    expect(rows.filter((row) => 'to' in row && row.to.startsWith('peer.'))).toEqual([
-      {
-        to: own < second ? 'peer.1' : 'peer.3',
-        event: {
-          type: 'peer.retire',
-          code: 5,
-          reason: 'the other link to this peer is kept',
-        },
-      },
-    ]);
   });
 
   it('from a second process with the same key is a conflict', () => {

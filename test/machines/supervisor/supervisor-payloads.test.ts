@@ -2,13 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { leader } from '../../protocol/fixtures.ts';
-import { operator, second, standingOf, third } from '../grove-fixtures.ts';
+import { operator, second, standingOf } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
 import { applied, held, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
 
 const { members } = held;
 const next = standingOf({ seq: 43 });
-const { version } = next;
 
 const rejection = { type: 'payload.rejected', fingerprint: second, detail: 'x' } as const;
 
@@ -55,26 +54,6 @@ describe('a payload', () => {
     expect(step(supervisorMachine, linked, waiting).rows).toEqual([
       { emit: { type: 'grove.payload-received', peer_fp: second, seq: 43 } },
     ]);
-  });
-
-  // g[verify membership.trust]
-  it('that removes a member revokes its link before the trust gate shuts', () => {
-    const { rows } = step(
-      supervisorMachine,
-      linked,
-      applied({ ...next, members: members.filter((fp) => fp !== third) }, { membersRemoved: [third] }),
-    );
-    const remaining = members.filter((fp) => fp !== third);
-    expect(rows.slice(1, 5)).toEqual([
-      { emit: { type: 'grove.member-revoked', fp: third } },
-      { to: 'tree', event: { type: 'link.revoked', linkId: '2', version } },
-      { to: 'peer.2', event: { type: 'peer.revoke', version } },
-      { to: 'endpoint', event: { type: 'trust.set', members: remaining, seq: 43 } },
-    ]);
-    expect(rows).toContainEqual({
-      to: 'dialLoop',
-      event: { type: 'membership.changed', members: remaining },
-    });
   });
 
   it('that the leader published goes to the tree, and is answered', () => {

@@ -247,12 +247,10 @@ function published(
   ];
 }
 
-/** What the dial loop, the endpoint, a join's attempt and the departure report. */
+/** What the dial loop, the endpoint, the join and the departure report. */
 export function otherEvents(moment: SupervisorMoment): readonly SupervisorPossible[] {
-  const { memory, surroundings, reach, snapshot } = moment;
+  const { memory, surroundings } = moment;
   const { life } = memory;
-  // Eight times are like once.
-  const early = reach === 'walk' || (snapshot.context.join?.retries ?? 0) < 1;
   const may: SupervisorPossible[] = [
     possible('gives a up', { type: 'link.retire', fingerprint: 'a' }),
     possible('an app tells', { type: 'app.happened', events: [] }),
@@ -262,8 +260,8 @@ export function otherEvents(moment: SupervisorMoment): readonly SupervisorPossib
     possible('clock set', { type: 'world.changed', what: 'clock', ownAddresses: [] }),
   ];
   if (life === 'stopping' && !memory.flushed) may.push(possible('is flushed', { type: 'book.flushed' }));
-  for (const { id, source } of [...surroundings.children, ...surroundings.gone]) {
-    if (source === 'dialAttempt') may.push(...attemptEnds(id, moment, early));
+  for (const { source } of [...surroundings.children, ...surroundings.gone]) {
+    if (source === 'join') may.push(...joinEvents(memory));
     if (source !== 'departGrove') continue;
     may.push(possible('departed', { type: 'grove.departed' }));
     may.push(possible('cannot depart', { type: 'depart.failed', detail: 'full' }));
@@ -271,23 +269,19 @@ export function otherEvents(moment: SupervisorMoment): readonly SupervisorPossib
   return may;
 }
 
-/** An attempt connects only to an address that was not tried before, over a new link. */
-function attemptEnds(id: string, { memory, snapshot }: SupervisorMoment, early: boolean) {
-  const done = (label: string, output: object) =>
-    possible(label, { type: `xstate.done.actor.${id}`, actorId: id, output } as unknown as SupervisorEvent);
-  const failed = snapshot.context.join?.failures.map(({ address }) => address) ?? [];
-  const left = ['a', 'b'].filter((peer) => !failed.includes(`at ${peer}`));
-  const attempts = (kind: string, code: number | null) =>
-    left.map((peer) => ({ address: `at ${peer}`, kind, code, detail: '' }));
-  const linkIds: { readonly [peer: string]: string } = { a: '1', b: '2' };
-  const reached = left
-    .map((peer) => ({ linkId: linkIds[peer] ?? '', address: `at ${peer}`, fingerprint: peer }))
-    .filter(({ linkId }) => !(linkId in memory.links))
-    .map((link) => done(`reaches ${link.fingerprint}`, { outcome: 'connected', ...link }));
+/** The join has one link at a time, and each link is new. */
+function joinEvents({ links, joinLink }: SupervisorMemory): readonly SupervisorPossible[] {
+  const output = { code: 'not_found', message: 'nobody reachable' } as const;
+  const fails = possible('reaches nobody', { type: 'xstate.done.actor.join', actorId: 'join', output });
+  if (joinLink !== null)
+    return [fails, possible('drops its link', { type: 'join.dropped', linkId: joinLink, reason: '' })];
+  const reached = [
+    { linkId: '1', fingerprint: 'a', address: 'at a' },
+    { linkId: '2', fingerprint: 'b', address: 'at b' },
+  ].filter(({ linkId }) => !(linkId in links));
   return [
-    ...reached,
-    done('reaches nobody', { outcome: 'failed', attempts: attempts('unreachable', null) }),
-    ...(early ? [done('is not known yet', { outcome: 'failed', attempts: attempts('closed', 1) })] : []),
+    fails,
+    ...reached.map((link) => possible(`reaches ${link.fingerprint}`, { type: 'join.reached', ...link })),
   ];
 }
 

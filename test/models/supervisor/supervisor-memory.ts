@@ -41,6 +41,8 @@ export interface SupervisorMemory {
   /** Requests that are not answered yet. */
   readonly open: readonly string[];
   readonly links: { readonly [linkId: string]: Link };
+  /** The open link of the running join. */
+  readonly joinLink: string | null;
   /** Whose key two processes may use: the one linked first may stay then. */
   readonly clones: readonly string[];
   /** The fingerprints that the endpoint was last told to accept. */

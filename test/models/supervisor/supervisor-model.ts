@@ -16,7 +16,7 @@ import { machine, mutants } from './supervisor-mutants.ts';
 import { beginSupervisor, isSuspected, judgeSupervisor } from './supervisor-oracle.ts';
 
 /** The events that belong to each start. Random walks use all events. */
-const joins = /^(join$|reaches|is not known|1 (ends|refuses)|2 ends|after)/;
+const joins = /^(join$|reaches|drops|[12] ends|join breaks)/;
 const takes =
   /^(join$|found$|publish$|leave$|reaches (a|nobody)|1 (greets|ends|brings)|applied (another|our)|judged)/;
 const founds =
@@ -95,9 +95,9 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
     { name: 'outside, with a payload to take', input: inputOf({}), only: takes },
     { name: 'outside, to found', input: inputOf({}), only: founds },
     {
-      name: 'outside, to found while actors fail',
+      name: 'outside, to found or join while actors fail',
       input: inputOf({}),
-      only: /^(found$|published|publish is|(tree|publisher) breaks)/,
+      only: /^(found$|join$|published|publish is|(tree|publisher|join) breaks)/,
     },
     { name: 'outside, with a bad disk', input: inputOf({}), only: struggles },
     { name: 'a member with links', input: inputOf({ standing: followed }), only: links },
@@ -116,7 +116,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
     {
       name: 'a member that leaves and joins',
       input: inputOf({ standing: followed }),
-      only: /^(1 (is acc|greets|brings|ends)|leave$|departed|join$|reaches b|2 (brings|greets)|after joinA)/,
+      only: /^(1 (is acc|greets|brings|ends)|leave$|departed|join$|reaches b|2 (brings|greets)|drops)/,
     },
     {
       name: 'a member whose operator wants a number',
@@ -187,12 +187,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
     linkFailures: counted(context.linkFailures),
     degraded: context.degraded !== null,
   }),
-  matters: ({ context, value }) => {
-    const { join, publishing, publishes } = context;
-    const failed = new Set(join?.failures.map(({ address, kind }) => `${address} ${kind}`));
-    const joining = [[...failed].toSorted(), join?.retries, join?.linkId];
-    return [value, lifeOf(value, '') === 'joining' ? joining : null, publishing, publishes];
-  },
+  matters: ({ context: { publishing, publishes }, value }) => [value, publishing, publishes],
   oracle: {
     begin: ({ input }, first) => beginSupervisor(input.standing, input.revoked, first),
     judge: judgeSupervisor,

@@ -8,7 +8,7 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
-const machines = ['applier', 'tree', 'dialLoop', 'dialAttempt', 'publisher', 'peer', 'paramActuator'];
+const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
 const others = ['reports', 'endpoint', 'bookkeeper', 'departGrove'];
 /** The supervisor with children that do nothing. */
 export const machine = supervisorMachine.provide({
@@ -64,9 +64,9 @@ export const mutants: Model<SupervisorMachine, SupervisorMemory>['mutants'] = [
   {
     mistake: 'a join that failed is forgotten',
     machine: redefined(machine, (root) => {
-      state(root, 'joining').after = { joinTimeout: { target: 'outside' } };
+      state(root, 'joining').on['xstate.done.actor.join'] = { target: 'outside' };
     }),
-    complaint: /wait while outside|should know/,
+    complaint: /wait while outside|should know|should hear/,
   },
   {
     mistake: 'a member that is told so by one other thinks itself revoked',

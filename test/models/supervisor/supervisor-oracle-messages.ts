@@ -85,7 +85,9 @@ function dueToTree(
   const opened = Object.keys(next.links).filter((id) => isReplaced || !(id in before.links));
   const gone = Object.keys(before.links).filter((id) => !(id in next.links));
   const isLeft =
-    next.life === 'outside' && ['joining', 'leaving'].includes(before.life) && next.standing === null;
+    (next.life === 'outside' || event.type === 'xstate.error.actor.join') &&
+    ['joining', 'leaving'].includes(before.life) &&
+    next.standing === null;
   return [
     ...opened.map((id) => `link.opened ${id}`),
     ...gone.map((id) => `link.gone ${id}`),

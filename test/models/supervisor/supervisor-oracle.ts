@@ -38,6 +38,7 @@ export function beginSupervisor(
     revoked: standing !== null && revoked,
     open: [],
     links: {},
+    joinLink: null,
     clones: [],
     trusted: trustIn(first.rows) ?? [],
     voices: [],
@@ -55,9 +56,13 @@ export function judgeSupervisor(before: SupervisorMemory, step: Step): Superviso
   const known = hear({ ...before, open: answered }, step);
   const life = lifeAfter(before, known, step);
   // Ending a join also ends its disk error.
-  const degraded = known.degraded && !(before.life === 'joining' && life === 'outside');
+  const isGivenUp = life === 'outside' || step.event.type === 'xstate.error.actor.join';
+  const degraded = known.degraded && !(before.life === 'joining' && isGivenUp);
   const trusted = trustIn(step.rows) ?? before.trusted;
-  const next = { ...known, life, degraded, trusted };
+  const isJoinOver =
+    life !== 'joining' || (step.event.type === 'peer.closed' && step.event.linkId === known.joinLink);
+  const next = { ...known, life, degraded, trusted, joinLink: isJoinOver ? null : known.joinLink };
+  judgeJoinLink(before, step);
   judgeMessages(before, next, step);
   judgeTree(before, next, step);
   judgeAlways(next, step.after);
@@ -116,18 +121,28 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
   }
 }
 
-/** The link that an attempt to join gave. */
+/** The link that the join reached is greeted, or closed if the join has ended meanwhile. */
 function joined(memory: SupervisorMemory, event: SupervisorEvent, rows: readonly Row[]): SupervisorMemory {
-  if (memory.life !== 'joining' || !event.type.startsWith('xstate.done.actor.join.') || !('output' in event))
+  if (event.type !== 'join.reached') return memory;
+  const { linkId, fingerprint } = event;
+  if (memory.life !== 'joining') {
+    demand(to(rows, 'endpoint').length === 1, 'a link that nobody greets is closed');
     return memory;
-  const { output } = event;
-  if (output.outcome !== 'connected') return memory;
-  const { linkId, fingerprint } = output;
+  }
   demand(
     rows.some((row) => 'spawn' in row && row.spawn === `peer.${linkId}`),
-    'who is reached is greeted',
+    'the peer that the join reached is greeted',
   );
-  return newLink(memory, linkId, { fingerprint, direction: 'outbound' });
+  return { ...newLink(memory, linkId, { fingerprint, direction: 'outbound' }), joinLink: linkId };
+}
+
+/** The join hears the events of its own link, and no others. */
+function judgeJoinLink({ joinLink, links }: SupervisorMemory, { event, rows }: Step): void {
+  const isOwn = 'linkId' in event && event.linkId === joinLink;
+  const isDue = isOwn && ['peer.answered', 'peer.closed', 'candidate.judged'].includes(event.type);
+  demand(to(rows, 'join').length === (isDue ? 1 : 0), 'the join hears of its own link only');
+  if (isOwn && event.type === 'join.dropped' && event.linkId in links)
+    demand(to(rows, `peer.${event.linkId}`).length === 1, 'a link that the join drops is closed');
 }
 
 /** A failed actor is replaced, except for links. One failure too many ends the node. */

@@ -1,0 +1,114 @@
+/** How an address of an invite can fail, and what the operator is told when all addresses have failed. */
+import { abortReasonText, closeCodeName } from '../../src/protocol/index.ts';
+import type { Refusal } from '../../src/protocol/types.ts';
+import type { AddressFailure } from '../dial/dial-events.ts';
+import type { JoinRequest } from '../events.ts';
+import type { CandidateJudged, PeerClosed } from '../peer/peer-events.ts';
+import { endText } from './supervisor-links.ts';
+
+export interface JoinFailure {
+  readonly address: string;
+  /** A dial failure's kind, an abort reason, a close code's name, or why the payload does not fit. */
+  readonly kind: string;
+  readonly detail: string;
+}
+
+interface FailedJoin {
+  readonly targets: JoinRequest['targets'];
+  readonly failures: readonly JoinFailure[];
+  readonly timedOut: boolean;
+}
+
+/** Errors of addresses where no node answered or could answer. */
+const silentKinds: readonly string[] = [
+  'unreachable',
+  'timeout',
+  'closed',
+  'invalid_address',
+  'unknown_name',
+];
+/** Failures that pass by themselves. */
+const busyKinds: readonly string[] = ['busy', 'shutting_down'];
+
+// g[impl membership.join-failures]
+/** The answer to a join that failed: the most informative failure in words, and all failures as details. */
+export function joinRefusal(join: FailedJoin): Refusal {
+  const failures = join.failures.map(({ address, kind, detail }) => ({ address, kind, detail }));
+  const details = { failures };
+  const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
+  const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
+  if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
+  if (has('unauthorised', 'not-listed')) {
+    return named(
+      'unauthorized',
+      'this node is not invited yet: run `grove invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
+    );
+  }
+  if (has('revoked'))
+    return named('unauthorized', 'this node was revoked: the leader has to invite it again');
+  if (has('leader_mismatch')) {
+    return named(
+      'requirements_invalid',
+      'the node reached follows another leader than the invite names: ask for a new invite',
+    );
+  }
+  if (has('grove_mismatch'))
+    return named('requirements_invalid', 'the node reached is in another grove than the invite names');
+  if (has('created_in_future')) {
+    return named('requirements_invalid', has('created_in_future')?.detail ?? '');
+  }
+  if (has('wrong_fingerprint')) {
+    return named(
+      'not_found',
+      `another node answers at ${has('wrong_fingerprint')?.address}: check the address and the inviter's fingerprint`,
+    );
+  }
+  const reached = failures.find(({ kind }) => !silentKinds.includes(kind));
+  if (reached !== undefined) {
+    const { address, kind, detail } = reached;
+    const code = busyKinds.includes(kind) ? 'operation_in_progress' : 'requirements_invalid';
+    const later = code === 'operation_in_progress' ? ': try again later' : '';
+    return named(code, `the node at ${address} was reached, but the join did not work: ${detail}${later}`);
+  }
+  const tried = join.targets.map(({ address }) => address).join(', ');
+  const why = failures.map(({ address, detail }) => `${address}: ${detail}`).join('; ');
+  const waited = join.timedOut ? ' in time' : '';
+  return named('not_found', `nobody reachable at ${tried}${waited}${why === '' ? '' : ` (${why})`}`);
+}
+
+export function failureOfDial({ address, kind, code, detail }: AddressFailure): JoinFailure {
+  return { address, kind: code === null ? kind : closeCodeName(code), detail };
+}
+
+/** The node behind an address took the link, and the link ended. */
+export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
+  const { aborted, by, code } = event;
+  const detail = endText(event);
+  if (aborted !== null) return { kind: abortReasonText(aborted), detail };
+  return { kind: code === null || by === 'transport' ? 'closed' : closeCodeName(code), detail };
+}
+
+/** Why a payload does not make this node a member; null if the verdict leaves that open. */
+export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<JoinFailure, 'address'> | null {
+  switch (outcome.kind) {
+    case 'unfit':
+      return { kind: outcome.why, detail: outcome.detail };
+    case 'parked':
+      return {
+        kind: outcome.why,
+        detail:
+          outcome.why === 'seq_jump'
+            ? 'the number of its payload is more than a million ahead of the one this node held'
+            : 'the payload is dated in the future: check the clocks of this node and of the leader',
+      };
+    case 'ignored':
+      return { kind: 'ignored', detail: 'it offers a payload that this node refused or set aside before' };
+    case 'refused':
+      return {
+        kind: abortReasonText(outcome.reason),
+        detail: outcome.detail,
+      };
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a member. The
+ * supervisor then leaves `joining`, which stops this machine. So its only output is the reason for a failure.
+ */
+import { assign, enqueueActions, sendTo, setup } from 'xstate';
+import { joinRetriesMax } from '../../src/protocol/index.ts';
+import type { Refusal } from '../../src/protocol/types.ts';
+import { expectType } from '../changes.ts';
+import { joinDelays } from '../delays.ts';
+import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
+import type { JoinRequest } from '../events.ts';
+import { parentOf } from '../parent-of.ts';
+import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
+import {
+  failureOfDial,
+  failureOfEnd,
+  failureOfVerdict,
+  type JoinFailure,
+  joinRefusal,
+} from './join-failures.ts';
+
+export interface JoinInput {
+  /** The leader that the invite names. */
+  readonly leaderFingerprint: string;
+  readonly targets: JoinRequest['targets'];
+}
+
+export interface JoinContext extends JoinInput {
+  /** At most one for each address. */
+  readonly failures: readonly JoinFailure[];
+  /** How often members that did not know the invitation were asked again. */
+  readonly retries: number;
+  /** The open link, and the address of the invite that it came from. */
+  readonly link: { readonly linkId: string; readonly address: string } | null;
+  readonly timedOut: boolean;
+}
+
+/** A dial succeeded: the supervisor greets the peer. `address` is an IP address, also where the invite has a name. */
+export interface JoinReached {
+  readonly type: 'join.reached';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly address: string;
+}
+
+/** The link will not make the node a member: the supervisor closes it. */
+export interface JoinDropped {
+  readonly type: 'join.dropped';
+  readonly linkId: string;
+  readonly reason: string;
+}
+
+export type JoinToSupervisor = JoinReached | JoinDropped;
+/** Events of the link that the join reached. */
+export type SupervisorToJoin = PeerAnswered | CandidateJudged | PeerClosed;
+
+type DialsDone = { readonly type: 'xstate.done.actor.dial.invite'; readonly output: DialAttemptOutput };
+export type JoinEvent = SupervisorToJoin | DialsDone;
+
+/** Refusals by a member that may not have received the payload with our invitation yet. */
+const earlyKinds: readonly string[] = ['unauthorised', 'not-listed'];
+
+export const joinMachine = setup({
+  types: {
+    input: {} as JoinInput,
+    context: {} as JoinContext,
+    events: {} as JoinEvent,
+    output: {} as Refusal,
+  },
+  actors: { dialAttempt: dialAttemptMachine },
+  guards: {
+    hasTargets: ({ context }) => remaining(context).length > 0,
+    comesTooEarly: ({ context }) => context.retries < joinRetriesMax && hasEarlyRefusal(context),
+    connected: ({ event }) => 'output' in event && event.output.outcome === 'connected',
+    isUnfit: ({ event }) => event.type === 'candidate.judged' && failureOfVerdict(event.outcome) !== null,
+  },
+  actions: {
+    reportLink: enqueueActions(({ event, enqueue }) => {
+      const { output } = expectType(event, 'xstate.done.actor.dial.invite');
+      if (output.outcome !== 'connected') return;
+      const { linkId, fingerprint, address, reached = address } = output;
+      enqueue.assign({ link: { linkId, address } });
+      enqueue.sendTo(parentOf, {
+        type: 'join.reached',
+        linkId,
+        fingerprint,
+        address: reached,
+      } satisfies JoinReached);
+    }),
+    noteDialsFailed: assign(({ context, event }) => {
+      const { output } = expectType(event, 'xstate.done.actor.dial.invite');
+      if (output.outcome !== 'failed') return {};
+      return { failures: [...context.failures, ...output.attempts.map(failureOfDial)] };
+    }),
+    noteSilence: assign(({ context }) =>
+      failLink(context, { kind: 'silent', detail: 'it took the link and sent no payload in time' }),
+    ),
+    dropSilent: sendTo(parentOf, ({ context }) => dropped(context, 'no payload in time')),
+    dropUnfit: enqueueActions(({ context, event, enqueue }) => {
+      const { outcome } = expectType(event, 'candidate.judged');
+      const failure = failureOfVerdict(outcome);
+      if (failure !== null) enqueue.assign(failLink(context, failure));
+      // The peer actor closes the link of a refused payload itself, with the reason.
+      if (outcome.kind === 'refused') return;
+      enqueue.sendTo(parentOf, dropped(context, 'this payload does not make us a member'));
+    }),
+    noteEnd: assign(({ context, event }) =>
+      failLink(context, failureOfEnd(expectType(event, 'peer.closed'))),
+    ),
+    forgetLink: assign({ link: null }),
+    forgetEarlyRefusals: assign(({ context }) => ({
+      failures: context.failures.filter(({ kind }) => !earlyKinds.includes(kind)),
+      retries: context.retries + 1,
+    })),
+    noteTimeout: assign({ timedOut: true }),
+  },
+  delays: joinDelays,
+}).createMachine({
+  id: 'join',
+  context: ({ input }) => ({ ...input, failures: [], retries: 0, link: null, timedOut: false }),
+  initial: 'trying',
+  states: {
+    trying: {
+      initial: 'choosing',
+      after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
+      states: {
+        // g[impl membership.join-targets]
+        choosing: {
+          always: [
+            { guard: 'hasTargets', target: 'dialling' },
+            { guard: 'comesTooEarly', target: 'waiting' },
+            { target: '#join.failed' },
+          ],
+        },
+        dialling: {
+          invoke: {
+            src: 'dialAttempt',
+            id: 'dial.invite',
+            input: ({ context }) => ({ attempt: 'dial.invite', targets: remaining(context) }),
+          },
+          on: {
+            'xstate.done.actor.dial.invite': [
+              { guard: 'connected', target: 'linked', actions: 'reportLink' },
+              { target: 'choosing', actions: 'noteDialsFailed' },
+            ],
+          },
+        },
+        linked: {
+          initial: 'awaiting',
+          on: {
+            'candidate.judged': { guard: 'isUnfit', target: '.closing', actions: 'dropUnfit' },
+            'peer.closed': { target: 'choosing', actions: ['noteEnd', 'forgetLink'] },
+          },
+          states: {
+            // g[impl membership.join-silent]
+            awaiting: {
+              after: { joinAnswerTimeout: { target: 'closing', actions: ['noteSilence', 'dropSilent'] } },
+              on: { 'peer.answered': 'answered' },
+            },
+            // No time-out here: verifying and storing a payload may take long on a slow machine.
+            answered: {},
+            closing: { on: { 'candidate.judged': {} } },
+          },
+        },
+        // g[impl membership.join-early]
+        waiting: { after: { joinRetryDelay: { target: 'dialling', actions: 'forgetEarlyRefusals' } } },
+      },
+    },
+    failed: { type: 'final' },
+  },
+  output: ({ context }) => joinRefusal(context),
+});
+
+function remaining({ targets, failures }: JoinContext): JoinContext['targets'] {
+  return targets.filter(({ address }) => !failures.some((failure) => failure.address === address));
+}
+
+/** The leader always knows its invitations, so its refusal is final. */
+function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext): boolean {
+  return failures.some(({ address, kind }) => {
+    const target = targets.find((candidate) => candidate.address === address);
+    return earlyKinds.includes(kind) && target?.fingerprint !== leaderFingerprint;
+  });
+}
+
+/** The first failure of a link is the cause. The end of the link only follows from it. */
+function failLink(
+  { link, failures }: JoinContext,
+  failure: Omit<JoinFailure, 'address'>,
+): Partial<JoinContext> {
+  if (link === null || failures.some(({ address }) => address === link.address)) return {};
+  return { failures: [...failures, { address: link.address, ...failure }] };
+}
+
+function dropped({ link }: JoinContext, reason: string): JoinDropped {
+  if (link === null) throw new Error('the join has no link');
+  return { type: 'join.dropped', linkId: link.linkId, reason };
+}
