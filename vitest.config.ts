@@ -6,11 +6,15 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { youngFlag } from './src/simulation/program/heap.ts';
+import { isLongRun } from './test/long-run.ts';
 
 const longTests = ['test/models/**/*.test.ts', 'test/simulation/**/*.test.ts'];
 const processTests = 'test/processes/**/*.test.ts';
 const browserTests = 'test/browser/**/*.test.ts';
 const measuredTests = 'test/browser/load.test.ts';
+/** The pictures of the manual repeat clicks that other tests judge. */
+const pictures =
+  isLongRun || process.env.GROVE_SCREENSHOTS === 'keep' ? [] : ['test/browser/screenshots.test.ts'];
 
 /** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */
 const [together, alone] = [0, 1];
@@ -74,7 +78,7 @@ export default defineConfig({
         test: {
           name: 'browser',
           include: [browserTests],
-          exclude: [measuredTests],
+          exclude: [measuredTests, ...pictures],
           testTimeout: 120_000,
           hookTimeout: 120_000,
           sequence: { groupOrder: together },

@@ -59,10 +59,10 @@ const steps = [
     env: { LEAK_ROUNDS: '1000' },
   },
   {
-    title: 'trees of simulated groves',
+    title: 'variations of trees, simulated groves and models, and the pictures of the manual',
     script: vitest,
-    options: ['run', 'test/simulation/tree'],
-    env: { TREE_SEEDS: '20' },
+    options: ['run', 'test/simulation', 'test/models', 'test/browser/screenshots'],
+    env: { LONG_RUN: '1', TREE_SEEDS: '20' },
   },
   {
     title: 'scenarios of simulated groves',

@@ -9,13 +9,14 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { summarise } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const require = createRequire(import.meta.url);
 const stepMinutesMax = 22;
+const slowestMax = 15;
 const started = process.hrtime.bigint();
 
 process.exitCode = main(process.argv.includes('--fast'));
@@ -60,10 +61,23 @@ function runTests(fastOnly) {
       ...options,
       ...(fastOnly ? ['--project=fast'] : []),
     ]);
-    return summarise(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null, broken === 0);
+    const results = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null;
+    if (results !== null) printSlowest(results.testResults);
+    return summarise(results, broken === 0);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/**
+ * Where to look when the run no longer fits into its ten minutes.
+ * @param {readonly { name: string, startTime: number, endTime: number }[]} files
+ */
+function printSlowest(files) {
+  const times = files.map(({ name, startTime, endTime }) => ({ name, ms: endTime - startTime }));
+  console.log('\n── the slowest files');
+  for (const { name, ms } of times.sort((left, right) => right.ms - left.ms).slice(0, slowestMax))
+    console.log(`${String(Math.round(ms / 1_000)).padStart(4)} s  ${relative(root, name)}`);
 }
 
 /**

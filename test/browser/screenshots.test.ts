@@ -1,6 +1,6 @@
 /**
  * Pictures of every view, light, dark and on a phone, of a grove of real nodes. `npm run screenshots` puts them into
- * docs/images; a test run takes the pictures on a phone only and deletes them: they need the clicks of the other pictures too.
+ * docs/images; `npm run test:long` takes the pictures on a phone only and deletes them: they need the clicks of the other pictures too.
  */
 import { mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -5,12 +5,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
+import { isLongRun } from '../long-run.ts';
 import { type Exploration, explore, Fault, replay, Walker } from './explore.ts';
 import { partsOf } from './marks.ts';
 import type { Model } from './model.ts';
 
 /** Walks by chance; more of them for a long run: `MODEL_WALKS=100000 npx vitest run test/models`. */
-const walks = Number(process.env.MODEL_WALKS ?? '') || 60;
+const walks = Number(process.env.MODEL_WALKS ?? '') || 20;
 const seed = Number(process.env.MODEL_SEED ?? '') || 20_260_507;
 const walkStepsMax = 80;
 const walkTimeoutMs = 30_000 + walks * 500;
@@ -87,7 +88,7 @@ function faultOf(take: () => unknown): Error | null {
 }
 
 /** Number of replayed paths. Replaying them takes as long as exploring. */
-const replaysMax = 60;
+const replaysMax = isLongRun ? 60 : 10;
 
 function walk<Machine extends AnyStateMachine, Memory>(
   model: Model<Machine, Memory>,

@@ -9,7 +9,7 @@ import { createApp, Notes, request, settled, show } from './apps-support.ts';
 import { chance, type Killable } from './kill-support.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
-const rounds = Number(process.env.APPS_KILL_ROUNDS ?? '') || 6;
+const rounds = Number(process.env.APPS_KILL_ROUNDS ?? '') || 3;
 const timeoutMs = 60_000 + rounds * 15_000;
 const turnsMax = 60;
 

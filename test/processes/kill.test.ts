@@ -10,7 +10,7 @@ import type { OperatorClient } from '../../src/operator/index.ts';
 import { chance, type Killable } from './kill-support.ts';
 import { createPlace, type Place, type Watch } from './support.ts';
 
-const rounds = Number(process.env.KILL_ROUNDS ?? '') || 6;
+const rounds = Number(process.env.KILL_ROUNDS ?? '') || 3;
 const timeoutMs = 60_000 + rounds * 10_000;
 const acknowledgedMax = 25;
 const turnsMax = 40;

@@ -9,6 +9,7 @@ import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { spreadTimes } from '../../src/simulation/world/spread.ts';
 import type { World } from '../../src/simulation/world/world.ts';
+import { variations } from '../long-run.ts';
 
 function played(name: string, options: { seed?: number; ports?: (ports: GrovePorts) => GrovePorts }): Played {
   const scenario = scenarioNamed(name);
@@ -35,7 +36,7 @@ function found({ violations }: Played): readonly string[] {
 
 describe('an app of a simulated node', () => {
   // g[verify actuation.deferral]
-  it.each([1, 2, 3])(
+  it.each(variations(1, 2, 3))(
     'whose command is slow runs it for the first and the last of five publishes (seed %i)',
     (seed) => {
       const run = played('apps-slow-command', { seed });

@@ -4,6 +4,7 @@ import { boundParamsFollow } from '../../src/simulation/checks/bound-params-foll
 import type { CrashPoint } from '../../src/simulation/world/simulated-disk.ts';
 import { World } from '../../src/simulation/world/world.ts';
 import { appOf } from '../actors/apps/app-fixture.ts';
+import { variations } from '../long-run.ts';
 
 const points: readonly CrashPoint[] = ['verifying', 'before-commit', 'after-commit', 'sending'];
 
@@ -24,7 +25,7 @@ function worldWithApps(seed: number): World {
 
 describe('a bound param in a simulated world', () => {
   // g[verify actuation.same-transaction] g[verify actuation.restart]
-  it.each([1, 2, 3])('follows or is known to wait, whoever dies whenever (seed %i)', (seed) => {
+  it.each(variations(1, 2, 3))('follows or is known to wait, whoever dies whenever (seed %i)', (seed) => {
     const world = worldWithApps(seed);
     const { random } = world;
     for (const node of world.nodes)

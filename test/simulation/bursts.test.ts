@@ -1,6 +1,7 @@
 /** Payloads and reports while publishes follow each other closely. */
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
+import { isLongRun, variations } from '../long-run.ts';
 
 const burst: Plan = Array.from({ length: 40 }, (_, count) => ({
   at: 3_000 + count * 300,
@@ -18,7 +19,7 @@ function burstWithSilentLink(at: number): Plan {
 }
 
 // g[verify report.burst]
-it.each([4, 40])(
+it.each([4, isLongRun ? 40 : 16])(
   '%i nodes report a burst of publishes in few lines, each version within five seconds and the last one soon',
   (nodes) => {
     const { world, violations, traffic } = play({ seed: 1, nodes, warmUp: 1, plan: burst });
@@ -34,7 +35,7 @@ it.each([4, 40])(
 );
 
 // g[verify report.burst]
-it.each([5_000, 6_200, 6_600, 7_800])(
+it.each(variations(6_200, 5_000, 6_600, 7_800))(
   'reports of a burst reach the leader within five seconds when a link of the leader goes silent at %i ms',
   (at) => {
     const { world } = play({ seed: 1, nodes: 16, warmUp: 1, plan: burstWithSilentLink(at) });

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Played } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed, scenarios } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { variations } from '../long-run.ts';
 
 /** Smaller groves than the defaults keep the whole library below a minute. */
 const sizes: { readonly [name: string]: number } = {
@@ -26,7 +27,7 @@ describe('a grove comes through', () => {
     expect(played(name, 1).violations).toEqual([]);
   });
 
-  it.each([2, 3, 4])('everything at once, with the seed %i', (seed) => {
+  it.each(variations(2, 3, 4))('everything at once, with the seed %i', (seed) => {
     expect(played('everything', seed).violations).toEqual([]);
   });
 
@@ -37,7 +38,7 @@ describe('a grove comes through', () => {
 });
 
 describe('a scenario', () => {
-  it.each(['everything', 'partition-flapping', 'crash-apps-at-every-step'])(
+  it.each(variations('everything', 'partition-flapping', 'crash-apps-at-every-step'))(
     'is the same run for the same seed (%s)',
     (name) => {
       const [one, again, other] = [played(name, 7, 5), played(name, 7, 5), played(name, 8, 5)];

@@ -5,12 +5,13 @@ import { play } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
 import { SignatureVerdicts, simulatedSigner } from '../../src/simulation/world/keys.ts';
+import { isLongRun, variations } from '../long-run.ts';
 
-it.each([1, 2])(
+it.each(variations(1, 2))(
   'a run with all kinds of faults has the same trace and rows with batched writes (seed %i)',
   (seed) => {
     const scenario = scenarioNamed('everything') ?? expect.fail('the scenario is missing');
-    const { nodes } = scenario;
+    const nodes = isLongRun ? scenario.nodes : 5;
     const [batched, plain] = [true, false].map((batchesWrites) => {
       const { world, hash } = play({ ...scriptOf(scenario, seed, nodes), seed, nodes, batchesWrites });
       const rows = world.nodes.map(({ store }) => [

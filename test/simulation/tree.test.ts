@@ -5,6 +5,7 @@
 import { expect, it } from 'vitest';
 import { noFaults, play, standardPlan } from '../../src/simulation/plan/index.ts';
 import { resultOf } from '../../src/simulation/report/result.ts';
+import { variations } from '../long-run.ts';
 
 const nodes = 60;
 const latencyMs = 40;
@@ -23,14 +24,17 @@ it.each(seeds)('a tree whose links keep breaking does not grow deeper with each 
 });
 
 // g[verify gossip.burst]
-it.each([3, 5])('members behind a crashed node get each payload of a burst in time (seed %i)', (seed) => {
-  const plan = standardPlan({ ...noFaults, seed, nodes: 100, publishes: 20, crashes: 5 });
-  const played = play({ seed, nodes: 100, warmUp: 1, conditions: { latencyMs }, plan });
-  const { summary, violations } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
-  played.world.close();
-  expect(violations).toEqual([]);
-  expect(summary.all_latencies_max).toBeLessThanOrEqual(summary.latencies_allowed);
-});
+it.each(variations(3, 5))(
+  'members behind a crashed node get each payload of a burst in time (seed %i)',
+  (seed) => {
+    const plan = standardPlan({ ...noFaults, seed, nodes: 100, publishes: 20, crashes: 5 });
+    const played = play({ seed, nodes: 100, warmUp: 1, conditions: { latencyMs }, plan });
+    const { summary, violations } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
+    played.world.close();
+    expect(violations).toEqual([]);
+    expect(summary.all_latencies_max).toBeLessThanOrEqual(summary.latencies_allowed);
+  },
+);
 
 // g[verify gossip.pull]
 it.each(seeds)('a long payload is asked of nobody while the tree is about to bring it (seed %i)', (seed) => {
