@@ -34,11 +34,14 @@ export async function measureComparisons({ apps, mappings }) {
       writeFileSync(target, names.map((name) => `${name}\n`).join(''));
     }
     const runner = source.createHookRunner({ clock, environment: {}, node: 'bench' });
-    const actions = source.createAppActions({ runner, kept: new source.KeptFiles(directory, clock.now) });
-    const ports = { store, actions, clock, secrets: source.openSecretBox(directory) };
+    const local = { runner, kept: new source.KeptFiles(directory, clock.now) };
+    const warn = (message) => console.error(message);
+    const changes = source.openAppChanges({ ...local, directory, warn });
+    const actions = source.createAppActions(local);
+    const ports = { store, actions, changes, clock, secrets: source.openSecretBox(directory) };
     const look = async () => {
       store.apps.forgetFilesSeen();
-      const watch = new FileWatch({ ports, log: { warn: (message) => console.error(message) } });
+      const watch = new FileWatch({ ports, log: { warn } });
       const before = process.cpuUsage();
       watch.begin(() => {});
       while (store.apps.apps().some(({ filesState }) => filesState !== 'same')) await sleep(20);
@@ -46,7 +49,9 @@ export async function measureComparisons({ apps, mappings }) {
       watch.end();
       return (user + system) / 1_000;
     };
-    return { first: await look(), next: await look() };
+    const costs = { first: await look(), next: await look() };
+    await new Promise((resolve) => changes.close(resolve));
+    return costs;
   } finally {
     store.close();
     rmSync(directory, { recursive: true, force: true });
