@@ -16,8 +16,8 @@ export interface ArchivedFile {
 }
 
 /** Files of a backup together, before compression. A database of a node is bounded far below. */
-export const contentBytesMax = 1_073_741_824;
-/** Upper bound of what gzip adds to incompressible bytes. */
+export const contentBytesMax = 512 * 1_048_576;
+/** With an upper bound of what tar and gzip add to incompressible bytes. */
 export const archiveBytesMax = contentBytesMax + 1_048_576;
 
 const magic = 'grove-backup ';
@@ -25,7 +25,7 @@ const format = 1;
 const plain = 'plain';
 const cipherName = 'aes-256-gcm';
 const encrypted = `scrypt-${cipherName}`;
-const firstLineBytesMax = 64;
+export const firstLineBytesMax = 64;
 const hashBytes = 32;
 const saltBytes = 16;
 const nonceBytes = 12;
@@ -125,7 +125,7 @@ async function tarOf(files: readonly ArchivedFile[]): Promise<Uint8Array> {
 
 async function filesIn(content: Uint8Array): Promise<readonly ArchivedFile[]> {
   const archive = extract();
-  archive.end(gunzipSync(content, { maxOutputLength: contentBytesMax }));
+  archive.end(gunzipSync(content, { maxOutputLength: archiveBytesMax }));
   const files: ArchivedFile[] = [];
   for await (const entry of archive) {
     const chunks: Uint8Array[] = [];

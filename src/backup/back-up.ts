@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileReason, readBytesUpTo, replaceFileDurably, writeReason } from '../files/index.ts';
 import { copyDatabase, StoreError } from '../store/index.ts';
 import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
-import { type ArchivedFile, contentBytesMax, isBackup, packBackup } from './archive.ts';
+import { type ArchivedFile, contentBytesMax, firstLineBytesMax, isBackup, packBackup } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { describeNode } from './description.ts';
 import { databaseFileName, smallFiles } from './node-files.ts';
@@ -35,7 +35,7 @@ export async function backUp({ directory, file, passphrase, now }: BackUpOptions
   // After the database: a key made meanwhile is in the backup, and no secret is without its key.
   const others = smallFiles.flatMap(({ name, bytesMax }) => readNodeFile(directory, name, bytesMax));
   const files = [{ name: databaseFileName, mode: 0o600, bytes: database }, ...others];
-  if (files.reduce((sum, { bytes }) => sum + bytes.length, 0) > contentBytesMax / 2) {
+  if (files.reduce((sum, { bytes }) => sum + bytes.length, 0) > contentBytesMax) {
     const message = `the data of this node is too large for one file: stop the node and copy ${directory}`;
     throw new BackupError('not_written', message);
   }
@@ -57,7 +57,7 @@ function refuseOtherFile(file: string): void {
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats === undefined) return;
     if (stats.isFile()) {
-      if (stats.size === 0 || isBackup(readBytesUpTo(file, 64))) return;
+      if (stats.size === 0 || isBackup(readBytesUpTo(file, firstLineBytesMax))) return;
       what = 'another file';
     }
   } catch (cause) {

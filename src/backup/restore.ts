@@ -15,10 +15,11 @@ import { createFileDurably, fileReason, readBytesUpTo, syncDirectory } from '../
 import type { Membership } from '../ports/store.ts';
 import { lockDirectory, readDatabaseCopy, StoreError } from '../store/index.ts';
 import { keyFileName } from '../transport/index.ts';
-import { type ArchivedFile, archiveBytesMax, unpackBackup } from './archive.ts';
+import { type ArchivedFile, archiveBytesMax, firstLineBytesMax, isBackup, unpackBackup } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { descriptionName, type NodeDescription, readDescription } from './description.ts';
 import { databaseFileName, filesOfNode, smallFiles } from './node-files.ts';
+import { type Revival, revive } from './revival.ts';
 import { type Owner, userNamed } from './users.ts';
 
 export interface RestoreOptions {
@@ -27,9 +28,11 @@ export interface RestoreOptions {
   readonly passphrase: string | null;
   /** Moves the files of a node that is in the directory aside. Without it, a directory that contains a node is refused. */
   readonly replace: boolean;
+  /** When the tokens of the backup count as withdrawn. Default: when the backup was made. */
+  readonly now?: Date;
 }
 
-export interface Restored {
+export interface Restored extends Revival {
   readonly node: NodeDescription;
   readonly membership: Membership | null;
   readonly files: readonly string[];
@@ -39,11 +42,13 @@ export interface Restored {
 
 // i[impl restore.checked] i[impl restore.no-overwrite]
 /** Throws `BackupError`. All checks run before the first write. */
-export async function restore({ file, directory, passphrase, replace }: RestoreOptions): Promise<Restored> {
+export async function restore(options: RestoreOptions): Promise<Restored> {
+  const { file, directory, passphrase, replace } = options;
   const content = await unpackBackup(readBackup(file), passphrase);
   const node = readDescription(content);
-  const files = content.filter(({ name }) => name !== descriptionName).map(asNodeFile);
-  const membership = membershipIn(files);
+  const saved = content.filter(({ name }) => name !== descriptionName).map(asNodeFile);
+  const membership = membershipIn(saved);
+  const { files, ...revival } = rethrown(() => revive(saved, options.now ?? new Date(node.made_at)));
   if (!replace) refuseNode(directory);
   const home = rethrown(() => homeIn(directory, node));
   const lock = rethrown(() => lockDirectory(directory));
@@ -51,20 +56,29 @@ export async function restore({ file, directory, passphrase, replace }: RestoreO
     // Checked again under the lock: a node may have started and stopped since the first check.
     if (!replace) refuseNode(directory);
     const replaced = rethrown(() => place(files, home));
-    return { node, membership, files: files.map(({ name }) => name), replaced };
+    return { node, membership, files: files.map(({ name }) => name), replaced, ...revival };
   } finally {
     lock.release();
   }
 }
 
+/** The size and the first line are judged before the rest is read: the file may be a disk image that was named by mistake. */
 function readBackup(file: string): Uint8Array {
+  let size: number;
   try {
-    const { size } = statSync(file);
-    if (size <= archiveBytesMax) return readBytesUpTo(file, size);
+    ({ size } = statSync(file));
+    if (size <= archiveBytesMax) {
+      const start = readBytesUpTo(file, Math.min(size, firstLineBytesMax));
+      return isBackup(start) ? readBytesUpTo(file, size) : start;
+    }
   } catch (cause) {
     throw new BackupError('not_a_backup', `${file} cannot be read: ${fileReason(cause)}`, { cause });
   }
-  throw new BackupError('not_a_backup', `${file} is too large to be a backup`);
+  const limit = `${archiveBytesMax} bytes (${archiveBytesMax / 1_048_576} MiB)`;
+  throw new BackupError(
+    'not_a_backup',
+    `${file} is too large to be a backup: it has ${size} bytes, and the limit is ${limit}. Name the file that \`seedling-ctl backup\` wrote`,
+  );
 }
 
 /** Only known names are written, with no more rights than they need. */

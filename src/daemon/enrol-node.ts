@@ -1,23 +1,31 @@
 /** Makes a node that is in no grove a member, with the enrolment token of its `join` setting. */
 import { hostname } from 'node:os';
 import { readTextFile } from '../files/index.ts';
-import { askToEnrol, type NodeControl, type Problem } from '../operator/index.ts';
-import type { Clock, GroveStore, Random } from '../ports/index.ts';
+import {
+  askToEnrol,
+  type EnrolmentFailure,
+  machineIdBytes,
+  type NodeControl,
+  type Problem,
+} from '../operator/index.ts';
+import type { Clock, Random } from '../ports/index.ts';
 import { decodeEnrolmentToken, type EnrolmentToken, shortFingerprint } from '../protocol/index.ts';
 import type { RequestActor, Verdict } from '../protocol/types.ts';
+import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import type { NodeLog } from './log.ts';
 
 const tokenFileBytesMax = 65_536;
 const retryMsMin = 1_000;
 const retryMsMax = 60_000;
+const shutRetryMs = 3_600_000;
 
 export interface EnrolNodeOptions {
   /** A token, or the full path of a file that holds one. */
   readonly join: string;
   readonly endpoint: Endpoint;
   readonly control: NodeControl;
-  readonly store: Pick<GroveStore, 'membership' | 'floor'>;
+  readonly store: Pick<NodeStore, 'membership' | 'floor' | 'enrolments'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: NodeLog;
@@ -40,6 +48,7 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
   let isOver = false;
 
   async function run(token: EnrolmentToken, retryMs: number): Promise<void> {
+    if (store.membership() !== null) return;
     const outcome = await joinWith(token, options);
     // An operator may have made it a member meanwhile.
     if (isOver || store.membership() !== null) {
@@ -50,7 +59,7 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
     const { kind, message } = outcome.reason;
     if (kind === 'refused') return refuse(message);
     problem = message;
-    const delayMs = Math.round(retryMs * (0.5 + random.uint32() / 2 ** 32));
+    const delayMs = kind === 'shut' ? shutRetryMs : Math.round(retryMs * (0.5 + random.uint32() / 2 ** 32));
     log.warn({ detail: message, retryMs: delayMs }, 'the node could not join with its token yet');
     timer = clock.setTimeout(() => start(token, Math.min(retryMs * 2, retryMsMax)), delayMs);
   }
@@ -73,7 +82,11 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
     else start(token.value, retryMsMin);
   }
   return {
-    problems: () => (problem === null ? [] : [{ code: 'not-enrolled', message: advise(problem) }]),
+    // An operator may have made it a member while it waits to ask again.
+    problems: () =>
+      problem === null || store.membership() !== null
+        ? []
+        : [{ code: 'not-enrolled', message: advise(problem) }],
     close: () => {
       isOver = true;
       clock.clearTimeout(timer);
@@ -102,9 +115,12 @@ function readToken(join: string): Verdict<EnrolmentToken, string> {
 
 async function joinWith(
   token: EnrolmentToken,
-  { endpoint, control, log }: EnrolNodeOptions,
-): Promise<Verdict<null, { readonly kind: 'refused' | 'later'; readonly message: string }>> {
-  const enrolled = await askToEnrol({ endpoint, token, host: hostname() });
+  { endpoint, control, store, random, log }: EnrolNodeOptions,
+): Promise<Verdict<null, EnrolmentFailure>> {
+  // g[impl enrolment.copy]
+  const machineId = () =>
+    store.enrolments.ownMachine(Buffer.from(random.bytes(machineIdBytes)).toString('hex'));
+  const enrolled = await askToEnrol({ endpoint, token, host: hostname(), machineId });
   if (!enrolled.ok) return enrolled;
   const { label, invite } = enrolled.value;
   const actor: RequestActor = { kind: 'node', id: endpoint.fingerprint, display: 'join' };

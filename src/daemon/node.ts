@@ -44,8 +44,9 @@ import { type InspectorInstruments, type InspectorSettings, loadInspector } from
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
+import { keysProblems } from './problems/operator-keys.ts';
 import { shareKeys } from './share-keys.ts';
-import { afterAnswers, systemClock, systemHost, systemRandom } from './system-ports.ts';
+import { afterAnswers, systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
 export const listenDefault = '127.0.0.1:7891';
 
@@ -253,6 +254,7 @@ function assemble(
     enrolments: store.enrolments,
     wasRevoked: (fingerprint) => store.formerMembers().some((former) => former.fingerprint === fingerprint),
     now: () => systemClock.now(),
+    elapsedMs: uptimeMs,
     debug: (seconds) =>
       debugState({ system, endpoint, configuration: describeOptions(options), hub }, seconds),
     reload: () =>
@@ -359,16 +361,6 @@ function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKe
     report: (problem) => log.warn({ problem }, 'authorized_keys'),
   });
 }
-
-/** Whoever is locked out by a mistake in the file cannot read the node's log either. */
-function keysProblems(keys: AuthorisedKeys): readonly Problem[] {
-  return keys
-    .problems()
-    .slice(0, keysProblemsMax)
-    .map((message) => ({ code: 'keys-file', message }));
-}
-
-const keysProblemsMax = 10;
 
 // i[impl daemon.repaired]
 /** Until the next start, because only the operator can look at the disk. */

@@ -1,6 +1,6 @@
 /** The daemon's side of the ports: the system's clock, generator, network interfaces and event loop. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { networkInterfaces } from 'node:os';
+import { networkInterfaces, uptime } from 'node:os';
 import type { Clock, Host, Random } from '../ports/index.ts';
 import { coalescingTimers } from './coalescing-timers.ts';
 
@@ -12,6 +12,11 @@ const exactClock: Clock = {
 };
 
 export const systemClock: Clock = { ...exactClock, ...coalescingTimers(exactClock) };
+
+/** Unlike `monotonicMs`, this clock goes on while the machine sleeps. */
+export function uptimeMs(): number {
+  return uptime() * 1_000;
+}
 
 export const systemRandom: Random = {
   uint32: () => randomBytes(4).readUInt32LE(0),

@@ -13,3 +13,4 @@ export {
   serveTrace,
   type TraceOptions,
 } from './server.ts';
+export { tokenFileName } from './token.ts';

@@ -1,6 +1,7 @@
 /** One whole message over one half of a stream: how a request or an answer is read to its end, and written. */
 import { closeCodes } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
+import { ByteQueue } from '../transport/index.ts';
 import type { Stream } from '../transport/types.ts';
 import { writeChunkBytesMax } from './limits.ts';
 import type { Timers } from './timers.ts';
@@ -36,8 +37,7 @@ class StreamBody implements Body {
   readonly #stream: Stream;
   readonly #options: BodyOptions;
   readonly #deadline: unknown;
-  #chunks: Uint8Array[] = [];
-  #size = 0;
+  readonly #arrived = new ByteQueue();
   /** Set until what is to be received is settled. */
   #settle: ((verdict: Verdict<Uint8Array, BodyFailure>) => void) | null = null;
   #broken = false;
@@ -91,15 +91,15 @@ class StreamBody implements Body {
 
   #take(bytes: Uint8Array): void {
     if (this.#settle === null) return;
-    this.#size += bytes.length;
-    this.#chunks.push(bytes);
-    if (this.#size > this.#options.bytesMax) this.#finish({ ok: false, reason: 'too_large' });
+    if (this.#arrived.length + bytes.length > this.#options.bytesMax)
+      this.#finish({ ok: false, reason: 'too_large' });
+    else this.#arrived.push(bytes);
   }
 
   #end(): void {
     this.#peerEnded = true;
     this.#options.timers.clearTimeout(this.#lingering);
-    this.#finish({ ok: true, value: Buffer.concat(this.#chunks) });
+    this.#finish({ ok: true, value: Buffer.from(this.#arrived.take()) });
   }
 
   #breakOff(): void {
@@ -114,6 +114,6 @@ class StreamBody implements Body {
     this.#options.timers.clearTimeout(this.#deadline);
     this.#settle?.(verdict);
     this.#settle = null;
-    this.#chunks = [];
+    this.#arrived.take();
   }
 }

@@ -87,6 +87,7 @@ export type ProblemCode =
   | 'param-unfit'
   | 'upgrade-needed'
   | 'keys-file'
+  | 'keys-unconfirmed'
   | 'no-links'
   | 'no-ipv4'
   | 'peer-behind'

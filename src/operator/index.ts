@@ -20,6 +20,7 @@ export {
   defaultDataDirectory,
   type Environment,
   inspectorUrlFileName,
+  localKeyFileName,
   readInspectorUrl,
   readNodeAddresses,
   readNodeFingerprint,
@@ -27,7 +28,10 @@ export {
 } from './data-directory.ts';
 export { type BundleAnswers, bundleEventsMax, bundleName, packBundle } from './debug-bundle.ts';
 export { type AskOptions, askToEnrol, type EnrolmentFailure } from './enrolment/client.ts';
+export type { DeskControl } from './enrolment/desk.ts';
+export { EnrolmentDesk } from './enrolment/desk.ts';
 export { expiresSecondsMax } from './enrolment/limits.ts';
+export { machineIdBytes } from './enrolment/server.ts';
 export { errorTable, isErrorCode, refuse } from './errors.ts';
 export {
   type AuthorisedKey,
@@ -37,7 +41,7 @@ export {
   type OperatorKeyStore,
   openAuthorisedKeys,
 } from './keys.ts';
-export type { KeyLine } from './keys-file.ts';
+export { type KeyLine, parseKeysFile } from './keys-file.ts';
 export { type KnownHosts, knownHostsFileName, openKnownHosts } from './known-hosts.ts';
 export { type OperatorLimits, operatorLimits } from './limits.ts';
 export { ensureLocalOperatorKey, loadUserKey, readLocalOperatorKey } from './local-key.ts';

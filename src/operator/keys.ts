@@ -19,6 +19,9 @@ export interface OperatorKeyStore {
   authorise(key: KeyLine): void;
   /** Returns false when the key was unknown. */
   revoke(fingerprint: string): boolean;
+  /** Fingerprints of the keys that a restore brought back. Absent in a store that is never restored. */
+  unconfirmed?(): readonly string[];
+  setUnconfirmed?(fingerprints: readonly string[]): void;
 }
 
 export interface AuthorisedKey extends KeyLine {
@@ -33,6 +36,10 @@ export interface AuthorisedKeys {
   authorise(key: KeyLine): Verdict<null, Refusal>;
   /** Removes the key from the database and from the file. */
   revoke(fingerprint: string): Verdict<KeyLine, Refusal>;
+  /** The authorised keys that came back with a restore, and that no operator has confirmed since. */
+  unconfirmed(): readonly AuthorisedKey[];
+  /** Confirms them. Idempotent. */
+  confirm(): void;
   /** Reads the file again, as after a change. */
   reload(): void;
   /** What in the file cannot be used, each a sentence with its line. */
@@ -70,11 +77,13 @@ class KeyRing implements AuthorisedKeys {
   #inFile: ReadonlyMap<string, KeyLine> = new Map();
   #problems: readonly string[] = [];
   #inDatabase: ReadonlyMap<string, KeyLine>;
+  #unconfirmed: readonly string[];
 
   constructor(options: AuthorisedKeysOptions) {
     this.#options = options;
     this.#path = join(options.dataDirectory, keysFileName);
     this.#inDatabase = byFingerprint(options.store.list());
+    this.#unconfirmed = options.store.unconfirmed?.() ?? [];
     this.#watcher = new KeysWatch({
       path: this.#path,
       timers: options.timers ?? systemTimers,
@@ -136,6 +145,15 @@ class KeyRing implements AuthorisedKeys {
     this.#options.store.revoke(fingerprint);
     this.#inDatabase = new Map([...this.#inDatabase].filter(([listed]) => listed !== fingerprint));
     return { ok: true, value: { fingerprint, label: present.label } };
+  }
+
+  unconfirmed(): readonly AuthorisedKey[] {
+    return this.#unconfirmed.flatMap((fingerprint) => this.find(fingerprint) ?? []);
+  }
+
+  confirm(): void {
+    this.#options.store.setUnconfirmed?.([]);
+    this.#unconfirmed = [];
   }
 
   reload(): void {

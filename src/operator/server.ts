@@ -39,6 +39,8 @@ export interface OperatorServerOptions {
   wasRevoked(fingerprint: string): boolean;
   /** Wall-clock time in milliseconds. */
   now(): number;
+  /** See `EnrolmentDeskOptions`. */
+  readonly elapsedMs?: () => number;
   /** See `MethodNode`. */
   debug(seconds: number): Promise<{ readonly [part: string]: Json }>;
   /** See `MethodNode`. */
@@ -100,8 +102,11 @@ function openEnrolment(options: OperatorServerOptions, timers: Timers): MethodNo
   const desk = new EnrolmentDesk({
     store,
     control,
+    publish: (change, actor, done) => void control.execute({ type: 'change', change }, actor).then(done),
     timers,
     now: () => options.now(),
+    elapsedMs: options.elapsedMs,
+    failed: (error) => options.reportFault('the ends of tokens', error),
     wasRevoked: (fingerprint) => options.wasRevoked(fingerprint),
     invite: () => buildInvite(options),
   });

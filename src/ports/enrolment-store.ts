@@ -10,6 +10,10 @@ export interface StoredToken {
   readonly createdAt: string;
   readonly expiresAt: string;
   readonly withdrawnAt: string | null;
+  /** Why the node withdrew the token by itself. Absent or null: an operator did, or nobody. */
+  readonly withdrawnBecause?: 'restored' | 'not-leading' | null;
+  /** The time that was left when the node last noted it; 0 once the token has expired. Absent or null: never noted. */
+  readonly leftMs?: number | null;
 }
 
 export interface StoredEnrolment {
@@ -21,7 +25,7 @@ export interface StoredEnrolment {
   readonly label: string | null;
 }
 
-/** Every write is durable when it returns. */
+/** Every write is durable when it returns. The store withdraws all tokens when the node stops leading. */
 export interface EnrolmentStore {
   /** Oldest first. */
   tokens(): readonly StoredToken[];
@@ -30,9 +34,20 @@ export interface EnrolmentStore {
   /** Beyond 256 tokens the oldest that expired or were withdrawn by `createdAt` go; throws a `RangeError` when all are valid. */
   addToken(token: Omit<StoredToken, 'withdrawnAt'>): void;
   withdraw(hash: string, at: string): void;
+  /** Withdraws every token of a database that came from a backup. Returns their number. */
+  withdrawRestored(at: string): number;
+  noteEnd(hash: string, end: { readonly expiresAt: string; readonly leftMs: number }): void;
   /** Counts a use, before the machine is published. A machine counts once. */
   reserve(hash: string, enrolment: Omit<StoredEnrolment, 'label'>): void;
   /** Gives back a use whose machine was not published. */
   release(hash: string, fingerprint: string): void;
   admit(hash: string, fingerprint: string, label: string): void;
+  /** The id of the machine that came first with this key; null when none showed an id. */
+  machineOf(groveId: string, fingerprint: string): string | null;
+  /** Keeps the first id of a key. Beyond 8,192 keys the oldest go. */
+  keepMachine(groveId: string, fingerprint: string, machineId: string): void;
+  /** The id that this machine enrols with: the stored one, or else `fresh`, which is then stored. */
+  ownMachine(fresh: string): string;
+  /** For a node that gets a new key: forgets its machine id, and which groves it has left. */
+  forgetIdentity(): void;
 }

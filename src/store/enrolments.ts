@@ -1,13 +1,17 @@
-/** `enrolment_tokens` and `enrolments`: tokens by the hash of their secret, and the machines that came with each. */
+/** `enrolment_tokens` and `enrolments`: tokens by the hash of their secret, and the machines that came with each, and the ids of machines. */
 import type { EnrolmentStore, StoredEnrolment, StoredToken } from '../ports/enrolment-store.ts';
 import type { Connection } from './database.ts';
 import { enrolmentTokensMax } from './limits.ts';
+
+/** Four times the members of a full grove. */
+const machinesMax = 8_192;
 
 // g[impl store.enrolments]
 export function enrolmentTables(connection: Connection): EnrolmentStore {
   const selectTokens = connection.prepare<StoredToken>(
     `SELECT secret_hash AS hash, grove_id AS groveId, label_prefix AS labelPrefix, uses_max AS usesMax,
-       created_at AS createdAt, expires_at AS expiresAt, withdrawn_at AS withdrawnAt
+       created_at AS createdAt, expires_at AS expiresAt, withdrawn_at AS withdrawnAt,
+       withdrawn_because AS withdrawnBecause, left_ms AS leftMs
      FROM enrolment_tokens ORDER BY created_at, rowid`,
   );
   const selectEnrolments = connection.prepare<StoredEnrolment>(
@@ -18,14 +22,20 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
   );
   const prune = connection.prepare(
     `DELETE FROM enrolment_tokens WHERE secret_hash IN (SELECT secret_hash FROM enrolment_tokens
-       WHERE withdrawn_at IS NOT NULL OR expires_at <= ? ORDER BY created_at, rowid LIMIT ?)`,
+       WHERE withdrawn_at IS NOT NULL OR left_ms = 0 OR expires_at <= ? ORDER BY created_at, rowid LIMIT ?)`,
   );
   const insert = connection.prepare(
-    `INSERT INTO enrolment_tokens (secret_hash, grove_id, label_prefix, uses_max, created_at, expires_at)
-     VALUES (?, ?, ?, ?, ?, ?)`,
+    `INSERT INTO enrolment_tokens (secret_hash, grove_id, label_prefix, uses_max, created_at, expires_at, left_ms)
+     VALUES (?, ?, ?, ?, ?, ?, ?)`,
   );
   const withdraw = connection.prepare(
     'UPDATE enrolment_tokens SET withdrawn_at = ? WHERE secret_hash = ? AND withdrawn_at IS NULL',
+  );
+  const withdrawRestored = connection.prepare(
+    "UPDATE enrolment_tokens SET withdrawn_at = ?, withdrawn_because = 'restored' WHERE withdrawn_at IS NULL",
+  );
+  const noteEnd = connection.prepare(
+    'UPDATE enrolment_tokens SET expires_at = ?, left_ms = ? WHERE secret_hash = ?',
   );
   const reserve = connection.prepare(
     `INSERT INTO enrolments (secret_hash, fingerprint, host, at) VALUES (?, ?, ?, ?)
@@ -41,9 +51,9 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
   return {
     tokens: () => selectTokens.all(),
     enrolments: (hash) => selectEnrolments.all(hash),
-    addToken: ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt }) => {
+    addToken: ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs = null }) => {
       connection.write(() => {
-        insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt);
+        insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs);
         const excess = (count.get()?.tokens ?? 0) - enrolmentTokensMax;
         if (excess > 0 && prune.run(createdAt, excess) < excess) {
           throw new RangeError(
@@ -55,6 +65,10 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
     withdraw: (hash, at) => {
       withdraw.run(at, hash);
     },
+    withdrawRestored: (at) => withdrawRestored.run(at),
+    noteEnd: (hash, { expiresAt, leftMs }) => {
+      noteEnd.run(expiresAt, leftMs, hash);
+    },
     reserve: (hash, { fingerprint, host, at }) => {
       reserve.run(hash, fingerprint, host, at);
     },
@@ -63,6 +77,38 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
     },
     admit: (hash, fingerprint, label) => {
       admit.run(label, hash, fingerprint);
+    },
+    ...machineTables(connection),
+  };
+}
+
+function machineTables(
+  connection: Connection,
+): Pick<EnrolmentStore, 'machineOf' | 'keepMachine' | 'ownMachine' | 'forgetIdentity'> {
+  const select = connection.prepare<{ readonly id: string }>(
+    'SELECT machine_id AS id FROM enrolled_machines WHERE grove_id = ? AND fingerprint = ?',
+  );
+  const insert = connection.prepare('INSERT INTO enrolled_machines VALUES (?, ?, ?) ON CONFLICT DO NOTHING');
+  const prune = connection.prepare(
+    'DELETE FROM enrolled_machines WHERE rowid <= (SELECT max(rowid) FROM enrolled_machines) - ?',
+  );
+  const selectOwn = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
+  const insertOwn = connection.prepare('INSERT INTO own_machine VALUES (1, ?)');
+  return {
+    machineOf: (groveId, fingerprint) => select.get(groveId, fingerprint)?.id ?? null,
+    keepMachine: (groveId, fingerprint, machineId) => {
+      connection.write(() => {
+        insert.run(groveId, fingerprint, machineId);
+        prune.run(machinesMax);
+      });
+    },
+    ownMachine: (fresh) => {
+      const stored = selectOwn.get()?.id;
+      if (stored === undefined) insertOwn.run(fresh);
+      return stored ?? fresh;
+    },
+    forgetIdentity: () => {
+      connection.write(() => connection.execute('DELETE FROM own_machine; DELETE FROM grove_floors'));
     },
   };
 }

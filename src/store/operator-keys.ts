@@ -19,6 +19,10 @@ export interface OperatorKeyStore {
   authorise(key: { readonly fingerprint: string; readonly label: string; readonly addedAt?: string }): void;
   /** Durable when it returns; false when the key was not authorised. */
   revoke(fingerprint: string): boolean;
+  /** Fingerprints of the keys that a restore brought back, also those of `authorized_keys`. */
+  unconfirmed(): readonly string[];
+  /** Replaces that list. Durable when it returns. */
+  setUnconfirmed(fingerprints: readonly string[]): void;
 }
 
 // g[impl store.operator-keys]
@@ -32,6 +36,11 @@ export function operatorKeysTable(connection: Connection): OperatorKeyStore {
      ON CONFLICT (fingerprint) DO UPDATE SET label = excluded.label`,
   );
   const remove = connection.prepare('DELETE FROM operator_keys WHERE fingerprint = ?');
+  const selectUnconfirmed = connection.prepare<Pick<OperatorKey, 'fingerprint'>>(
+    'SELECT fingerprint FROM unconfirmed_keys',
+  );
+  const clearUnconfirmed = connection.prepare('DELETE FROM unconfirmed_keys');
+  const addUnconfirmed = connection.prepare('INSERT OR IGNORE INTO unconfirmed_keys VALUES (?)');
 
   return {
     list: () => select.all(),
@@ -47,5 +56,12 @@ export function operatorKeysTable(connection: Connection): OperatorKeyStore {
       });
     },
     revoke: (fingerprint) => remove.run(fingerprint) > 0,
+    unconfirmed: () => selectUnconfirmed.all().map(({ fingerprint }) => fingerprint),
+    setUnconfirmed: (fingerprints) => {
+      connection.write(() => {
+        clearUnconfirmed.run();
+        for (const fingerprint of fingerprints) addUnconfirmed.run(fingerprint);
+      });
+    },
   };
 }

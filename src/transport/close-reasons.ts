@@ -11,12 +11,14 @@ const tlsAlertEnd = 0x1ff;
 /** The transport's own refusal of a connection (RFC 9000, section 20.1). */
 const connectionRefused = 0x2;
 
+export const protocolNotOffered = 'the peer does not offer this protocol';
+
 const tlsAlerts: { readonly [alert: number]: string } = {
   40: 'no common signature algorithm: only Ed25519 keys are accepted',
   42: 'the certificate is malformed',
   43: 'the certificate is of an unsupported kind: only Ed25519 keys are accepted',
   116: 'no certificate was presented: both sides must show one with an Ed25519 key',
-  120: 'the peer does not offer this protocol',
+  120: protocolNotOffered,
 };
 
 const transportErrors: { readonly [code: number]: string } = {

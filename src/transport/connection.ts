@@ -61,6 +61,8 @@ export class CarriedConnection implements Connection {
   #deadline: number;
   #heardAt: number;
   #askedForLife = false;
+  #wearBytes = 0;
+  #worn: { readonly bytesMax: number; readonly handler: () => void } | null = null;
   /** Set where no handler may be called: the next round ends it. */
   #attending = false;
   #givenUp: LinkClosed | null = null;
@@ -80,7 +82,8 @@ export class CarriedConnection implements Connection {
     this.#heardAt = timers.monotonicMs();
     this.#deadline = this.#heardAt + options.handshakeTimeoutMs;
     wire.start({
-      heard: () => {
+      heard: (wearBytes = 0) => {
+        this.#wearBytes += wearBytes;
         this.#heardAt = timers.monotonicMs();
         this.#askedForLife = false;
       },
@@ -131,6 +134,10 @@ export class CarriedConnection implements Connection {
     const over = this.#phase === 'lingering' || this.#phase === 'gone';
     if (over && end !== null) queueMicrotask(() => handler(end));
     else this.#closedHandler = handler;
+  }
+
+  onWorn(bytesMax: number, handler: () => void): void {
+    this.#worn = { bytesMax, handler };
   }
 
   // t[impl close.flush]
@@ -240,6 +247,7 @@ export class CarriedConnection implements Connection {
     if (this.#phase === 'handshaking') this.#lookAtHandshake(wire);
     if (this.#wire === null) return;
     if (this.#phase === 'open' || this.#phase === 'flushing') this.#streams?.attend(wire);
+    this.#lookAtWear();
     if (this.#wire === null) return;
     wire.tidy();
     this.#pump(wire);
@@ -270,6 +278,13 @@ export class CarriedConnection implements Connection {
     }
     this.#key = peer.key.value;
     this.#options.established(this, peer.alpn, this.#key.fingerprint);
+  }
+
+  #lookAtWear(): void {
+    const worn = this.#worn;
+    if (worn === null || this.#wearBytes < worn.bytesMax) return;
+    this.#worn = null;
+    worn.handler();
   }
 
   #sayLastWords(wire: Wire): void {

@@ -67,7 +67,7 @@ export class Gate {
   ): void {
     const { protocols } = this.#core;
     this.#handshakeOver(connection, place);
-    const judged = protocols.judge(alpn, fingerprint);
+    const judged = protocols.judge(alpn, fingerprint, connection.address);
     if ('refusal' in judged) {
       this.#core.refuse(judged.refusal.counter);
       connection.closeNow(judged.refusal.code, judged.refusal.reason);

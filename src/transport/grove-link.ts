@@ -19,6 +19,9 @@ export interface LinkSettings {
 
 /** The accepting side waits this much longer, so that normally the dialler renews, which then dials. */
 const inboundRenewalFactor = 1.125;
+/** Datagrams that bring no line end a link too. They count for more than their lines, so the bound is wider, and has a minimum. */
+const wearFactor = 2;
+const wearBytesMin = 65_536;
 const renewReason = 'renew';
 const newline = Uint8Array.of(0x0a);
 
@@ -61,6 +64,9 @@ export class GroveLink implements Link {
       () => this.close(closeCodes.ok, renewReason),
       renewal.ageMsMax * factor,
     );
+    // t[impl link.renewal]
+    const wearBytesMax = Math.max(wearBytesMin, this.#bytesMax * wearFactor);
+    connection.onWorn(wearBytesMax, () => this.close(closeCodes.ok, renewReason));
     connection.onClosed((end) => this.#ended(end));
   }
 

@@ -48,7 +48,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     closeGraceMs: options.closeGraceMs ?? closeGraceMsDefault,
     renewal: options.renewal ?? linkRenewalDefault,
   });
-  let judge: (fingerprint: string) => TrustVerdict = () => ({
+  let judge: (fingerprint: string, address?: string) => TrustVerdict = () => ({
     code: closeCodes.unauthorised,
     reason: 'not a member',
   });
@@ -56,7 +56,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
 
   const registration = endpoint.register({
     alpn: groveAlpn,
-    trust: (fingerprint) => judge(fingerprint),
+    trust: (fingerprint, address) => judge(fingerprint, address),
     connectionsMax: options.connectionsMax ?? connectionsMaxDefault,
     streamsPerConnectionMax,
     accept: (connection) =>

@@ -67,7 +67,11 @@ export class ProtocolRegistry {
 
   // t[impl trust.per-protocol]
   /** Judges an inbound connection whose key is proved: the protocol that takes it, or how to close it. */
-  judge(alpn: string, fingerprint: string): { protocol: ProtocolRegistration } | { refusal: Refusal } {
+  judge(
+    alpn: string,
+    fingerprint: string,
+    address?: string,
+  ): { protocol: ProtocolRegistration } | { refusal: Refusal } {
     const entry = this.#entries.get(alpn);
     if (entry === undefined) {
       return {
@@ -78,7 +82,7 @@ export class ProtocolRegistry {
         },
       };
     }
-    const verdict = entry.protocol.trust(fingerprint);
+    const verdict = entry.protocol.trust(fingerprint, address);
     if (verdict !== null) return { refusal: { ...verdict, counter: 'untrusted' } };
     const refusal = this.#overLimit(entry, fingerprint);
     return refusal === null ? { protocol: entry.protocol } : { refusal };

@@ -11,7 +11,7 @@ export type CarrierName = 'quic' | 'tcp';
 export interface ProtocolRegistration {
   readonly alpn: string;
   /** Asked after every handshake, before any application byte is read, and again at every `recheck`. */
-  trust(fingerprint: string): TrustVerdict;
+  trust(fingerprint: string, address?: string): TrustVerdict;
   /** A peer's connection that passed the trust gate. */
   accept(connection: Connection): void;
   /**
@@ -63,6 +63,11 @@ export interface Connection {
    * at once.
    */
   onClosed(handler: (end: LinkClosed) => void): void;
+  /**
+   * Calls the handler once, when QUIC has received this many bytes, also those that never reach a stream: the library keeps some of
+   * them for as long as the connection lasts. Never called over TCP. Set once.
+   */
+  onWorn(bytesMax: number, handler: () => void): void;
   /** Flushes what is queued (for at most a second), then closes with code and reason. Idempotent. */
   close(code: number, reason: string): void;
 }

@@ -7,8 +7,8 @@ import type { Verdict } from '../protocol/types.ts';
 import type { CarrierName } from './types.ts';
 
 export interface WireEvents {
-  /** A sign of life from the peer. */
-  heard(): void;
+  /** A sign of life from the peer. `wearBytes`: what it counts towards `Connection.onWorn`. */
+  heard(wearBytes?: number): void;
   /** The connection has work to do: before the event loop continues, or after all waiting packets have been read. */
   changed(when: 'now' | 'after-reads'): void;
   /** A single short packet brought data. Call this only from the socket's handler: it may run a round, and rounds are not re-entrant. */

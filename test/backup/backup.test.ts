@@ -201,3 +201,10 @@ function newerFormat(bytes: Buffer): Buffer {
   const whole = Buffer.concat([Buffer.from('grove-backup 2 '), bytes.subarray(15, -32)]);
   return Buffer.concat([whole, createHash('sha256').update(whole).digest()]);
 }
+
+// i[verify restore.checked]
+it('a restore refuses a file of 1 GiB by its size, and names the limit', async () => {
+  writeFileSync(file, 'grove-backup 1 plain\n');
+  truncateSync(file, 2 ** 30);
+  await refused(restore(), 'the limit is 537919488 bytes (513 MiB)');
+});

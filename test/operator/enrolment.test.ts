@@ -9,14 +9,17 @@ import { type OperatorNode, startNode } from './fixture.ts';
 
 const hourMs = 3_600_000;
 let nowMs: number;
+/** By how much the leader's wall clock was stepped. */
+let stepMs: number;
 let node: OperatorNode;
 let client: ClosableOperatorClient;
 let machines: Endpoint[];
 
 beforeEach(async () => {
   nowMs = Date.UTC(2026, 4, 7, 12);
+  stepMs = 0;
   machines = [];
-  node = await startNode({ now: () => nowMs });
+  node = await startNode({ now: () => nowMs + stepMs, elapsedMs: () => nowMs });
   client = await node.connect();
   await done('/grove/init', { label: 'office' });
 });
@@ -52,6 +55,7 @@ const refused = (message: RegExp) => ({
   ok: false,
   reason: { kind: 'refused', message: expect.stringMatching(message) },
 });
+const shut = { ok: false, reason: { kind: 'shut', message: expect.stringContaining('no valid token') } };
 const members = async () =>
   ((await done('/grove/members')) as { label: string }[]).map(({ label }) => label).sort();
 
@@ -90,10 +94,52 @@ describe('a token', () => {
     expect(await ask(decoded)).toEqual(refused(/expired/));
   });
 
+  // g[verify enrolment.clock]
+  it.each([-21, 21])(
+    'lasts its duration when the clock is stepped by %i days, and stays expired',
+    async (days) => {
+      const { decoded } = await createToken({ uses: 5, expires_secs: 7_200 });
+      stepMs = days * 24 * hourMs;
+      nowMs += hourMs;
+      const [listed] = (await done('/grove/token/list')) as { state: string; expires_at: string }[];
+      expect([listed?.state, Date.parse(listed?.expires_at ?? '')]).toEqual([
+        'valid',
+        nowMs + stepMs + hourMs,
+      ]);
+      nowMs += hourMs;
+      expect(await ask(decoded)).toEqual(refused(/expired/));
+      stepMs -= 3 * hourMs;
+      expect(await ask(decoded)).toEqual(refused(/expired/));
+    },
+  );
+
+  // g[verify enrolment.gate]
+  it('keeps the gate open for seven days after it expired or was used up, and not after it was withdrawn', async () => {
+    const { decoded } = await createToken({ expires_secs: 3_600 });
+    nowMs += hourMs + 7 * 24 * hourMs - 1;
+    expect(await ask(decoded)).toEqual(refused(/expired/));
+    nowMs += 1;
+    expect(await ask(decoded)).toEqual(shut);
+
+    const { decoded: single } = await createToken({ expires_secs: 30 * 86_400 });
+    const member = await startMachine();
+    await ask(single, 'vm', member);
+    expect(await ask(single)).toEqual(refused(/used up/));
+    nowMs += 7 * 24 * hourMs;
+    expect(await ask(single)).toEqual(shut);
+
+    const withdrawn = await createToken();
+    await done('/grove/token/withdraw', { token: withdrawn.id });
+    expect(await ask(withdrawn.decoded)).toEqual(shut);
+    expect((await ask(single, 'vm', member)).ok).toBe(true);
+  });
+
   // g[verify enrolment.end] i[verify token.withdraw]
   it('is refused after an operator withdrew it, by its id or by its full text', async () => {
     const first = await createToken({ uses: 5 });
     const second = await createToken({ uses: 5 });
+    // Keeps the gate open.
+    await createToken();
     expect(await done('/grove/token/withdraw', { token: first.id.slice(0, 8) })).toEqual({ id: first.id });
     expect(await done('/grove/token/withdraw', { token: second.token })).toEqual({ id: second.id });
     expect(await done('/grove/token/withdraw', { token: second.token })).toEqual({ id: second.id });
@@ -127,6 +173,11 @@ describe('a token', () => {
       const inviters = [{ address: other.address, fingerprint: decoded.invite.leader_fp }];
       const outcome = await ask({ ...decoded, invite: { ...decoded.invite, inviters } });
       expect(outcome).toMatchObject({ ok: false, reason: { kind: 'later' } });
+      const leader = {
+        leader_fp: other.identity.fingerprint,
+        inviters: [{ address: other.address, fingerprint: other.identity.fingerprint }],
+      };
+      expect(await ask({ ...decoded, invite: { ...decoded.invite, ...leader } })).toEqual(shut);
     } finally {
       await other.stop();
     }
@@ -175,6 +226,25 @@ describe('machines that ask', () => {
     const first = await ask(decoded, 'vm', machine);
     nowMs += 24 * hourMs;
     expect(await ask(decoded, 'another name', machine)).toEqual(first);
+    expect(await done('/grove/token/list')).toMatchObject([{ used: 1 }]);
+  });
+
+  // g[verify enrolment.copy]
+  it('with the key of another machine are refused, whether that one is published or still waits', async () => {
+    const { decoded } = await createToken({ uses: 3 });
+    const identity = createEphemeralIdentity();
+    const askAs = async (id: string, key = identity) =>
+      askToEnrol({
+        endpoint: await startMachine(key),
+        token: decoded,
+        host: 'pi',
+        machineId: () => id.repeat(32),
+      });
+    const outcomes = await Promise.all([askAs('a'), askAs('b')]);
+    expect(outcomes.filter(({ ok }) => !ok)).toEqual([refused(/same key as .*--new-identity/)]);
+    expect((await askAs(outcomes[0].ok ? 'a' : 'b')).ok).toBe(true);
+    expect(await askAs('c')).toEqual(refused(/same key as the member pi/));
+    expect(await askAs('d', node.identity)).toEqual(refused(/same key as the member office/));
     expect(await done('/grove/token/list')).toMatchObject([{ used: 1 }]);
   });
 

@@ -64,6 +64,8 @@ export interface NodeOptions {
   readonly timers?: Timers;
   /** Wall-clock time in milliseconds. Default: the epoch. */
   readonly now?: () => number;
+  /** Default: the wall clock. */
+  readonly elapsedMs?: () => number;
   readonly authorizedKeys?: string | Uint8Array;
 }
 
@@ -102,6 +104,7 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     wasRevoked: (fingerprint) => control.revoked.has(fingerprint),
     now: () => options.now?.() ?? 0,
     reportFault: (method, error) => faults.push({ method, error }),
+    ...(options.elapsedMs === undefined ? {} : { elapsedMs: options.elapsedMs }),
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.timers === undefined ? {} : { timers: options.timers }),
   });

@@ -447,6 +447,7 @@ describe('the table of methods', () => {
       '/grove/unmap',
       '/grove/withdraw',
       '/keys/authorise',
+      '/keys/confirm',
       '/keys/list',
       '/keys/revoke',
       '/server/audit',

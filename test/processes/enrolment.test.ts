@@ -1,5 +1,5 @@
 /** Machines that join a grove by themselves: real nodes started with an enrolment token. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -130,9 +130,18 @@ it('a node ends with a message when its token is mistyped, withdrawn, a day old,
   const restarted = await place.start('leader', { listen: [address] });
   expect(await startRefused('late', token)).toMatchObject(refusal(/expired at 2026-01-01.*token create/));
 
+  // g[verify enrolment.leader-only]
   const former = await createToken(restarted);
   await restarted.ask('grove', 'leave', '--force');
   await restarted.ask('grove', 'init', '--label', 'office');
+  expect(await restarted.ask('grove', 'token', 'list')).toContainEqual(
+    expect.objectContaining({ id: former.id, state: 'withdrawn', withdrawn_because: 'not-leading' }),
+  );
+  const waiting = await place.start('waiting', { argv: ['--join', former.token] });
+  const isShut = (status: unknown) => (JSON.stringify(status).includes('has no valid token') ? true : null);
+  await askUntil((await waiting.follow()).client, '/grove/status', isShut, 'the shut gate');
+  expect(waiting.log()).toContainEqual(expect.objectContaining({ retryMs: 3_600_000 }));
+  await createToken(restarted);
   expect(await startRefused('former', former.token)).toMatchObject(
     refusal(/for a grove that this node left/),
   );
@@ -154,4 +163,91 @@ it('a node whose leader is away says so in its status, and joins when the leader
   await askUntil(client, '/grove/status', isTold, 'the problem not-enrolled');
   await place.start('leader', { listen: [address] });
   await joined(machine);
+});
+
+// i[verify daemon.new-identity] g[verify enrolment.copy]
+it('copies of one data directory become members of their own after --new-identity', {
+  timeout: 3 * deadlineMs,
+}, async () => {
+  const leader = await startLeader();
+  const { token } = await createToken(leader, '--uses', '3');
+  const copy = (from: Daemon, name: string) =>
+    cpSync(from.dataDir, place.directory(name), { recursive: true });
+  const renew = (name: string) => place.run(['--data-dir', place.directory(name), '--new-identity']);
+  const image = await place.start('first');
+  await image.stop();
+  copy(image, 'early');
+  const first = await joined(await place.start('first', { argv: ['--join', token] }));
+  expect(await renew('first')).toMatchObject({ code: 1 });
+  await first.stop();
+  copy(first, 'late');
+  expect(await startRefused('early', token)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--new-identity'),
+  });
+
+  for (const name of ['early', 'late']) {
+    const { code, stdout } = await renew(name);
+    const renewed = await place.start(name, { argv: ['--join', token] });
+    expect([code, stdout]).toEqual([0, expect.stringContaining(renewed.fingerprint)]);
+    const isMember = (status: unknown) => ((status as { is_member: boolean }).is_member ? true : null);
+    await askUntil((await renewed.follow()).client, '/grove/status', isMember, 'the copy as a member');
+    expect(readFileSync(join(renewed.dataDir, 'local.key'))).not.toEqual(
+      readFileSync(join(first.dataDir, 'local.key')),
+    );
+  }
+  expect(await membersOf(leader)).toHaveLength(4);
+  await leader.stop();
+  expect(await renew('leader')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('leads its grove'),
+  });
+});
+
+// i[verify restore.tokens] i[verify restore.keys] i[verify keys.confirm] i[verify restore.apps]
+it('a restored leader has no valid token, lists its operator keys as a problem, and runs its apps once', {
+  timeout: 2 * deadlineMs,
+}, async () => {
+  const leader = await startLeader();
+  const [app, runs, backup] = ['app.json', 'runs', 'backup'].map((name) => join(place.path, name)) as [
+    string,
+    string,
+    string,
+  ];
+  const on_change = { command: ['sh', '-c', `echo run >> ${runs}`] };
+  writeFileSync(
+    app,
+    JSON.stringify({
+      app: 'web',
+      params: [{ name: 'upstream' }],
+      follow: { upstream: 'upstream' },
+      on_change,
+    }),
+  );
+  await leader.ask('apps', 'apply', app);
+  await leader.ask('grove', 'param', 'set', 'upstream', '192.0.2.1', '--wait');
+  await createToken(leader);
+  await leader.ask('keys', 'authorise', 'ab'.repeat(32), 'Ana');
+  writeFileSync(join(leader.dataDir, 'authorized_keys'), `${'cd'.repeat(32)} Ben\n`);
+  await leader.ask('backup', backup);
+  await leader.stop();
+  writeFileSync(runs, '');
+  expect(await leader.ask('restore', backup, '--replace')).toMatchObject({
+    tokens_ended: 1,
+    apps_to_run: ['web'],
+  });
+
+  const restored = await place.start('leader');
+  expect(await restored.ask('grove', 'token', 'list')).toMatchObject([
+    { state: 'withdrawn', withdrawn_because: 'restored' },
+  ]);
+  const status = async () => JSON.stringify(await restored.ask('grove', 'status'));
+  expect(await status()).toMatch(/keys-unconfirmed.*Ana, Ben/);
+  await restored.ask('keys', 'revoke', 'Ana');
+  expect(await restored.ask('keys', 'confirm')).toMatchObject({ confirmed: [{ label: 'Ben' }] });
+  expect(await status()).not.toContain('keys-unconfirmed');
+  await (await restored.follow('')).until(
+    async () => (readIfThere(runs) === 'run\n' ? true : null),
+    'the run of the app',
+  );
 });

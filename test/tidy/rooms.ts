@@ -86,6 +86,7 @@ const rooms: { readonly [room: string]: Room } = {
       'src/ports',
       'src/keys',
       'src/store',
+      'src/operator',
       'src/inspector',
     ],
     packages: ['*', 'node:*'],

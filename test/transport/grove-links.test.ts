@@ -353,6 +353,19 @@ onBothCarriers('the renewal of a link', () => {
   });
 });
 
+// t[verify link.renewal]
+it('a link over QUIC is renewed after many datagrams, although their lines are far below its bound', async () => {
+  const { here, there } = await linkedPair({
+    server: { renewal: { ageMsMax: 3_600_000, bytesMax: 30_000 } },
+  });
+  const isOver = there.closed.then(() => true);
+  for (let count = 0; count < 1_000; count += 1) {
+    there.link.send(text('x'));
+    if (await Promise.race([isOver, here.lines.next().then(() => false)])) break;
+  }
+  expect(await there.closed).toMatchObject({ code: 0, reason: 'renew' });
+});
+
 onBothCarriers('the addresses of a node', () => {
   // t[verify listen.dialable]
   it("a node's addresses are the advertised ones and those it listens on", async () => {

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { connect as connectTcp } from 'node:net';
 import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { createEphemeralIdentity, type Endpoint, silentLog } from '../../src/transport/index.ts';
+import { ByteQueue, createEphemeralIdentity, type Endpoint, silentLog } from '../../src/transport/index.ts';
 import { FrameSplitter, frame, frameKinds } from '../../src/transport/tcp/frames.ts';
 import {
   afterThisTest,
@@ -206,6 +206,41 @@ describe('a peer over TCP that keeps no rules', () => {
     let last = await peer.frames.next();
     while (!last.startsWith('close')) last = await peer.frames.next();
     expect(last).toContain(`close 2 ${reason}`);
+  });
+
+  // t[verify carrier.unread]
+  it.each([
+    ['asks for signs of life', () => frame(frameKinds.ask, 0)],
+    ['opens streams that are refused', (count: number) => frame(frameKinds.end, 4 * count, text('x'))],
+  ])('is dropped when it %s and reads no answer', async (_what, frameAt) => {
+    const server = await startEndpoint(overTcp);
+    const { connections } = serve(server, { streamsPerConnectionMax: 1 });
+    const peer = rawTls(server);
+    const inbound = await connections.next();
+    let end: unknown = null;
+    inbound.onClosed((how) => {
+      end = how;
+    });
+    peer.socket.pause();
+    // More than the system's socket buffers hold.
+    for (let count = 0; end === null && count < 4_000_000; count += 10_000) {
+      const frames = Buffer.concat(Array.from({ length: 10_000 }, (_, index) => frameAt(count + index)));
+      await new Promise((resolve) => peer.socket.write(frames, resolve));
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    expect(end).toMatchObject({ by: 'us' });
+  });
+
+  // t[verify carrier.unread]
+  it('cannot make a waiting byte keep the packet that brought it', () => {
+    const queue = new ByteQueue();
+    const packets = Array.from({ length: 300 }, (_, index) => new Uint8Array(1_000).fill(index));
+    for (const packet of packets) queue.push(packet.subarray(0, 1));
+    expect([...queue.take(100)]).toEqual(packets.slice(0, 100).map(([first]) => first));
+    const rest = queue.take();
+    expect([...rest]).toEqual(packets.slice(100).map(([first]) => first));
+    expect(rest.buffer.byteLength).toBeLessThan(1_000);
+    expect(packets.every((packet) => packet[1] === packet[0])).toBe(true);
   });
 
   // t[verify robust.garbage]

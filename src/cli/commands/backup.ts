@@ -7,7 +7,7 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
-import { safe, short } from '../output.ts';
+import { count, safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
 
 const pathCharactersMax = 4_096;
@@ -89,14 +89,18 @@ async function restoreNode(
     directory,
     passphrase,
     replace: replace === true,
+    now: new Date(),
   }).catch(asCtlError);
-  const { node, membership, files, replaced } = restored;
+  const { node, membership, files, replaced, tokensEnded, keys, apps } = restored;
   output.result({
     directory,
     fingerprint: node.fingerprint,
     made_at: node.made_at,
     files,
     replaced,
+    tokens_ended: tokensEnded,
+    unconfirmed_keys: keys,
+    apps_to_run: apps,
     grove:
       membership === null
         ? null
@@ -106,7 +110,8 @@ async function restoreNode(
 }
 
 // i[impl restore.next]
-function report({ node, membership, files, replaced }: Restored, directory: string): readonly string[] {
+function report(restored: Restored, directory: string): readonly string[] {
+  const { node, membership, files, replaced, tokensEnded, keys, apps } = restored;
   const where = safe(directory, pathCharactersMax);
   const standing =
     membership === null
@@ -116,16 +121,25 @@ function report({ node, membership, files, replaced }: Restored, directory: stri
     replaced === null ? [] : [`the files that were there before are in ${safe(replaced, pathCharactersMax)}`];
   const publishing =
     membership?.role === 'leader'
-      ? ['3. before you publish, wait until it is linked: seedling-ctl grove status shows connected peers']
+      ? ['before you publish, wait until it is linked: seedling-ctl grove status shows connected peers']
       : [];
+  const labels = keys.map(({ label }) => safe(label)).join(', ');
+  const review = `these operator keys work again, also any that was revoked since: ${labels}. Run seedling-ctl keys revoke for each that is out, then seedling-ctl keys confirm`;
+  const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: seedling-ctl grove token create makes a new one`;
+  const steps = [
+    'make sure that the old machine does not run this node any more, now and later',
+    `start it with the options it had before: seedlingd --data-dir ${where}`,
+    ...publishing,
+    ...(keys.length === 0 ? [] : [review]),
+  ];
   return [
     `restored node ${short(node.fingerprint)} as it was at ${node.made_at}, ${standing}`,
     `${where}: ${files.join(', ')}`,
     ...earlier,
+    ...(tokensEnded === 0 ? [] : [tokens]),
+    ...(apps.length === 0 ? [] : [`${count(apps.length, 'app')} will run once when the node starts`]),
     'next:',
-    '1. make sure that the old machine does not run this node any more, now and later',
-    `2. start it with the options it had before: seedlingd --data-dir ${where}`,
-    ...publishing,
+    ...steps.map((step, index) => `${index + 1}. ${step}`),
   ];
 }
 

@@ -1,5 +1,6 @@
-/** `keys …`: lists, adds and revokes the keys of operators. */
+/** `keys …`: lists, adds, revokes and confirms the keys of operators. */
 import type { Command } from 'commander';
+import * as z from 'zod';
 import { plainLabel } from '../../text/index.ts';
 import { keysAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
@@ -28,6 +29,11 @@ export function addKeysCommands(program: Command, run: Run): void {
     .argument('<key>', "the key's label, its fingerprint, or the beginning of that")
     .addHelpText('after', example('seedling-ctl keys revoke Ana'))
     .action(run(revoke));
+  keys
+    .command('confirm')
+    .description('after a restore: say that every key of the list may still operate the node')
+    .addHelpText('after', example('seedling-ctl keys confirm'))
+    .action(run(confirm));
 }
 
 async function list({ request, output }: CommandContext): Promise<void> {
@@ -50,4 +56,17 @@ async function authorise(
 async function revoke({ request, output }: CommandContext, fingerprint: string): Promise<void> {
   output.result(await request('/keys/revoke', { fingerprint }));
   output.line(`revoked ${named(fingerprint)}`);
+}
+
+const confirmedAnswer = () =>
+  z.object({ confirmed: z.array(z.object({ fingerprint: z.string(), label: z.string() })) });
+
+async function confirm({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/keys/confirm');
+  output.result(answer);
+  if (output.json) return;
+  const { confirmed } = read(confirmedAnswer, answer);
+  if (confirmed.length === 0) output.line('no key waits to be confirmed');
+  for (const { fingerprint, label } of confirmed)
+    output.line(`confirmed ${safe(label)} (${short(fingerprint)})`);
 }

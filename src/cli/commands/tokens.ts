@@ -16,6 +16,7 @@ const tokenAnswer = () =>
     used: z.number(),
     label_prefix: z.string().nullable(),
     expires_at: z.string(),
+    withdrawn_because: z.string().nullish(),
     members: z.array(
       z.object({ fingerprint: z.string(), label: z.string(), host: z.string(), enrolled_at: z.string() }),
     ),
@@ -93,15 +94,20 @@ async function create(context: CommandContext, { uses, expires, labelPrefix }: C
   await warnIfUnreachable(context);
 }
 
+const endings: { readonly [because: string]: string } = {
+  restored: 'ended by a restore',
+  'not-leading': 'ended with the lead',
+};
+
 async function list({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/token/list');
   output.result(answer);
   if (output.json) return;
   const tokens = read(tokensAnswer, answer);
   if (tokens.length === 0) return output.line('no tokens: `seedling-ctl grove token create` makes one');
-  const rows = tokens.map(({ id, state, uses, used, expires_at }) => [
+  const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because }) => [
     id,
-    state,
+    endings[withdrawn_because ?? ''] ?? state,
     `${used} of ${uses}`,
     expires_at,
   ]);

@@ -52,6 +52,8 @@ export interface Configuration {
   readonly appsDir?: string;
   /** An enrolment token, or the full path of a file with one. */
   readonly join?: string;
+  /** Give the node a new key instead of starting it. Only the command line can ask for this. */
+  readonly newIdentity?: true;
   /** Absent: no page is served. */
   readonly inspector?: InspectorSettings;
   readonly metrics?: string;
@@ -172,6 +174,7 @@ export function readConfiguration(
     ...(settings.apps_dir === undefined ? {} : { appsDir: home(settings.apps_dir) }),
     ...(settings.join === undefined ? {} : { join: home(settings.join) }),
     ...inspector,
+    ...(line.newIdentity === undefined ? {} : { newIdentity: line.newIdentity }),
     warnings: file.warnings,
   };
 }
@@ -179,6 +182,7 @@ export function readConfiguration(
 interface CommandLine {
   readonly dataDir: string | undefined;
   readonly config: string | undefined;
+  readonly newIdentity: true | undefined;
   readonly settings: object;
 }
 
@@ -207,6 +211,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
       announceFirstBytes?: number;
       appsDir?: string;
       join?: string;
+      newIdentity?: true;
     } & InspectorOptionsGiven
   >();
   const { dataDir, config } = options;
@@ -225,7 +230,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     join: options.join,
     ...inspectorFromLine(options),
   };
-  return { dataDir, config, settings: defined(settings) };
+  return { dataDir, config, newIdentity: options.newIdentity, settings: defined(settings) };
 }
 
 /** The options of `seedlingd`, also for programs that write its manual and completions. */
@@ -287,6 +292,7 @@ export function daemonCommand(): Command {
         'become a member with what `grove token create` printed, or with the path of a file that holds it [SEEDLING_JOIN]',
       ),
     )
+    .addOption(new Option('--new-identity', 'give a stopped node that was copied a key of its own, and end'))
     .addHelpText('after', '\nExample:\n  seedlingd --data-dir /var/lib/seedling --listen "[::]:7891"')
     .allowExcessArguments(false);
   addInspectorOptions(command);

@@ -33,6 +33,11 @@ export function runDaemon(stops: StopSignals): Promise<void> {
 async function run(stops: StopSignals): Promise<void> {
   const configuration = configure();
   if (configuration === null) return;
+  if (configuration.newIdentity) {
+    const { renewIdentity } = await import('../new-identity.ts');
+    process.stdout.write(`${renewIdentity(configuration.dataDir).join('\n')}\n`);
+    return;
+  }
   const { logLevel, logFormat: format = 'auto' } = configuration;
   const log = await createLog(logLevel, { terminal: process.stderr.isTTY === true, journal, format });
   for (const warning of configuration.warnings) log.warn(warning);

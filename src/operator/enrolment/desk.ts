@@ -11,19 +11,50 @@ import {
   hashOfSecret,
   type Invite,
 } from '../../protocol/index.ts';
-import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
-import type { NodeControl } from '../control.ts';
+import type { Change, Json, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
-import { refusalOfToken, refuseRevoked, refuseToken, stateOfToken, type TokenUse } from './judge-token.ts';
+import {
+  opensGate,
+  refusalOfToken,
+  refuseCopy,
+  refuseRevoked,
+  refuseToken,
+  stateOfToken,
+  type TokenUse,
+} from './judge-token.ts';
 import { enrolmentLimits } from './limits.ts';
+import { TokenEnds } from './token-ends.ts';
+
+/** What the desk reads of its node: a part of `NodeControl`. */
+export interface DeskControl {
+  status():
+    | { readonly is_member: false; readonly own_fp: string }
+    | {
+        readonly is_member: true;
+        readonly own_fp: string;
+        readonly role: string;
+        readonly grove_id: string;
+        readonly leader_fp: string;
+      };
+  members(): Verdict<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
+  peers(): Verdict<readonly { readonly fingerprint: string; readonly connected: boolean }[], Refusal>;
+}
 
 export interface EnrolmentDeskOptions {
   readonly store: EnrolmentStore;
-  readonly control: NodeControl;
+  readonly control: DeskControl;
+  /** Calls `done` once, when the change is published or refused. No promise, because the simulation runs without the event loop. */
+  publish(change: Change, actor: RequestActor, done: (outcome: Verdict<unknown, Refusal>) => void): void;
   readonly timers: Timers;
   /** Wall-clock time in milliseconds. */
   now(): number;
+  /** Milliseconds by a clock that nobody sets, and that goes on while the machine sleeps. Default: `now`. */
+  readonly elapsedMs?: (() => number) | undefined;
+  /** Told when the store fails outside a request. */
+  readonly failed?: (error: unknown) => void;
+  /** The 32 random bytes of a secret. Default: the system's. */
+  readonly randomBytes?: (length: number) => Uint8Array;
   /** Whether the grove removed this member. */
   wasRevoked(fingerprint: string): boolean;
   /** What a new member dials. */
@@ -43,9 +74,15 @@ export interface Admission {
 
 type AdmissionVerdict = Verdict<Admission, Refusal>;
 
-interface Applicant {
+export interface Machine {
+  /** Proved by the handshake. */
   readonly fingerprint: string;
   readonly host: string;
+  /** Random, and the same in each request of one machine. Absent: an earlier program asks. */
+  readonly machineId?: string | undefined;
+}
+
+interface Applicant extends Machine {
   readonly answer: (verdict: AdmissionVerdict) => void;
 }
 
@@ -53,12 +90,30 @@ export class EnrolmentDesk {
   readonly #options: EnrolmentDeskOptions;
   /** Applicants by the hash of their token, until they are published. */
   readonly #waiting = new Map<string, Applicant[]>();
+  readonly #ends: TokenEnds;
 
   constructor(options: EnrolmentDeskOptions) {
+    const { store, timers, now, elapsedMs = now, failed = rethrow } = options;
     this.#options = options;
+    this.#ends = new TokenEnds({ store, timers, now, elapsedMs, failed });
   }
 
-  /** Whether the store holds any token, also an expired one. Without tokens the node ignores connections from strangers. */
+  close(): void {
+    this.#ends.close();
+  }
+
+  // g[impl enrolment.gate]
+  /** Whether this key passes the trust gate. A member does, because the answer to its first request may have been lost. */
+  admits(fingerprint: string): boolean {
+    const nowMs = this.#options.now();
+    const standing = this.#ends.tokens().filter(({ withdrawnAt }) => withdrawnAt === null);
+    return (
+      standing.some((token) => opensGate(this.#useOf(token), nowMs)) ||
+      this.#labelOf(fingerprint) !== undefined
+    );
+  }
+
+  /** Whether the store holds any token, also one that ended. Without tokens the node does not offer the protocol. */
   get hasTokens(): boolean {
     return this.#options.store.tokens().length > 0;
   }
@@ -69,7 +124,7 @@ export class EnrolmentDesk {
     expiresSeconds,
     labelPrefix,
   }: NewToken): Verdict<TokenView & { token: string }, Refusal> {
-    const { store, control, now } = this.#options;
+    const { control, now, randomBytes: random = randomBytes } = this.#options;
     const leading = this.#leading();
     if (!leading.ok) return leading;
     const invite = this.#options.invite();
@@ -85,7 +140,7 @@ export class EnrolmentDesk {
     };
     if (where.inviters.length === 0)
       return refuse('requirements_invalid', 'this node has no IP address that others can dial');
-    const secret = randomBytes(32).toString('hex');
+    const secret = Buffer.from(random(32)).toString('hex');
     const hash = hashOfSecret(secret);
     const token = {
       hash,
@@ -96,7 +151,7 @@ export class EnrolmentDesk {
       expiresAt: formatTimestamp(now() + expiresSeconds * 1_000),
     };
     try {
-      store.addToken(token);
+      this.#ends.add(token);
     } catch (error) {
       if (error instanceof RangeError) return refuse('requirements_invalid', error.message);
       throw error;
@@ -109,8 +164,7 @@ export class EnrolmentDesk {
   }
 
   list(): readonly TokenView[] {
-    const { store, now } = this.#options;
-    return store.tokens().map((token) => viewOf(this.#useOf(token), now()));
+    return this.#ends.tokens().map((token) => viewOf(this.#useOf(token), this.#options.now()));
   }
 
   /** `hash` is of a token in the list. Idempotent. */
@@ -123,28 +177,44 @@ export class EnrolmentDesk {
     return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));
   }
 
-  /** Makes the machine with this proved key a member if the secret is that of a valid token. */
-  enrol(secret: string, machine: Omit<Applicant, 'answer'>): Promise<AdmissionVerdict> {
-    const { store, control, now, wasRevoked } = this.#options;
-    const { fingerprint, host } = machine;
-    const refused = (reason: Refusal) => Promise.resolve({ ok: false as const, reason });
-    const hash = hashOfSecret(secret);
-    const token = store.tokens().find((known) => known.hash === hash);
+  /** Makes the machine with this proved key a member if the secret is that of a valid token. Throws when the store fails. */
+  enrol(secret: string, machine: Machine, answer: Applicant['answer']): void {
+    const { store, now } = this.#options;
+    const { fingerprint, host, machineId } = machine;
+    const label = this.#labelOf(fingerprint);
+    const judged = this.#judge(hashOfSecret(secret), machine, label);
+    if (!judged.ok) {
+      answer(judged);
+      return;
+    }
+    const token = judged.value;
+    if (machineId !== undefined) store.keepMachine(token.groveId, fingerprint, machineId);
+    // g[impl enrolment.again]
+    if (label !== undefined) {
+      answer(this.#admission(label));
+      return;
+    }
+    // g[impl enrolment.once]
+    store.reserve(token.hash, { fingerprint, host, at: formatTimestamp(now()) });
+    this.#gather(token, { fingerprint, host, answer });
+  }
+
+  /** The token with which this machine may come. `label`: a member has its key already. */
+  #judge(hash: string, machine: Machine, label: string | undefined): Verdict<StoredToken, Refusal> {
+    const { now, wasRevoked } = this.#options;
+    const refused = (reason: Refusal) => ({ ok: false as const, reason });
+    const token = this.#ends.tokens().find((known) => known.hash === hash);
     if (token === undefined) return refused(refuseToken('the leader knows no such enrolment token'));
     const leading = this.#leading();
-    if (!leading.ok) return refused(leading.reason);
+    if (!leading.ok) return leading;
     if (token.groveId !== leading.value)
       return refused(refuseToken('the enrolment token is for a grove that this node left'));
-    // g[impl enrolment.again]
-    const members = control.members();
-    const member = members.ok && members.value.find((known) => known.fingerprint === fingerprint);
-    if (member) return Promise.resolve(this.#admission(member.label));
-    if (wasRevoked(fingerprint)) return refused(refuseRevoked);
-    const refusal = refusalOfToken(this.#useOf(token), fingerprint, now());
-    if (refusal !== null) return refused(refusal);
-    // g[impl enrolment.once]
-    store.reserve(hash, { fingerprint, host, at: formatTimestamp(now()) });
-    return new Promise((answer) => this.#gather(token, { fingerprint, host, answer }));
+    if (label === undefined) {
+      if (wasRevoked(machine.fingerprint)) return refused(refuseRevoked);
+      const refusal = refusalOfToken(this.#useOf(token), machine.fingerprint, now());
+      if (refusal !== null) return refused(refusal);
+    }
+    return this.#isCopy(token.groveId, machine) ? refused(refuseCopy(label)) : { ok: true, value: token };
   }
 
   // g[impl enrolment.together]
@@ -155,12 +225,10 @@ export class EnrolmentDesk {
       return;
     }
     this.#waiting.set(token.hash, [applicant]);
-    this.#options.timers.setTimeout(() => void this.#publish(token), enrolmentLimits.gatherMs);
+    this.#options.timers.setTimeout(() => this.#publish(token), enrolmentLimits.gatherMs);
   }
 
-  /** Never rejects: `execute` does not, and a failing store is an answer. */
-  async #publish({ hash, labelPrefix }: StoredToken): Promise<void> {
-    const { store, control } = this.#options;
+  #publish({ hash, labelPrefix }: StoredToken): void {
     const applicants = this.#waiting.get(hash) ?? [];
     this.#waiting.delete(hash);
     const newcomers = applicants.map(({ fingerprint, host }) => ({
@@ -170,7 +238,14 @@ export class EnrolmentDesk {
     }));
     const id = enrolmentTokenId(hash);
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
-    const outcome = await control.execute({ type: 'change', change: { kind: 'enrol', newcomers } }, actor);
+    this.#options.publish({ kind: 'enrol', newcomers }, actor, (outcome) =>
+      this.#answer(hash, applicants, outcome),
+    );
+  }
+
+  /** Never throws: a failing store is an answer. */
+  #answer(hash: string, applicants: readonly Applicant[], outcome: Verdict<unknown, Refusal>): void {
+    const { store, control } = this.#options;
     const members = control.members();
     const labels = new Map(
       members.ok ? members.value.map(({ fingerprint, label }) => [fingerprint, label]) : [],
@@ -187,6 +262,24 @@ export class EnrolmentDesk {
       if (label !== undefined) answer(this.#admission(label));
       else answer(outcome.ok ? groveIsFull : outcome);
     }
+  }
+
+  // g[impl enrolment.copy]
+  /** Whether another machine has this key. */
+  #isCopy(groveId: string, { fingerprint, machineId }: Machine): boolean {
+    const { store, control } = this.#options;
+    const first = store.machineOf(groveId, fingerprint);
+    if (first !== null) return first !== machineId;
+    if (fingerprint === control.status().own_fp) return true;
+    // A member that was invited by hand showed no id, but a linked member has joined and does not ask.
+    if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
+    const peers = control.peers();
+    return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);
+  }
+
+  #labelOf(fingerprint: string): string | undefined {
+    const members = this.#options.control.members();
+    return members.ok ? members.value.find((member) => member.fingerprint === fingerprint)?.label : undefined;
   }
 
   #admission(label: string): AdmissionVerdict {
@@ -212,6 +305,10 @@ export class EnrolmentDesk {
   }
 }
 
+function rethrow(error: unknown): never {
+  throw error;
+}
+
 const groveIsFull = refuse(
   'requirements_invalid',
   'the grove has as many members as there can be: revoke one on the leader',
@@ -231,6 +328,7 @@ function viewOf(use: TokenUse, now: number): TokenView {
     created_at: token.createdAt,
     expires_at: token.expiresAt,
     withdrawn_at: token.withdrawnAt,
+    withdrawn_because: token.withdrawnAt === null ? null : (token.withdrawnBecause ?? 'operator'),
     members: enrolments
       .filter(({ label }) => label !== null)
       .map(({ fingerprint, label, host, at }) => ({ fingerprint, label, host, enrolled_at: at })),

@@ -2,6 +2,7 @@
 import type { StoredEnrolment, StoredToken } from '../../ports/enrolment-store.ts';
 import { parseTimestamp } from '../../protocol/index.ts';
 import type { Refusal } from '../../protocol/types.ts';
+import { enrolmentLimits } from './limits.ts';
 
 export type TokenState = 'valid' | 'used-up' | 'expired' | 'withdrawn';
 
@@ -13,13 +14,24 @@ export interface TokenUse {
 // g[impl enrolment.end]
 export function stateOfToken({ token, enrolments }: TokenUse, now: number): TokenState {
   if (token.withdrawnAt !== null) return 'withdrawn';
-  if (now >= (parseTimestamp(token.expiresAt) ?? 0)) return 'expired';
+  if ((token.leftMs ?? (parseTimestamp(token.expiresAt) ?? 0) - now) <= 0) return 'expired';
   return enrolments.length >= token.usesMax ? 'used-up' : 'valid';
+}
+
+// g[impl enrolment.gate]
+/** Whether strangers pass the trust gate because of this token: to enrol, or to be told why they cannot. */
+export function opensGate(use: TokenUse, now: number): boolean {
+  const state = stateOfToken(use, now);
+  if (state === 'valid' || state === 'withdrawn') return state === 'valid';
+  const { token, enrolments } = use;
+  const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
+  // An end far in the future means that the clock went back.
+  return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 
 // g[impl enrolment.end] g[impl enrolment.once]
 /**
- * The reason for refusing this machine; null when it does. A machine whose use was counted before it was published needs no
+ * The reason for refusing this machine; null when it may come. A machine whose use was counted before it was published needs no
  * second one.
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
@@ -28,11 +40,16 @@ export function refusalOfToken(use: TokenUse, fingerprint: string, now: number):
   if (earlier !== undefined && earlier.label !== null) return refuseRevoked;
   const state = stateOfToken(use, now);
   if (state === 'valid' || (state === 'used-up' && earlier !== undefined)) return null;
-  const { usesMax, expiresAt, withdrawnAt } = use.token;
+  const { usesMax, expiresAt, withdrawnAt, withdrawnBecause } = use.token;
+  const withdrawals = {
+    operator: `was withdrawn at ${withdrawnAt}`,
+    restored: 'ended when the leader was restored from a backup',
+    'not-leading': 'ended when the node that made it stopped leading',
+  };
   const reasons = {
     'used-up': `is used up: it was made for ${usesMax === 1 ? 'one machine' : `${usesMax} machines`}`,
     expired: `expired at ${expiresAt}`,
-    withdrawn: `was withdrawn at ${withdrawnAt}`,
+    withdrawn: withdrawals[withdrawnBecause ?? 'operator'],
   };
   return refuseToken(`the enrolment token ${reasons[state]}`);
 }
@@ -50,3 +67,12 @@ export const refuseRevoked: Refusal = {
   message:
     'this machine was a member and was revoked, and no token brings it back: run `seedling-ctl grove invite FINGERPRINT LABEL` on the leader',
 };
+
+/** `label`: of the member with that key, if it has been published. */
+export function refuseCopy(label: string | undefined): Refusal {
+  const other = label === undefined ? 'another machine that enrols' : `the member ${label}`;
+  return {
+    code: 'unauthorized',
+    message: `this machine has the same key as ${other}: its data directory is a copy, as from a disk image. Run \`seedlingd --new-identity\` here with the node stopped, then start it again. If it is that very machine and lost its database, run \`seedling-ctl grove join\` with an invite instead`,
+  };
+}

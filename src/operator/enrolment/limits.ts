@@ -6,11 +6,15 @@ export const enrolmentLimits = {
   connectionsMax: 64,
   /** A machine that asks again before the leader noticed that its first connection is gone. */
   connectionsPerKeyMax: 2,
-  /** Bytes of one request: a secret and a host name. */
+  /** Bytes of one request: a secret, a host name and a machine id. */
   requestBytesMax: 1_024,
   /** A stranger's connection without a whole request is closed after this time. */
   requestDeadlineMs: 5_000,
   answerDeadlineMs: 10_000,
+  /** A connection is closed after this time, so that a stranger cannot keep one of the places. Longer than a leader waits after its start. */
+  connectionMsMax: 60_000,
+  /** After a token expired or was used up, strangers are let in for this long, to be told so. */
+  explainMs: 7 * 86_400_000,
   /** How long the leader collects enrolling machines before one publish makes them all members. */
   gatherMs: 500,
   hostCharactersMax: 64,

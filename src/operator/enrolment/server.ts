@@ -1,6 +1,6 @@
 /**
- * The protocol `bes.enrol/1`, for machines that are no members yet: one connection, one request, one answer. Any key may connect, and
- * the secret of a token decides. It is served only while the node has tokens.
+ * The protocol `bes.enrol/1`, for machines that are no members yet: one connection, one request, one answer. While a token opens the
+ * gate any key may connect, and the secret of a token decides.
  */
 import * as z from 'zod';
 import {
@@ -16,11 +16,14 @@ import type { Connection, Endpoint, Registration, Stream } from '../../transport
 import { openBody } from '../body.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
-import type { EnrolmentDesk } from './desk.ts';
+import type { Admission, EnrolmentDesk } from './desk.ts';
 import { enrolmentLimits } from './limits.ts';
 
 export const enrolmentAlpn = 'bes.enrol/1';
 export const enrolMethod = '/enrol';
+export const machineIdBytes = 16;
+
+const shut = { code: closeCodes.unauthorised, reason: 'this node has no valid enrolment token' };
 
 export interface EnrolmentServerOptions {
   readonly endpoint: Endpoint;
@@ -30,14 +33,21 @@ export interface EnrolmentServerOptions {
 }
 
 export interface EnrolmentServer {
-  /** Called after the operator created the first token. */
+  /** Called after the operator created or withdrew a token. Closes the connections of strangers when the gate has shut. */
   open(): void;
   close(): void;
 }
 
 const requestSchema = z.object({
   method: z.literal(enrolMethod),
-  params: z.object({ secret: z.string().refine((text) => isHex(text, 32)), host: z.string() }),
+  params: z.object({
+    secret: z.string().refine((text) => isHex(text, 32)),
+    host: z.string(),
+    machine: z
+      .string()
+      .refine((text) => isHex(text, machineIdBytes))
+      .optional(),
+  }),
 });
 
 // g[impl enrolment.protocol] g[impl enrolment.guesses]
@@ -48,14 +58,16 @@ export function serveEnrolment(options: EnrolmentServerOptions): EnrolmentServer
     open: () => {
       registration ??= endpoint.register({
         alpn: enrolmentAlpn,
-        trust: () => null,
+        trust: (fingerprint) => (desk.admits(fingerprint) ? null : shut),
         accept: (connection) => serveMachine(options, connection),
         connectionsMax: enrolmentLimits.connectionsMax,
         connectionsPerFingerprintMax: enrolmentLimits.connectionsPerKeyMax,
         streamsPerConnectionMax: 1,
       });
+      registration.recheck();
     },
     close: () => {
+      desk.close();
       registration?.unregister();
       registration = null;
     },
@@ -66,13 +78,20 @@ export function serveEnrolment(options: EnrolmentServerOptions): EnrolmentServer
 
 function serveMachine(options: EnrolmentServerOptions, connection: Connection): void {
   const { timers, reportFault } = options;
-  const { requestDeadlineMs } = enrolmentLimits;
+  const { requestDeadlineMs, connectionMsMax } = enrolmentLimits;
   const silent = timers.setTimeout(
     () => connection.close(closeCodes.protocolError, 'no request came'),
     requestDeadlineMs,
   );
+  const overdue = timers.setTimeout(
+    () => connection.close(closeCodes.ok, 'the time is over'),
+    connectionMsMax,
+  );
   let isServed = false;
-  connection.onClosed(() => timers.clearTimeout(silent));
+  connection.onClosed(() => {
+    timers.clearTimeout(silent);
+    timers.clearTimeout(overdue);
+  });
   connection.onStream((stream) => {
     timers.clearTimeout(silent);
     // One guess for each handshake.
@@ -110,9 +129,11 @@ async function answerTo(
   const json = parseStrictJson(bytes);
   const request = json.ok ? requestSchema.safeParse(json.value) : null;
   if (request?.success !== true) return malformed;
-  const { secret, host } = request.data.params;
+  const { secret, host, machine } = request.data.params;
   const name = printable(host, enrolmentLimits.hostCharactersMax) || shortFingerprint(fingerprint);
-  const admitted = await desk.enrol(secret, { fingerprint, host: name });
+  const admitted = await new Promise<Verdict<Admission, Refusal>>((answer) =>
+    desk.enrol(secret, { fingerprint, host: name, machineId: machine }, answer),
+  );
   if (!admitted.ok) return admitted;
   const { label, invite } = admitted.value;
   return { ok: true, value: { label, invite: encodeInvite(invite) } };

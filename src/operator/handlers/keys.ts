@@ -5,10 +5,27 @@ import { findNamed, fingerprintSchema, labelSchema, nameSchema, noParams } from 
 
 export const keysMethods: readonly Method[] = [
   // i[impl keys.list]
-  defineMethod('/keys/list', noParams, (call) => ({
-    ok: true,
-    value: call.keys.list().map(({ fingerprint, label, source }) => ({ fingerprint, label, source })),
-  })),
+  defineMethod('/keys/list', noParams, ({ keys }) => {
+    const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
+    const value = keys.list().map(({ fingerprint, label, source }) => ({
+      fingerprint,
+      label,
+      source,
+      ...(unconfirmed.has(fingerprint) ? { unconfirmed: true } : {}),
+    }));
+    return { ok: true, value };
+  }),
+
+  // i[impl keys.confirm]
+  defineMethod('/keys/confirm', noParams, ({ keys, control, actor }) => {
+    const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));
+    keys.confirm();
+    if (confirmed.length > 0) {
+      const summary = `confirmed the keys of a restored backup: ${confirmed.length}`;
+      control.record({ method: '/keys/confirm', summary, actor });
+    }
+    return { ok: true, value: { confirmed } };
+  }),
 
   // i[impl keys.authorise]
   defineMethod(

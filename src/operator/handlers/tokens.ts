@@ -54,7 +54,7 @@ export const tokenMethods: readonly Method[] = [
     '/grove/token/withdraw',
     () => z.strictObject({ token: z.string().max(16_384) }),
     (call, params) => {
-      const { desk } = call.enrolment;
+      const { desk, server } = call.enrolment;
       const whole = decodeEnrolmentToken(params.token);
       const begun = whole.ok
         ? enrolmentTokenId(hashOfSecret(whole.value.secret))
@@ -66,6 +66,7 @@ export const tokenMethods: readonly Method[] = [
         return refuse('not_found', `${why}: see \`grove token list\``);
       }
       desk.withdraw(found.hash);
+      server.open();
       const summary = `enrolment token ${found.id}`;
       call.control.record({ method: '/grove/token/withdraw', summary, actor: call.actor });
       return { ok: true, value: { id: found.id } };

@@ -4,6 +4,7 @@ import type { Check } from '../world/world.ts';
 import { appliedIsVerified } from './applied-is-verified.ts';
 import { boundParamsFollow } from './bound-params-follow.ts';
 import { claimsAreStored } from './claims-are-stored.ts';
+import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
 import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
@@ -27,6 +28,7 @@ export function standardChecks(): readonly Check[] {
     oneContentPerNumber(),
     trustIsMembership(),
     revokedLinksClose(),
+    endedTokensStayEnded(),
     boundParamsFollow(),
     oneCommandAnApp(),
     claimsAreStored(),

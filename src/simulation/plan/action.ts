@@ -111,7 +111,16 @@ export type Deed =
   | { readonly do: 'restore'; readonly node: number; readonly recovers?: boolean }
   | { readonly do: 'lie'; readonly node: number; readonly how: Lie }
   | { readonly do: 'strict-window'; readonly node: number; readonly on: boolean }
+  | TokenDeed
   | AppDeed;
+
+/** What is done with an enrolment token. `token` is its name in the plan. */
+export type TokenDeed =
+  /** The leader makes a token: by default for one machine and five minutes. */
+  | { readonly do: 'token'; readonly token: string; readonly uses?: number; readonly seconds?: number }
+  | { readonly do: 'withdraw-token'; readonly token: string }
+  /** The node, which is outside, asks the node that made the token, and joins if it is admitted. */
+  | { readonly do: 'enrol'; readonly token: string; readonly node: number };
 
 /** What an operator does with an app, and how the app's commands behave. */
 export type AppDeed =

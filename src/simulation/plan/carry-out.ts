@@ -12,6 +12,7 @@ import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
 import { carryOutOnApp } from './app-deeds.ts';
 import { lyingOf } from './lies.ts';
+import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
 
 /** Disk backups and other state while a plan runs. */
 export interface PlanState {
@@ -36,6 +37,11 @@ export function carryOut(world: World, action: Action, state: PlanState): void {
       return;
     case 'unset':
       world.leader.change({ kind: 'params', set: [], unset: [action.name] });
+      return;
+    case 'token':
+    case 'withdraw-token':
+    case 'enrol':
+      carryOutOnToken(world, action);
       return;
     case 'power-cut':
       for (const node of action.nodes) world.nodes[node]?.losePower();
@@ -68,7 +74,7 @@ export function carryOut(world: World, action: Action, state: PlanState): void {
   }
 }
 
-type NodeAction = Extract<Action, { readonly node: number }>;
+type NodeAction = Exclude<Extract<Action, { readonly node: number }>, { readonly do: 'enrol' }>;
 
 function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { backups }: PlanState): void {
   const { fingerprint, name: label, number } = node;
@@ -130,6 +136,7 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       // A restored leader may sign numbers again that it used before, which makes a fork.
       if (node === world.leader && action.recovers !== true) world.expectsForks = true;
       node.restore(backups.get(number));
+      if (backups.has(number) && node.process === null) endRestoredTokens(world, node);
       return;
     case 'lie':
       node.lie(action.how, lyingOf(action.how, world, node));

@@ -27,6 +27,7 @@ import { publishStorm, starvedLinks } from './publishing.ts';
 import { relaysDie } from './relays.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
+import { tokensEnd } from './tokens.ts';
 
 export type { ExpectedFailure, Scenario, Script } from './scenario.ts';
 
@@ -34,6 +35,7 @@ export const scenarios: readonly Scenario[] = [
   coldStart,
   joinThroughEveryMember,
   leaveAndRejoin,
+  tokensEnd,
   publishStorm,
   starvedLinks,
   rollingRestarts,

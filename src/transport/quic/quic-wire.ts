@@ -83,7 +83,8 @@ export class QuicWire implements Wire {
       // Quiche noted the error and closes; the next round sends its last words and reads why.
       this.#acknowledgement.hasWords();
     }
-    this.#events.heard();
+    // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
+    this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
     // More datagrams usually follow a full one, and are answered together.
     if (this.#acknowledgement.mayWait && datagram.length < limits.datagramBytesMax)

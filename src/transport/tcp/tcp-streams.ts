@@ -2,6 +2,7 @@
  * Streams inside one TLS connection, with flow control, so that a slow reader blocks only its own stream. Every
  * buffer has a limit, and a peer that exceeds one breaks the protocol.
  */
+import { ByteQueue } from '../byte-queue.ts';
 import type { TransportLimits } from '../limits.ts';
 import { StreamBroken, type StreamWire } from '../wire.ts';
 import { frame, frameBodyBytesMax, frameKinds } from './frames.ts';
@@ -18,7 +19,7 @@ const unidirectionalBit = 2;
 const idStep = 4;
 
 interface StreamState {
-  arrived: Uint8Array[];
+  readonly arrived: ByteQueue;
   /** The buffer contains the end of the peer's data. */
   hasEnd: boolean;
   /** The peer broke off what it sends. */
@@ -81,7 +82,9 @@ export class TcpStreams implements StreamWire {
       this.#readOver(id, stream);
       throw new StreamBroken(`the peer reset the stream (code ${stream.resetCode})`);
     }
-    const bytes = takeFrom(stream.arrived, into);
+    const piece = stream.arrived.take(into.length);
+    into.set(piece);
+    const bytes = piece.length;
     const fin = stream.hasEnd && stream.arrived.length === 0;
     if (bytes === 0 && !fin) return null;
     if (stream.arrived.length === 0) this.#readable.delete(id);
@@ -207,7 +210,7 @@ export class TcpStreams implements StreamWire {
     const isOurs = (id & serverBit) === this.#localBit;
     const isOneWay = (id & unidirectionalBit) !== 0;
     const stream: StreamState = {
-      arrived: [],
+      arrived: new ByteQueue(),
       hasEnd: false,
       resetCode: null,
       isReadOver: isOneWay && isOurs,
@@ -235,8 +238,7 @@ export class TcpStreams implements StreamWire {
 
   #readOver(id: number, stream: StreamState): void {
     stream.isReadOver = true;
-    this.#taken(stream.arrived.reduce((sum, piece) => sum + piece.length, 0));
-    stream.arrived = [];
+    this.#taken(stream.arrived.take().length);
     this.#readable.delete(id);
     if (stream.isSendOver) this.#streams.delete(id);
   }
@@ -254,24 +256,4 @@ export class TcpStreams implements StreamWire {
     this.#options.write(frame(frameKinds.window, 0, this.#takenBytes));
     this.#takenBytes = 0;
   }
-}
-
-/** Moves bytes from the front of `pieces` into `into`, as many as fit. */
-function takeFrom(pieces: Uint8Array[], into: Uint8Array): number {
-  let taken = 0;
-  let whole = 0;
-  for (const piece of pieces) {
-    const room = into.length - taken;
-    if (piece.length > room) {
-      into.set(piece.subarray(0, room), taken);
-      pieces[whole] = piece.subarray(room);
-      taken += room;
-      break;
-    }
-    into.set(piece, taken);
-    taken += piece.length;
-    whole += 1;
-  }
-  pieces.splice(0, whole);
-  return taken;
 }

@@ -32,6 +32,8 @@ export interface TlsWireOptions {
 
 /** Bytes handed to the socket that the system has not taken yet; streams wait beyond. */
 const socketBufferedBytesMax = 262_144;
+/** Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for room as data does. */
+const controlFramesMax = 4_096;
 const tlsAlertStart = 0x100;
 const handshakeFailure = 40;
 
@@ -48,6 +50,8 @@ export class TlsWire implements Wire {
   #end: LinkClosed | null = null;
   #out: Uint8Array[] = [];
   #outBytes = 0;
+  /** Frames without data that were queued since the system had last taken everything. */
+  #controlFrames = 0;
   #heardAt: number;
   /** Deadline for sending the close message and receiving the peer's. At most the time-out of a handshake. */
   #lingersUntil = 0;
@@ -215,10 +219,17 @@ export class TlsWire implements Wire {
     return this.#streams.streamsLeft(kind);
   }
 
+  // t[impl carrier.unread]
   #write(bytes: Uint8Array): void {
     if (this.#state !== 'alive') return;
+    if (this.#outBytes + this.#socket.writableLength === 0) this.#controlFrames = 0;
+    if (bytes[0] !== frameKinds.data) this.#controlFrames += 1;
     this.#out.push(bytes);
     this.#outBytes += bytes.length;
+    if (this.#controlFrames <= controlFramesMax) return;
+    // No close message: it would wait behind the frames that the peer does not read.
+    this.#end ??= { by: 'us', code: closeCodes.busy, reason: 'the peer does not read' };
+    this.#brokeOff('');
   }
 
   #heard(): void {

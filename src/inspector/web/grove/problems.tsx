@@ -30,6 +30,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'mapping-incompatible': 'A value does not fit its app',
   'param-unfit': 'A parameter does not fit its kind',
   'upgrade-needed': 'This node needs an upgrade',
+  'keys-unconfirmed': 'A restore brought operator keys back',
   'keys-file': 'A line of authorized_keys cannot be used',
   'no-links': 'No other member is linked',
   'no-ipv4': 'No IPv4 over UDP',

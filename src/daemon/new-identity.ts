@@ -1,0 +1,62 @@
+/** `seedlingd --new-identity`: makes a copied data directory that of a node of its own. */
+import { lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { tokenFileName } from '../inspector/index.ts';
+import { localKeyFileName } from '../operator/index.ts';
+import { type NodeStore, openStore } from '../store/index.ts';
+import { hasIdentity, IdentityError, keyFileName, loadIdentity } from '../transport/index.ts';
+
+/** Every copy has them too, and each would open the other copies. A start makes the last two again. */
+const copiedSecrets = [keyFileName, localKeyFileName, tokenFileName];
+
+// i[impl daemon.new-identity]
+/**
+ * Replaces the node's key and ends the membership of the old one, without a word to the grove: the original may still be that
+ * member. Returns the lines for the operator. Throws `IdentityError`, and `StoreError` while the node runs.
+ */
+export function renewIdentity(dataDir: string): readonly string[] {
+  if (!hasIdentity(dataDir))
+    throw new IdentityError(
+      `no node has run in ${dataDir}, so its first start makes a new key anyway. For another directory, add --data-dir DIR`,
+    );
+  const store = openStore({ directory: dataDir, isUsed: true });
+  let lines: readonly string[];
+  try {
+    // The database comes first: after a crash in between, the command can be run again.
+    const wasMember = leaveGrove(store, dataDir);
+    store.enrolments.forgetIdentity();
+    for (const name of copiedSecrets) rmSync(join(dataDir, name), { force: true });
+    lines = [
+      `new identity fingerprint=${loadIdentity(dataDir).fingerprint}`,
+      ...(wasMember
+        ? ['the grove still lists the old key: revoke it on the leader if no other machine uses it']
+        : []),
+      'this node is in no grove: start it with --join TOKEN, or invite the new fingerprint',
+    ];
+  } finally {
+    store.close();
+  }
+  giveToOwner(dataDir);
+  return lines;
+}
+
+function leaveGrove(store: NodeStore, dataDir: string): boolean {
+  const membership = store.membership();
+  if (membership === null) return false;
+  const { role, groveId, leaderFingerprint, current } = membership;
+  if (role === 'leader') {
+    throw new IdentityError(
+      `this node leads its grove, and without its key nobody could publish: run \`grove hand-over\` or \`grove leave --force\` first. If it is a copy of the leader, delete ${dataDir} instead`,
+    );
+  }
+  store.leave({ groveId, leaderFingerprint, seqMax: current.seq });
+  return true;
+}
+
+/** Run by root, the command would leave files that the node's user cannot read. */
+function giveToOwner(dataDir: string): void {
+  if (process.getuid?.() !== 0) return;
+  const { uid, gid } = statSync(dataDir);
+  const made = readdirSync(dataDir).filter((name) => name.startsWith('oi.') || name === 'lock.db');
+  for (const name of made) lchownSync(join(dataDir, name), uid, gid);
+}

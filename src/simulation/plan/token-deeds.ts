@@ -1,0 +1,66 @@
+/** Carries out the actions of a plan that concern enrolment tokens. */
+import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../protocol/index.ts';
+import { endOf, noteAdmission, tokensOf } from '../checks/ended-tokens-stay-ended.ts';
+import { worldBeganAt } from '../world/node-clock.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import { deskOf } from '../world/simulated-tokens.ts';
+import type { World } from '../world/world.ts';
+import type { TokenDeed } from './action.ts';
+
+export function carryOutOnToken(world: World, deed: TokenDeed): void {
+  if (deed.do === 'token') {
+    create(world, deed);
+    return;
+  }
+  const token = tokensOf(world).get(deed.token);
+  const desk = token === undefined ? null : deskOf(token.issuer, world.seed);
+  if (token === undefined || desk === null) return;
+  const { issuer, secret } = token;
+  if (deed.do === 'withdraw-token') {
+    desk.withdraw(hashOfSecret(secret));
+    token.ended ??= { why: 'it was withdrawn', disk: issuer.store };
+    return;
+  }
+  const machine = world.nodes[deed.node];
+  // Only a node that is in no grove asks.
+  if (machine === undefined || machine.process === null || machine.onDisk !== null) return;
+  const { fingerprint, name: host } = machine;
+  const isListed = issuer.context?.standing?.members.includes(fingerprint) === true;
+  const end = endOf(world, token);
+  desk.enrol(secret, { fingerprint, host, machineId: host }, (answer) => {
+    world.noted(machine, 'enrolled', answer.ok ? answer.value.label : answer.reason.message);
+    if (!answer.ok) return;
+    if (!isListed) noteAdmission(world, token, machine, end);
+    world.later(0, () => machine.join([issuer], issuer), machine.number);
+  });
+}
+
+function create(
+  world: World,
+  { token: name, uses = 1, seconds = 300 }: Extract<TokenDeed, { do: 'token' }>,
+): void {
+  const issuer = world.leader;
+  const created = deskOf(issuer, world.seed)?.create({
+    usesMax: uses,
+    expiresSeconds: seconds,
+    labelPrefix: null,
+  });
+  const read = created?.ok === true ? decodeEnrolmentToken(created.value.token) : null;
+  if (read?.ok !== true) return;
+  tokensOf(world).set(name, {
+    issuer,
+    secret: read.value.secret,
+    usesMax: uses,
+    endsAt: world.time.now + seconds * 1_000,
+    starts: issuer.starts,
+    admitted: new Set(),
+    ended: null,
+  });
+}
+
+/** What `seedling-ctl restore` does to the tokens of a disk that was just put back. */
+export function endRestoredTokens(world: World, node: SimulatedNode): void {
+  node.store.enrolments.withdrawRestored(formatTimestamp(worldBeganAt + node.skewMs + world.time.now));
+  for (const token of tokensOf(world).values())
+    if (token.issuer === node) token.ended = { why: 'its leader was restored', disk: null };
+}

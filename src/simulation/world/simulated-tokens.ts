@@ -1,0 +1,70 @@
+/**
+ * Enrolment tokens of a simulated node: the daemon's own desk on the node's disk and clock. A machine's request is a call, so it
+ * reaches every node that runs; the join that follows goes over the simulated network.
+ */
+import { type DeskControl, EnrolmentDesk } from '../../operator/index.ts';
+import { SeededRandom } from './seeded-random.ts';
+import type { Process, SimulatedNode } from './simulated-node.ts';
+
+const desks = new WeakMap<Process, EnrolmentDesk>();
+
+/** The desk of the node's present process; null while the node is down. */
+export function deskOf(node: SimulatedNode, seed: number): EnrolmentDesk | null {
+  const { process } = node;
+  if (process === null) return null;
+  const desk = desks.get(process) ?? openDesk(node, process, seed);
+  desks.set(process, desk);
+  return desk;
+}
+
+function openDesk(node: SimulatedNode, process: Process, seed: number): EnrolmentDesk {
+  const { clock } = process;
+  const { address, fingerprint, signer } = node;
+  const random = new SeededRandom(seed, `tokens ${node.name} ${node.starts}`);
+  return new EnrolmentDesk({
+    store: node.store.enrolments,
+    control: controlOf(node, process),
+    publish: (change, _actor, done) =>
+      node.change(change, (outcome) => {
+        if (!process.transport.isDead) done(outcome);
+      }),
+    timers: clock,
+    now: () => clock.now(),
+    elapsedMs: () => clock.monotonicMs(),
+    randomBytes: (length) => random.bytes(length),
+    wasRevoked: (member) => node.store.formerMembers().some((former) => former.fingerprint === member),
+    invite: () => ({
+      ok: true,
+      value: {
+        inviters: [{ address, fingerprint }],
+        leader_fp: fingerprint,
+        leader_key: signer.publicKey,
+        grove_id: node.context?.standing?.groveId ?? null,
+      },
+    }),
+  });
+}
+
+function controlOf(node: SimulatedNode, { system }: Process): DeskControl {
+  const standing = () => node.context?.standing ?? null;
+  return {
+    status: () => {
+      const held = standing();
+      if (held === null) return { is_member: false, own_fp: node.fingerprint };
+      const { role, groveId: grove_id, leaderFingerprint: leader_fp } = held;
+      return { is_member: true, own_fp: node.fingerprint, role, grove_id, leader_fp };
+    },
+    members: () => {
+      const held = standing();
+      const members = held === null ? [] : (system.shelf.get(held.version)?.payload.members ?? []);
+      return { ok: true, value: members.map(({ fp, label }) => ({ fingerprint: fp, label })) };
+    },
+    peers: () => ({
+      ok: true,
+      value: Object.values(node.context?.links ?? {}).map(({ fingerprint, greetedAt }) => ({
+        fingerprint,
+        connected: greetedAt !== null,
+      })),
+    }),
+  };
+}

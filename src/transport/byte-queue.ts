@@ -1,0 +1,45 @@
+/**
+ * Received bytes that wait for their reader, in one buffer. A list of pieces would let a peer choose the cost of a byte: each piece
+ * is an object, and keeps alive the whole packet that it was cut from.
+ */
+
+const nothing: Uint8Array = new Uint8Array(0);
+
+export class ByteQueue {
+  #buffer = nothing;
+  #start = 0;
+  #end = 0;
+
+  get length(): number {
+    return this.#end - this.#start;
+  }
+
+  /** The caller bounds `length`. A lone piece is kept without a copy, and never written to. */
+  push(bytes: Uint8Array): void {
+    if (this.length === 0) {
+      this.#hold(bytes, bytes.length);
+      return;
+    }
+    if (this.#end + bytes.length > this.#buffer.length) {
+      const grown = new Uint8Array(2 * this.length + bytes.length);
+      grown.set(this.#buffer.subarray(this.#start, this.#end));
+      this.#hold(grown, this.length);
+    }
+    this.#buffer.set(bytes, this.#end);
+    this.#end += bytes.length;
+  }
+
+  /** Removes the first bytes, at most `bytesMax`, and returns them. */
+  take(bytesMax: number = this.length): Uint8Array {
+    const taken = this.#buffer.subarray(this.#start, Math.min(this.#end, this.#start + bytesMax));
+    this.#start += taken.length;
+    if (this.length === 0) this.#hold(nothing, 0);
+    return taken;
+  }
+
+  #hold(buffer: Uint8Array, length: number): void {
+    this.#buffer = buffer;
+    this.#start = 0;
+    this.#end = length;
+  }
+}
