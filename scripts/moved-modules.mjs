@@ -184,4 +184,21 @@ export const movedExports = {
  *
  * @type {{ readonly [released: string]: { readonly why: string, readonly exports?: readonly string[] } }}
  */
-export const gone = {};
+export const gone = {
+  'machines/supervisor-join': {
+    why: 'the join is a machine of its own',
+    exports: [
+      'comesTooEarly',
+      'forgetEarlyRefusals',
+      'giveUpInviter',
+      'giveUpJoin',
+      'hasTargets',
+      'isJoinLink',
+      'joinActorId',
+      'noteDialsFailed',
+      'noteJoinLinkClosed',
+      'noteJoinVerdict',
+      'tryTargets',
+    ],
+  },
+};
