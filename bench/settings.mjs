@@ -55,6 +55,7 @@ export const long = {
     lossy: { sizes: [16], link: { delayMs: 20, lossPercent: 1 } },
   },
   traffic: { sizes: [16, 50], calmMs: 90_000, idleMs: 300_000 },
+  scale: { members: [200, 2_000], apps: [100, 1_000], repeats: 8, scrapes: 100 },
   inspector: {
     idleRounds: 2,
     idleGroups: 8,
@@ -106,6 +107,7 @@ export const quick = {
     restarts: 1,
   },
   traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
+  scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },
   inspector: {
     ...long.inspector,
     warmUps: 5,

@@ -42,9 +42,10 @@ export function createMetrics(parts: MetricsParts): Metrics {
   const values = { counts, status, lag: () => lagSeconds, busyShare: () => busy.share, startedSeconds };
   return {
     render: async () => {
-      lagSeconds = await eventLoopLag(parts.clock);
       registry ??= import('./registry.ts').then(({ createRegistry }) => createRegistry(parts, values));
       const made = await registry;
+      // This wait also lets other work in between loading the library and reading the figures.
+      lagSeconds = await eventLoopLag(parts.clock);
       scraped = null;
       return { text: `${await made.metrics()}\n${parts.publishTimes.text()}`, type: made.contentType };
     },

@@ -83,6 +83,13 @@ export interface AuditEntry {
   readonly summary: string;
 }
 
+/** A stored version without its payload, and so not checked for damage. */
+export interface VersionHead {
+  readonly seq: number;
+  readonly signature: string;
+  readonly receivedAt: string;
+}
+
 export interface StoredVersion {
   readonly version: Version;
   readonly signed: HeldPayload;
@@ -201,6 +208,8 @@ export interface GroveStore {
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /** Newest first. `beforeSeq` is exclusive. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];
+  /** As `history`, at a small part of its cost. */
+  historyHeads(options: { readonly limit: number; readonly beforeSeq: number }): readonly VersionHead[];
   payloadAt(seq: number): StoredVersion | null;
   /** Newest first. */
   setAside(): readonly SetAsideVersion[];

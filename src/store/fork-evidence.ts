@@ -1,6 +1,7 @@
 /** `grove_fork_evidence`: payloads the leader signed under a number it had already used. */
 import type { GroveStore } from '../ports/store.ts';
 import { forkEvidenceMax } from '../protocol/index.ts';
+import type { SignedPayload } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns } from './encoding.ts';
@@ -33,6 +34,15 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
   );
   const clear = connection.prepare('DELETE FROM grove_fork_evidence');
 
+  /** By hash. Every status asks for the evidence, and reading one large payload strictly takes 20 ms. */
+  const parsed = new Map<string, SignedPayload>();
+
+  function signedOf(row: EvidenceColumns): SignedPayload {
+    const signed = parsed.get(row.hash) ?? columnsToSigned(row, connection.path);
+    parsed.set(row.hash, signed);
+    return signed;
+  }
+
   return {
     forkEvidence: () =>
       damage.readable(
@@ -42,7 +52,7 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
         (row) => ({
           seq: row.seq,
           hash: row.hash,
-          signed: columnsToSigned(row, connection.path),
+          signed: signedOf(row),
           peerFingerprint: row.peer_fingerprint,
           seenAt: row.seen_at,
         }),
@@ -52,11 +62,12 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
         for (const { seq, hash, signed, peerFingerprint, seenAt } of evidence) {
           insert.run({ seq, hash, ...signedToColumns(signed), peerFingerprint, seenAt });
         }
-        prune.run();
+        if (prune.run() > 0) parsed.clear();
       });
     },
     clear: () => {
       clear.run();
+      parsed.clear();
     },
   };
 }

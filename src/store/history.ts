@@ -1,5 +1,5 @@
 /** `grove_versions`: the newest payloads, byte for byte. */
-import type { GroveStore, PayloadCommit, StoredVersion } from '../ports/store.ts';
+import type { GroveStore, PayloadCommit, StoredVersion, VersionHead } from '../ports/store.ts';
 import { readSuccession, versionOf } from '../protocol/index.ts';
 import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
@@ -14,7 +14,8 @@ interface VersionColumns {
   readonly received_at: string;
 }
 
-export interface HistoryTable extends Pick<GroveStore, 'history' | 'payloadAt' | 'setAside'> {
+export interface HistoryTable
+  extends Pick<GroveStore, 'history' | 'historyHeads' | 'payloadAt' | 'setAside'> {
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
@@ -93,6 +94,7 @@ export function historyTable(
     setAside: aside.read,
     history: ({ limit, beforeSeq }) =>
       readBefore(beforeSeq ?? Number.MAX_SAFE_INTEGER + 1, boundedLimit(limit, historyVersionsMax)),
+    historyHeads: headsReader(connection, damage),
     payloadAt,
     // Reads row by row: the whole history may be large.
     check: () => seqs.all().flatMap(({ seq }) => (payloadAt(seq) === null ? [seq] : [])),
@@ -127,6 +129,22 @@ export function historyTable(
       pruner.recount();
     },
   };
+}
+
+function headsReader(connection: Connection, damage: DamageReport): GroveStore['historyHeads'] {
+  const select = connection.prepare<VersionHead>(
+    `SELECT seq, lower(hex(signature)) AS signature, received_at AS receivedAt FROM grove_versions
+     WHERE seq < ? ORDER BY seq DESC LIMIT ?`,
+  );
+  return ({ limit, beforeSeq }) =>
+    damage
+      .readable(
+        'grove_versions',
+        [beforeSeq],
+        (seq) => `before ${seq}`,
+        (seq) => select.all(seq, boundedLimit(limit, historyVersionsMax)),
+      )
+      .flat();
 }
 
 function storedVersion(

@@ -207,6 +207,7 @@ function assemble(
     params: tables.params.params,
     formerMembers: tables.formerMembers.formerMembers,
     history: tables.history.history,
+    historyHeads: tables.history.historyHeads,
     payloadAt: tables.history.payloadAt,
     setAside: tables.history.setAside,
     peers: tables.peers.peers,

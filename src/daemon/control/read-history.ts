@@ -6,6 +6,7 @@ import type { HistoryEntry } from '../../operator/index.ts';
 import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
 import { diffPayloads, listChanges, payloadView } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
+import { entryReader } from './history-cache.ts';
 
 const limitDefault = 20;
 const limitMax = 200;
@@ -25,13 +26,12 @@ export async function readHistory(
 ): Promise<readonly HistoryEntry[]> {
   const most = Math.min(limit, limitMax);
   const entries: Omit<HistoryEntry, 'actor'>[] = [];
-  let version = versionBefore(store, beforeSeq);
+  const entryBefore = entryReader(store, entryOf);
   let turnBeganMs = clock.monotonicMs();
-  while (version !== null && entries.length < most) {
-    // Each version is compared with the previous one, which is the next entry of the list.
-    const previous = versionBefore(store, version.version.seq);
-    entries.push(entryOf(version, previous));
-    version = previous;
+  while (entries.length < most) {
+    const entry = entryBefore(entries.at(-1)?.seq ?? beforeSeq);
+    if (entry === null) break;
+    entries.push(entry);
     if (clock.monotonicMs() - turnBeganMs < turnMsMax) continue;
     await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), 0));
     turnBeganMs = clock.monotonicMs();

@@ -39,18 +39,29 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
       message: `the grove is handed over to ${name}, which does not lead it yet: nobody can publish until then. See that ${name} runs; ${way}\`grove take-over\` on this node keeps the grove here`,
     });
   }
-  const aside = store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint);
-  if (standing.role === 'follower' && aside.length > 0) {
+  const aside = standing.role === 'follower' ? ownSetAside(parts, payload) : 0;
+  if (aside > 0) {
     const leader = payload.members.find(({ fp }) => fp === standing.leaderFingerprint)?.label;
     const name = leader ?? shortFingerprint(standing.leaderFingerprint);
     advice.push({
       code: 'set-aside',
-      message: `${name} took over, and ${aside.length} of the versions that only this node had published are set aside: \`grove history\` shows them. What is still wanted has to be published again on ${name}`,
+      message: `${name} took over, and ${aside} of the versions that only this node had published are set aside: \`grove history\` shows them. What is still wanted has to be published again on ${name}`,
     });
   }
   if (standing.role === 'leader')
     advice.push(...exposedSecrets(payload, store), ...unreadableSecretsAdvice(payload, system));
   return advice;
+}
+
+/** Reading the versions takes time, and their number is the same until the next payload. */
+const setAsideCounts = new WeakMap<object, number>();
+
+function ownSetAside({ store, ownFingerprint }: ControlSources, payload: object): number {
+  const count =
+    setAsideCounts.get(payload) ??
+    store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint).length;
+  setAsideCounts.set(payload, count);
+  return count;
 }
 
 /** A label as a word of a command, or the beginning of the fingerprint where a shell would cut the label. */

@@ -3,6 +3,7 @@ import type { Problem } from '../../operator/index.ts';
 import { linkOf, parseTimestamp, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
+import { receivedMsOf } from '../control/history-cache.ts';
 
 /** A payload takes seconds over the slowest links, and a peer says what it holds soon after. */
 const behindMsMin = 30_000;
@@ -36,6 +37,5 @@ export function peersBehind(parts: ControlSources): readonly Problem[] {
 /** When this node received the first version that the peer lacks, if that is still stored. */
 function lackingSince({ store, system }: ControlSources, theirs: number): number {
   const current = system.supervisor.getSnapshot().context.standing?.version.seq ?? 0;
-  const lacking = store.payloadAt(theirs + 1) ?? store.payloadAt(current);
-  return parseTimestamp(lacking?.receivedAt ?? '') ?? 0;
+  return receivedMsOf(store, theirs + 1) ?? receivedMsOf(store, current) ?? 0;
 }

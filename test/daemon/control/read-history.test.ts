@@ -99,6 +99,31 @@ describe('the history', () => {
     other.close();
   });
 
+  // i[verify grove.history-cached]
+  it('reads only the new payloads when it is asked again, and notices a version that was replaced', async () => {
+    const read: number[] = [];
+    const counting: GroveStore = {
+      ...store,
+      history: (options) => {
+        const versions = store.history(options);
+        read.push(...versions.map(({ version }) => version.seq));
+        return versions;
+      },
+    };
+    const { clock } = slowly().parts;
+    const cached = () => readHistory({ store: counting, clock }, { limit: 30 });
+    const uncached = () => readHistory({ store: { ...store }, clock }, { limit: 30 });
+    await cached();
+    commit(31);
+    read.length = 0;
+    expect(await cached()).toEqual(await uncached());
+    expect(read).toEqual([31, 30]);
+
+    const rival = payloadCommit(31, { params: [text('greeting', 'other')] }, { replacesSameSeq: true });
+    store.commitPayload(rival);
+    expect((await cached())[0]?.changes).toMatchObject([{ new_value: 'other' }]);
+  });
+
   // i[verify grove.history]
   it('lists changes of standbys, a hand-over, and the first version with a recovery key', async () => {
     const grove = new TestGrove();
