@@ -91,7 +91,7 @@ export interface GroveSystem {
   /** What a new grove led by `leader`, this node, takes over from the payload. */
   carryGrove(from: Payload, leader: Member): Verdict<CarriedGrove, Refusal>;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
-  ask(event: OperatorRequest, answer: (verdict: SettledRequest) => void): void;
+  ask(event: OperatorRequest, answer: (verdict: SettledRequest) => void, secret?: SecretInput): void;
   /** Like `ask`, as a promise that never rejects. `secretValue`: of a secret that is set; it stays out of events. */
   request(event: OperatorRequest, secretValue?: string): Promise<SettledRequest>;
   /** Sends a request about an app. Commands that it starts may still run after the answer. */
@@ -161,6 +161,13 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     const standing = standingNow();
     return standing === null ? null : (shelf.get(standing.version)?.payload ?? null);
   };
+  const askWithSecret: GroveSystem['ask'] = (event, answer, secret) => {
+    if (secret !== undefined) secretInputs.set(event.requestId, secret);
+    ask(event, (verdict) => {
+      secretInputs.delete(event.requestId);
+      answer(verdict);
+    });
+  };
   const askApp: GroveSystem['askApp'] = ({ requestId, app, ask: wanted, actor }, answer) => {
     asks.set(requestId, { ask: wanted, actor });
     ask({ type: 'app.request', requestId, app, what: wanted.what }, (verdict) => {
@@ -196,14 +203,11 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     carryGrove: (from, leader) => carryGrove(parts, from, leader),
-    ask,
+    ask: askWithSecret,
     request: async (event, value) => {
       const preparing = event.type === 'publish' ? prepareKeys(ports, held(), event.change) : null;
       const keys = preparing === null ? undefined : await preparing;
-      if (value !== undefined || keys !== undefined) secretInputs.set(event.requestId, { value, keys });
-      const settled = await new Promise<SettledRequest>((resolve) => ask(event, resolve));
-      secretInputs.delete(event.requestId);
-      return settled;
+      return new Promise((resolve) => askWithSecret(event, resolve, { value, keys }));
     },
     askApp,
     requestApp: (asked) => new Promise((resolve) => askApp(asked, resolve)),

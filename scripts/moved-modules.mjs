@@ -73,6 +73,7 @@ export const movedModules = {
   'machines/supervisor-payloads': 'machines/supervisor/supervisor-payloads',
   'machines/supervisor-requests': 'machines/supervisor/supervisor-requests',
   'machines/supervisor-services': 'machines/supervisor/supervisor-services',
+  'src/apps/template-helpers': 'src/apps/rules/template-helpers',
   'src/daemon/advice': 'src/daemon/problems/advice',
   'src/daemon/apps-control': 'src/daemon/control/apps-control',
   'src/daemon/change-groves': 'src/daemon/control/change-groves',

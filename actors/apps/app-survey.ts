@@ -3,14 +3,13 @@
  * change.
  */
 
-import type { DiffLine } from '../../src/apps/rules/index.ts';
+import { hiddenDiff, hideSecrets, secretValuesOf } from '../../src/apps/rules/hide-secrets.ts';
 import {
   type AppDefinition,
   type AppRestart,
   effectiveValues,
   type HeldApp,
   isStepDue,
-  lineDiff,
   missingValues,
   operationSteps,
   planChange,
@@ -18,7 +17,7 @@ import {
   sharedTargets,
   withValues,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, Comparison, FileStanding } from '../../src/ports/index.ts';
+import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { readApp } from './app-values.ts';
@@ -66,7 +65,8 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
   return {
     difference: (row) => differenceOf(ports, row),
     preview: (definition) => previewOf(ports, definition),
-    withoutSecrets: (row, text) => withoutSecrets(ports, row, text),
+    // The copy was stored without secrets, unless an earlier release made it.
+    withoutSecrets: (row, text) => hideSecrets(text, secretValuesOf(readApp({ ports }, row))),
     shared: (rows) =>
       sharedTargets(
         rows.map(({ definition }) => definition),
@@ -104,7 +104,7 @@ async function previewOf(
   const plan = planChange(held, waiting, null, redefinition?.stored);
   if (!plan.ok) return plan;
   const after = withValues(held, plan.value.values, plan.value.generation);
-  const { files } = await compare(ports, after);
+  const { files } = await compare(ports, after, secretValuesOf(readApp({ ports }, row)));
   const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
     app_param: mapping.appParam,
     grove_param: mapping.groveParam,
@@ -176,8 +176,15 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
   });
 }
 
-/** Without a stamp, the comparison reads the content instead of trusting size and times. */
-async function compare(ports: GrovePorts, held: HeldApp): Promise<Pick<AppDifference, 'files' | 'unit'>> {
+/**
+ * Without a stamp, the comparison reads the content instead of trusting size and times. `earlierSecrets`: those of the
+ * definition in force, which a new one may drop while the file still has them.
+ */
+async function compare(
+  ports: GrovePorts,
+  held: HeldApp,
+  earlierSecrets: readonly string[] = [],
+): Promise<Pick<AppDifference, 'files' | 'unit'>> {
   const { definition } = held;
   const values = effectiveValues(definition, held.values);
   const { files, unit } = await new Promise<Comparison>((resolve) => {
@@ -188,45 +195,11 @@ async function compare(ports: GrovePorts, held: HeldApp): Promise<Pick<AppDiffer
     files: files.map(({ target, outcome }): FileDifference => {
       if (!outcome.ok) return { target, state: 'unknown', detail: outcome.failure.message, diff: null };
       if (outcome.result.state === 'same') return { target, state: 'same', detail: null, diff: null };
-      const diff = shownDiff(outcome.result, secretsOf(held));
+      const diff = hiddenDiff(outcome.result.found, outcome.result.wanted, [
+        ...secretValuesOf(held),
+        ...earlierSecrets,
+      ]);
       return { target, state: 'differs', detail: outcome.result.how, diff };
     }),
   };
-}
-
-const secretMark = '[secret]';
-
-/** Current and former values of secret params. */
-function secretsOf({ definition, values }: HeldApp): readonly string[] {
-  return definition.params.flatMap(({ name, secret }) => {
-    const held = values[name];
-    return secret
-      ? [held?.value, held?.toldValue].filter((value) => typeof value === 'string' && value !== '')
-      : [];
-  }) as string[];
-}
-
-/**
- * The file may contain an older secret that the node no longer knows. So when a changed part holds a secret param,
- * the existing lines of that part are hidden.
- */
-function shownDiff(
-  { found, wanted }: Extract<FileStanding, { readonly state: 'differs' }>,
-  secrets: readonly string[],
-): string {
-  const lines = secrets.flatMap((secret) => secret.split('\n')).filter((line) => line !== '');
-  const isSecret = (text: string) => lines.some((line) => text.includes(line));
-  const hide = (text: string) => lines.reduce((left, line) => left.replaceAll(line, secretMark), text);
-  return lineDiff(found ?? '', wanted, (part: readonly DiffLine[]) => {
-    const holdsSecret = part.some(({ sign, text }) => sign === '+' && isSecret(text));
-    return part.map(({ sign, text }) => {
-      return { sign, text: sign === '-' && holdsSecret ? secretMark : hide(text) };
-    });
-  });
-}
-
-// i[impl app.overwritten]
-function withoutSecrets(ports: GrovePorts, row: AppRow, text: string): string {
-  const lines = secretsOf(readApp({ ports }, row)).flatMap((secret) => secret.split('\n'));
-  return lines.filter((line) => line !== '').reduce((left, line) => left.replaceAll(line, secretMark), text);
 }

@@ -5,6 +5,7 @@ import {
   assert,
   branchedFrom,
   changedSecrets,
+  exposuresOf,
   formatTimestamp,
   isSameLine,
   memberFingerprints,
@@ -81,6 +82,7 @@ function prepare(
     replacesSameSeq,
   };
   if (audit !== undefined) commit.audit = audit;
+  if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
   const params = [...diff.paramsSet, ...diff.paramsUnset].map(nameOf);
   const secrets = changedSecrets(before?.payload ?? null, payload);
   const committed: Writable<Committed> = {

@@ -1,8 +1,6 @@
 /** Collects the output of one run: its beginning, its end, and the number of bytes between them. */
-const secretMark = '[secret]';
-/** Number of lines of a multi-line secret, such as a private key, that are hidden one by one. */
-const secretLinesMax = 512;
-const secretLineCharactersMin = 8;
+import { hideForms, secretMark } from './rules/hide-secrets.ts';
+import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';
 
 export interface KeptOutput {
   readonly output: string;
@@ -33,14 +31,14 @@ export class HookOutput {
   /** The kept output without `secrets`, even where a secret was cut by the limit. */
   keep(secrets: readonly string[]): KeptOutput {
     this.#mergeTail();
-    const wanted = secrets.flatMap(appearances).sort((left, right) => right.length - left.length);
+    const wanted = byteForms(secrets).toSorted((left, right) => right.length - left.length);
     const head = toBytesText(Buffer.concat(this.#head));
     const tail = toBytesText(Buffer.concat(this.#tail));
     if (this.#droppedBytes === 0) {
-      return { output: fromBytesText(blot(head + tail, wanted)), outputTruncated: false };
+      return { output: fromBytesText(hideForms(head + tail, wanted)), outputTruncated: false };
     }
-    const start = fromBytesText(withoutBegun(blot(head, wanted), wanted));
-    const end = fromBytesText(withoutEnded(blot(tail, wanted), wanted));
+    const start = fromBytesText(withoutBegun(hideForms(head, wanted), wanted));
+    const end = fromBytesText(withoutEnded(hideForms(tail, wanted), wanted));
     const between = `\n[… ${this.#droppedBytes} bytes left out …]\n`;
     return { output: `${start}${between}${end}`, outputTruncated: true };
   }
@@ -63,30 +61,6 @@ export class HookOutput {
     this.#tail = [kept];
     this.#tailBytes = kept.length;
   }
-}
-
-/** One character a byte: cuts and secrets meet bytes, whatever characters they are part of. */
-function toBytesText(bytes: Buffer): string {
-  return bytes.toString('latin1');
-}
-
-function fromBytesText(bytesText: string): string {
-  return Buffer.from(bytesText, 'latin1').toString('utf8');
-}
-
-/** How a program may print a secret: as it is, as JSON, and line by line. */
-function appearances(secret: string): readonly string[] {
-  const lines = secret
-    .split('\n', secretLinesMax)
-    .map((line) => line.trim())
-    .filter((line) => line.length >= secretLineCharactersMin);
-  return [...new Set([secret, JSON.stringify(secret).slice(1, -1), ...lines])]
-    .filter((shown) => shown !== '')
-    .map((shown) => toBytesText(Buffer.from(shown)));
-}
-
-function blot(shown: string, secrets: readonly string[]): string {
-  return secrets.reduce((left, secret) => left.replaceAll(secret, secretMark), shown);
 }
 
 /** Without a secret's beginning at the end of `shown`. */

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isCode, syncDirectory } from '../files/index.ts';
+import { type CopySecrets, copyWithoutSecrets } from './secret-bytes.ts';
 
 export const keptFilesDirectoryName = 'overwritten';
 const keptPerAppMax = 32;
@@ -33,8 +34,8 @@ export class KeptFiles {
   }
 
   // i[impl app.overwritten]
-  /** On the disk, mode 0600, when it resolves. Returns its path. Throws what the file system throws. */
-  async keep(app: string, target: string, bytes: Buffer): Promise<string> {
+  /** On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file system throws. */
+  async keep(app: string, target: string, bytes: Buffer, secrets: CopySecrets): Promise<string> {
     const directory = join(this.#directory, app);
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const at = new Date(this.#now()).toISOString();
@@ -44,7 +45,7 @@ export class KeptFiles {
     const path = join(directory, `${at}_${markOf(target)}_${own}`);
     const file = await open(path, 'w', 0o600);
     try {
-      await file.writeFile(bytes);
+      await file.writeFile(copyWithoutSecrets(bytes, secrets));
       await file.sync();
     } catch (error) {
       await rm(path, { force: true });

@@ -12,12 +12,12 @@ import type {
   RenderResult,
   StageRequest,
 } from '../ports/index.ts';
-import { decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { renderTemplate } from './template.ts';
+import { templateOfFile } from './template-file.ts';
 
 const modeOfNewSecret = 0o600;
 const modeOfNew = 0o644;
@@ -34,9 +34,10 @@ export class FileRenderer {
 
   render(request: RenderRequest): Promise<ActionOutcome<RenderResult>> {
     const { app, known, render } = request;
+    const secrets = request.secretNames.flatMap((name) => request.values[name] ?? []);
     return this.#inTurn(render.target, async () => {
       const draft = await draftFile(request);
-      return draft.ok ? this.#put({ app, known, target: render.target, ...draft.result }) : draft;
+      return draft.ok ? this.#put({ app, known, secrets, target: render.target, ...draft.result }) : draft;
     });
   }
 
@@ -57,11 +58,15 @@ export class FileRenderer {
     return outcome;
   }
 
-  async #put({ app, target, content, known, madeFrom }: PutRequest): Promise<ActionOutcome<RenderResult>> {
+  async #put(request: PutRequest): Promise<ActionOutcome<RenderResult>> {
+    const { app, target, content, known, madeFrom, secrets } = request;
+    const isOfOtherValues = known !== null && known.madeFrom !== madeFrom;
+    const wanted =
+      content !== null && (isOfOtherValues || secrets === null) ? Buffer.from(content.bytes) : null;
     const place = {
       path: target,
       knownSeal: known?.seal ?? null,
-      keep: (bytes: Buffer) => this.#kept.keep(app, target, bytes),
+      keep: (bytes: Buffer) => this.#kept.keep(app, target, bytes, { secrets, wanted }),
     };
     const written =
       content === null
@@ -175,7 +180,7 @@ interface Made {
 async function make({ render, values, secretNames, stamp }: RenderRequest): Promise<Made | Failed> {
   // Taken before reading, so that an edit during the read is found by the next comparison.
   const from = await madeFrom(stamp, render.template_file);
-  const template = render.template ?? (await readTemplate(render.template_file ?? ''));
+  const template = render.template ?? (await readTemplate(render.template_file ?? '', render.target));
   if (typeof template !== 'string') return template;
   const rendered = renderTemplate(template, values);
   if (!rendered.ok) {
@@ -221,7 +226,7 @@ async function realTarget(target: string): Promise<string> {
   }
 }
 
-async function readTemplate(path: string): Promise<string | Failed> {
+async function readTemplate(path: string, target: string): Promise<string | Failed> {
   try {
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
@@ -230,7 +235,12 @@ async function readTemplate(path: string): Promise<string | Failed> {
       const { bytesRead } = await file.read(room, 0, room.length, 0);
       if (bytesRead > templateFileBytesMax)
         return failed('file', `${path} is longer than ${templateFileBytesMax} bytes`);
-      const decoded = decodeText(room.subarray(0, bytesRead));
+      // A target that cannot be read fails the write or the comparison that follows.
+      const held = await readHeld(target);
+      const decoded = templateOfFile(
+        room.subarray(0, bytesRead),
+        held === null || 'ok' in held ? null : held.bytes,
+      );
       return decoded.ok ? decoded.text : failed('template', `${path} ${decoded.problem}`);
     } finally {
       await file.close();

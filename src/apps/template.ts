@@ -4,13 +4,14 @@
  *
  * `{{name}}` `{{name | helper}}` `{{{name}}}` `{{#name}}…{{/name}}` (there is a value, and it is not empty)
  * `{{^name}}…{{/name}}` (there is none) `{{! comment }}` `{{=<% %>=}}` (other delimiters, for files full of braces)
+ * `{{%crlf}}` at the very beginning (lines end in CRLF)
  */
 import Mustache from 'mustache';
 import { printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
 import type { AppValues } from './rules/app-types.ts';
 import { renderedBytesMax, templateDepthMax } from './rules/index.ts';
-import { type Helper, helperNames, helpers, plain } from './template-helpers.ts';
+import { type Helper, helperNames, helpers, plain, withCrlf } from './rules/template-helpers.ts';
 
 export interface TemplateProblem {
   readonly kind: 'template' | 'value';
@@ -39,6 +40,9 @@ type Token = readonly [
 ];
 
 const shownCharactersMax = 80;
+const crlfRequest = /^(\ufeff?)\{\{%crlf\}\}/;
+const bracesHint =
+  'To keep the braces of another program, begin the template with {{=<% %>=}} and write params as <% name %>';
 
 /** Thrown and caught in this file only: a template is walked in many small steps. */
 class Problem extends Error {
@@ -48,6 +52,13 @@ class Problem extends Error {
     super(message);
     this.kind = kind;
     this.at = at;
+  }
+}
+
+/** A tag that is no tag of this app, and may be meant for another program. */
+class ForeignTag extends Problem {
+  constructor(at: number, message: string) {
+    super('template', at, message);
   }
 }
 
@@ -62,7 +73,7 @@ export function templateProblem(template: string, names: readonly string[]): Tem
 export function renderTemplate(template: string, values: AppValues): Verdict<Rendered, TemplateProblem> {
   return attempt(template, (tokens) => {
     checkTokens(tokens, new Set(Object.keys(values)));
-    const writer = new Writer(values);
+    const writer = new Writer(values, crlfRequest.test(template) ? withCrlf : (text) => text);
     writer.write(tokens);
     return { text: writer.text(), used: [...writer.used], named: namesIn(tokens) };
   });
@@ -73,11 +84,15 @@ function attempt<Value>(
   act: (tokens: readonly Token[]) => Value,
 ): Verdict<Value, TemplateProblem> {
   try {
-    return { ok: true, value: act(parse(template)) };
+    // As a comment of the same length, the request leaves no empty line and moves no position.
+    return { ok: true, value: act(parse(template.replace(crlfRequest, '$1{{!crlf}}'))) };
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
     const line = template.slice(0, error.at).split('\n').length;
-    return { ok: false, reason: { kind: error.kind, line, message: error.message } };
+    // i[impl app.template-braces]
+    const isHinted = error instanceof ForeignTag && !template.includes('{{=');
+    const message = isHinted ? `${error.message}. ${bracesHint}` : error.message;
+    return { ok: false, reason: { kind: error.kind, line, message } };
   }
 }
 
@@ -88,7 +103,7 @@ function parse(template: string): readonly Token[] {
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     const [, reason = message, at = '0'] = /^(.*?) at (\d+)$/s.exec(message) ?? [];
-    throw new Problem('template', Number(at), syntaxProblem(reason));
+    throw new ForeignTag(Number(at), syntaxProblem(reason));
   }
 }
 
@@ -108,12 +123,12 @@ function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth
   for (const token of tokens) {
     const [kind, , at, , inner] = token;
     if (kind === 'text' || kind === '!' || kind === '=') continue;
-    if (kind === '>')
-      throw new Problem('template', at, `${shownTag(token)}: one template cannot include another`);
+    if (kind === '>') throw new ForeignTag(at, `${shownTag(token)}: one template cannot include another`);
     const { name } = tagOf(token);
     if (!known.has(name)) {
-      throw new Problem(
-        'template',
+      if (name === '%crlf')
+        throw new Problem('template', at, '{{%crlf}} must stand at the very beginning of the template');
+      throw new ForeignTag(
         at,
         name === ''
           ? `${shownTag(token)} names no param`
@@ -146,7 +161,7 @@ function tagOf(token: Token): Tag {
   const helper = Object.hasOwn(helpers, helperName) ? helpers[helperName] : undefined;
   if (helper === undefined || more.length > 0) {
     const problem = `after the bar comes one of ${helperNames.join(', ')}`;
-    throw new Problem('template', at, `${shownTag(token)}: ${problem}`);
+    throw new ForeignTag(at, `${shownTag(token)}: ${problem}`);
   }
   return { name, helper };
 }
@@ -161,11 +176,13 @@ function namesIn(tokens: readonly Token[]): readonly string[] {
 
 class Writer {
   readonly #values: AppValues;
+  readonly #withLineEnds: (text: string) => string;
   readonly #parts: string[] = [];
   #characters = 0;
   readonly used = new Set<string>();
 
-  constructor(values: AppValues) {
+  constructor(values: AppValues, withLineEnds: (text: string) => string) {
+    this.#withLineEnds = withLineEnds;
     this.#values = values;
   }
 
@@ -176,8 +193,11 @@ class Writer {
   write(tokens: readonly Token[]): void {
     for (const token of tokens) {
       const [kind, content, at, , inner] = token;
-      if (kind === 'text') this.#push(content, at);
-      else if (kind === 'name' || kind === '&') this.#push(this.#written(token), at);
+      // i[impl app.template-line-ends]
+      if (kind === 'text') this.#push(this.#withLineEnds(content), at);
+      else if (kind === '&') this.#push(this.#withLineEnds(this.#written(token)), at);
+      // A line break between the quotes of a helper is part of the value, and stays as it is.
+      else if (kind === 'name') this.#push(this.#written(token), at);
       else if (Array.isArray(inner) && this.#has(content) === (kind === '#')) this.write(inner);
     }
   }

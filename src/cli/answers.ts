@@ -51,6 +51,7 @@ export const groveStatusAnswer = () =>
       connected_peers: z.number(),
       problems: problemsAnswer(),
       advice: problemsAnswer().default([]),
+      room: z.object({ bytes_left: z.number(), bytes_max: z.number(), members_left: z.number() }).optional(),
     }),
   ]);
 export type GroveStatusAnswer = z.infer<ReturnType<typeof groveStatusAnswer>>;
@@ -122,15 +123,22 @@ export const rolloutAnswer = () =>
     ),
   });
 export type RolloutAnswer = z.infer<ReturnType<typeof rolloutAnswer>>;
+export const readersAnswer = () =>
+  z.object({
+    /** Fingerprints, for a secret. */
+    readers: z.array(z.string()).optional(),
+    for_all: z.boolean().optional(),
+    reader_labels: z.array(z.string()).optional(),
+  });
 export const paramsAnswer = () =>
   z.array(
-    z.object({
+    readersAnswer().extend({
       name: z.string(),
       kind: z.string(),
       value: z.string(),
       version_seq: z.number(),
-      /** Fingerprints, for a secret. */
-      readers: z.array(z.string()).optional(),
+      followers: z.number().optional(),
+      followers_unknown: z.number().optional(),
     }),
   );
 export type ParamAnswer = z.infer<ReturnType<typeof paramsAnswer>>[number];

@@ -9,6 +9,7 @@ import { CtlError, type ExitCode, exitCodes } from './exit.ts';
 import { withFlagName } from './flag-words.ts';
 import { example, type Run } from './help.ts';
 import { createOutput, type Output } from './output.ts';
+import { withSecretAdvice } from './secret-advice.ts';
 
 /** Runs one command line (without the program's name) and resolves with its exit code. Never rejects. */
 export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCode> {
@@ -36,7 +37,7 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
         },
       });
       try {
-        await action(context, ...(given as never[]));
+        await withSecretAdvice(context, async (advised) => action(advised, ...(given as never[])));
       } catch (error) {
         // Programs get the node's own words.
         throw options.json === true ? error : withFlagName(error, command);

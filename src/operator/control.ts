@@ -6,6 +6,7 @@
 import type { AuditEntry, EventDelivery } from '../ports/store.ts';
 import type { MemberState } from '../protocol/gossip/member-standing.ts';
 import type { Invite } from '../protocol/joining/invite.ts';
+import type { Room } from '../protocol/payload/payload-room.ts';
 import type {
   Change,
   HistoryChange,
@@ -104,7 +105,15 @@ export interface Problem {
 
 /** A recommendation for a healthy node. Monitoring needs no alert for it. */
 export interface Advice {
-  readonly code: 'no-standby' | 'handed-over' | 'set-aside' | 'secrets-exposed' | 'secrets-unreadable';
+  readonly code:
+    | 'no-standby'
+    | 'handed-over'
+    | 'set-aside'
+    | 'secrets-exposed'
+    | 'secrets-unreadable'
+    | 'room-low';
+  /** The member that the advice is about, if it is about one. */
+  readonly fingerprint?: string;
   readonly message: string;
 }
 
@@ -130,6 +139,8 @@ export type GroveStatus =
       readonly connected_peers: number;
       readonly problems: readonly Problem[];
       readonly advice?: readonly Advice[];
+      /** Absent from earlier versions. */
+      readonly room?: Room;
     };
 
 export interface ParamStatus {
@@ -142,6 +153,8 @@ export interface ParamStatus {
   readonly readers?: readonly string[];
   /** For a secret: readable by every member, including members whose key the leader has not received yet. */
   readonly for_all?: boolean;
+  /** For a secret with named readers: their labels, in the order of `readers`. */
+  readonly reader_labels?: readonly string[];
 }
 
 export interface PeerStatus {

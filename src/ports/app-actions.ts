@@ -69,6 +69,8 @@ export interface PutRequest extends Pick<RenderRequest, 'app' | 'known'> {
   readonly target: string;
   /** Null deletes the file. */
   readonly content: FileContent | null;
+  /** Values that a copy of the file must not have; null when the app has secrets that are not at hand. */
+  readonly secrets: readonly string[] | null;
   readonly madeFrom: string;
 }
 

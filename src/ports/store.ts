@@ -2,6 +2,7 @@
  * The port for persistent storage. Every method is one synchronous step: its effects are stored when it returns, and
  * a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
  */
+import type { Exposure } from '../protocol/secrets/exposure.ts';
 import type {
   Json,
   Member,
@@ -61,6 +62,8 @@ export interface PayloadCommit {
   readonly params: readonly Param[];
   /** Members of the previous payload that this one no longer lists. Remembered, so that their dials are answered `revoked`. */
   readonly removedFingerprints: readonly string[];
+  /** The secrets that those members could read. */
+  readonly exposures?: readonly Exposure[];
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
   /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
@@ -206,6 +209,8 @@ export interface GroveStore {
   params(): readonly ParamRow[];
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
+  /** The secrets that former members could read, as far as their removals were stored with them. */
+  exposures(): readonly Exposure[];
   /** Newest first. `beforeSeq` is exclusive. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];
   /** As `history`, at a small part of its cost. */

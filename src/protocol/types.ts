@@ -308,6 +308,8 @@ export type Change =
       readonly secretKind: ParamKind;
       /** Fingerprints of the readers; null for every member. */
       readonly for: readonly string[] | null;
+      /** A secret that has named readers when the payload is drafted keeps them, whatever `for` says. */
+      readonly keepsReaders?: boolean;
     }
   /** Wraps the keys of secrets for members whose public keys are known by now. */
   | { readonly kind: 'share-keys' }

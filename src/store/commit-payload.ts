@@ -77,10 +77,15 @@ export function writePayload(
 
 /** What stands in the tables for the members is written again only when they changed. */
 function followMembers(tables: GroveTables, commit: PayloadCommit): void {
-  const { members, removedFingerprints, version, revokesUs } = commit;
+  const { members, removedFingerprints, version, revokesUs, exposures } = commit;
   if (removedFingerprints.length === 0 && isSameList(tables.listed.members, members)) return;
   const fingerprints = members.map(({ fp }) => fp);
-  tables.formerMembers.update({ removed: removedFingerprints, members: fingerprints, seq: version.seq });
+  tables.formerMembers.update({
+    removed: removedFingerprints,
+    members: fingerprints,
+    seq: version.seq,
+    exposures,
+  });
   // A removed node goes on asking those it knew, where the leader can change.
   tables.peers.followPayload(members, revokesUs ? [] : removedFingerprints);
   tables.reports.forget(removedFingerprints);

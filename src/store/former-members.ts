@@ -1,11 +1,20 @@
-/** `grove_former_members`: removed members, with the number of the payload that removed each. */
+/** `grove_former_members`: removed members, with the number of the payload that removed each and the secrets that it could read. */
 import type { GroveStore } from '../ports/store.ts';
+import type { Exposure } from '../protocol/index.ts';
 import type { Connection } from './database.ts';
 import { formerMembersMax } from './limits.ts';
 
-export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers'> {
+/** A longer record is not stored, and then no secret can be ruled out for that member. */
+const exposureCharactersMax = 4_096;
+
+export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | 'exposures'> {
   /** Remembers those a payload removed, forgets those it lists (again). */
-  update(change: { removed: readonly string[]; members: readonly string[]; seq: number }): void;
+  update(change: {
+    removed: readonly string[];
+    members: readonly string[];
+    seq: number;
+    exposures?: readonly Exposure[] | undefined;
+  }): void;
   clear(): void;
 }
 
@@ -18,6 +27,10 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
     `INSERT INTO grove_former_members (fingerprint, removed_at_seq) VALUES (?, ?)
      ON CONFLICT (fingerprint) DO UPDATE SET removed_at_seq = excluded.removed_at_seq`,
   );
+  const record = connection.prepare('UPDATE grove_former_members SET exposure = ? WHERE fingerprint = ?');
+  const selectExposures = connection.prepare<{ readonly exposure: string }>(
+    'SELECT exposure FROM grove_former_members WHERE json_valid(exposure)',
+  );
   const forgetListed = connection.prepare(
     'DELETE FROM grove_former_members WHERE fingerprint IN (SELECT value FROM json_each(?))',
   );
@@ -29,9 +42,15 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
 
   return {
     formerMembers: () => select.all(),
+    exposures: () => selectExposures.all().map(({ exposure }) => JSON.parse(exposure)),
     // g[impl store.former-members]
-    update: ({ removed, members, seq }) => {
+    update: ({ removed, members, seq, exposures = [] }) => {
       for (const fingerprint of removed) remember.run(fingerprint, seq);
+      // g[impl secret.exposure-recorded]
+      for (const exposure of exposures) {
+        const text = JSON.stringify(exposure);
+        if (text.length <= exposureCharactersMax) record.run(text, exposure.fingerprint);
+      }
       forgetListed.run(JSON.stringify(members));
       if (removed.length > 0) prune.run();
     },

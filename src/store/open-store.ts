@@ -206,6 +206,7 @@ function assemble(
     floor: tables.floors.floor,
     params: tables.params.params,
     formerMembers: tables.formerMembers.formerMembers,
+    exposures: tables.formerMembers.exposures,
     history: tables.history.history,
     historyHeads: tables.history.historyHeads,
     payloadAt: tables.history.payloadAt,

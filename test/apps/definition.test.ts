@@ -184,7 +184,7 @@ describe('a definition', () => {
     ],
     [
       'app: web\nrender:\n  - target: /etc/x\n    template: |\n      a\n      {{pott}}',
-      '4 render[0].template: line 2: {{pott}}: the app has no param pott',
+      '4 render[0].template: line 2: {{pott}}: the app has no param pott. To keep the braces of another program, begin the template with {{=<% %>=}} and write params as <% name %>',
     ],
     [
       'app: web\nsignal:\n  pid_file: /run/x.pid\n  signal: KILL',

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { renderTemplate, templateProblem } from '../../src/apps/index.ts';
 import type { AppValues } from '../../src/apps/rules/index.ts';
+import { templateOfFile } from '../../src/apps/template-file.ts';
 
 const hostile = [
   '$(touch /tmp/made)',
@@ -82,10 +83,13 @@ describe('a template', () => {
     ['{{constructor.name}}', 'template 1: {{constructor.name}}: the app has no param constructor.name'],
     ['{{.}}', 'template 1: {{.}}: the app has no param .'],
     ['\n{{> other}}', 'template 2: {{>other}}: one template cannot include another'],
-    ['{{port | html}}', 'template 1: {{port | html}}: after the bar comes one of shell, env, json, nginx'],
+    [
+      '{{port | html}}',
+      'template 1: {{port | html}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv',
+    ],
     [
       '{{port | toString}}',
-      'template 1: {{port | toString}}: after the bar comes one of shell, env, json, nginx',
+      'template 1: {{port | toString}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv',
     ],
     ['\n{{#port}}', 'template 2: what {{#port}} or {{^port}} begins has no end: {{/port}} is missing'],
     ['\n\n{{port', 'template 3: a tag has no end: the closing braces are missing, }}, or }}} after {{{'],
@@ -100,9 +104,10 @@ describe('a template', () => {
       'template 1: {{#port}}: sections are nested more than 16 deep',
     ],
   ])('is refused with its line: %j', (template, expected) => {
-    expect(refusal(template, { port: '80' })).toBe(expected);
+    const refused = refusal(template, { port: '80' });
+    expect(refused.replace(/\. To keep the braces.*/, '')).toBe(expected);
     const problem = templateProblem(template, ['port']);
-    expect(`${problem?.kind} ${problem?.line}: ${problem?.message}`).toBe(expected);
+    expect(`${problem?.kind} ${problem?.line}: ${problem?.message}`).toBe(refused);
   });
 
   // i[verify app.template-names]
@@ -112,6 +117,39 @@ describe('a template', () => {
     );
     expect(refusal('{{^port}}{{pott}}{{/port}}', { port: '80' })).toContain('no param pott');
   });
+
+  // i[verify app.template-braces]
+  it.each(['{{ $labels.instance }}', '{{ item | upper }}', '{{#each items}}', '{{.Name}}'])(
+    'is told how to keep the braces of another program: %s',
+    (foreign) => {
+      expect(refusal(foreign, { port: '80' })).toContain('begin the template with {{=<% %>=}}');
+      expect(rendered(`{{=<% %>=}}\n${foreign} <% port %>`, { port: '80' })).toBe(`${foreign} 80`);
+    },
+  );
+
+  // i[verify app.template-line-ends]
+  it('can ask for CRLF, which leaves the line breaks between the quotes of a helper alone', () => {
+    expect(rendered('{{%crlf}}\n[main]\r\n{{{pem}}}\n{{pem | shell}}\n', { pem: 'a\nb' })).toBe(
+      "[main]\r\na\r\nb\r\n'a\nb'\r\n",
+    );
+    expect(refusal('\n{{%crlf}}', {})).toBe(
+      'template 2: {{%crlf}} must stand at the very beginning of the template',
+    );
+  });
+
+  // i[verify app.template-line-ends]
+  it.each([
+    [null, 'a\nb\n'],
+    ['old\n', 'a\nb\n'],
+    ['old\r\n', 'a\r\nb\r\n'],
+    ['\ufeffold\r\n', '\ufeffa\r\nb\r\n'],
+  ])(
+    'keeps the CRLF and the byte order mark of its file only for a target that has them: %j',
+    (target, text) => {
+      const found = target === null ? null : Buffer.from(target);
+      expect(templateOfFile(Buffer.from('\ufeffa\r\nb\r\n'), found)).toEqual({ ok: true, text });
+    },
+  );
 
   it('cannot make a file larger than the bound', () => {
     const value = 'x'.repeat(65_536);

@@ -306,7 +306,7 @@ function* place(
   content: FileContent | null,
   madeFrom: string,
 ): Steps<ActionOutcome<RenderResult>> {
-  const request = { app: run.app, target, content, madeFrom, known: run.known(target) };
+  const request = { app: run.app, target, content, madeFrom, known: run.known(target), secrets: run.secrets };
   const placed = yield* wait<ActionOutcome<RenderResult>>((resume) =>
     run.parts.actions.putFile(request, resume),
   );
@@ -323,7 +323,7 @@ function newsOf(
   { operation, reason, groveSeq, values, changes }: Omit<HookNews, 'app'>,
   open: JournalEntry | null,
 ): HookNews {
-  const news = { app: run.app, operation, reason, groveSeq, values, changes };
+  const news = run.noteSecrets({ app: run.app, operation, reason, groveSeq, values, changes });
   const tried = open?.tried ?? null;
   if (tried === null || operation === 'install') return news;
   const since = Object.entries(values).flatMap(([name, new_value]) => {
@@ -332,7 +332,7 @@ function newsOf(
       ? [{ name, old_value, new_value }]
       : changes.filter((one) => one.name === name);
   });
-  return { ...news, changes: since };
+  return run.noteSecrets({ ...news, changes: since });
 }
 
 /** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */

@@ -70,6 +70,8 @@ export class TaskRun {
   readonly definition: AppDefinition;
   readonly remarks: string[] = [];
   isTouched = false;
+  /** The secret values that the task was told of; null before it was told any values, as in a recovery. */
+  secrets: readonly string[] | null;
   readonly #id: string;
   readonly #begins: ChangeHandler['begins'];
   #output = '';
@@ -81,6 +83,7 @@ export class TaskRun {
   constructor(parts: AppChangesParts, { id, definition }: AppTask, begins?: ChangeHandler['begins']) {
     this.parts = parts;
     this.definition = definition;
+    this.secrets = definition.params.some(({ secret }) => secret) ? null : [];
     this.#id = id;
     this.#begins = begins;
   }
@@ -98,6 +101,12 @@ export class TaskRun {
   /** The failure of a step that is not begun because the task was stopped; null while it goes on. */
   stopped(step: AppStepName): ChangeFailure | null {
     return this.#isStopped ? { step, message: stoppedMessage } : null;
+  }
+
+  /** From now on these values are hidden in the output of commands and in copies of files. */
+  noteSecrets(news: HookNews): HookNews {
+    this.secrets = [...(this.secrets ?? []), ...secretsIn(this.definition, news)];
+    return news;
   }
 
   stop(): void {
@@ -155,7 +164,7 @@ export class TaskRun {
       stdin: new TextEncoder().encode(hookInput(news)),
       timeoutMs: timeout_ms,
       workingDirectory: working_directory,
-      secrets: secretsIn(this.definition, news),
+      secrets: [...(this.secrets ?? []), ...secretsIn(this.definition, news)],
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
     };
     const end = yield* this.#program<HookEnd | string>((resume) =>

@@ -1,6 +1,12 @@
 /** `grove apply`: a file of params, published as one change, or not at all when nothing differs. */
 import type { Command } from 'commander';
-import { isParamKind, kindOfValue, paramValueProblem, plainValue } from '../../protocol/index.ts';
+import {
+  isParamKind,
+  isSecretKind,
+  kindOfValue,
+  paramValueProblem,
+  plainValue,
+} from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import { groveStatusAnswer, type ParamAnswer, paramsAnswer, read, seqAnswer } from '../answers.ts';
 import type { ApplyFile } from '../apply-file.ts';
@@ -11,6 +17,7 @@ import { count, type Output, safe, showWarnings, withWarnings } from '../output.
 import { inputName, readInput } from '../read-input.ts';
 import { valueChange } from '../value-change.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { followerWarnings, secretWarnings } from './params.ts';
 import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
 
 interface ApplyOptions extends ChangeOptions, WaitOptions {
@@ -38,11 +45,19 @@ export function addApplyCommand(grove: Command, run: Run): void {
 async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
   const { request, output, io } = context;
   const name = inputName(path);
-  const { file: wanted, warnings } = await readFile(name, await readInput(io, path));
+  const { file: wanted, warnings: doubts } = await readFile(name, await readInput(io, path));
   const current = read(paramsAnswer, await request('/grove/params'));
   const difference = compare(wanted, current);
   refuseUnfit(difference, name);
   const { set, unset } = difference;
+  const warnings = [
+    ...doubts,
+    // i[impl ctl.secret-warning]
+    ...set.flatMap(({ name, kind, value }) =>
+      isParamKind(kind) && isSecretKind(kind) ? [] : secretWarnings(name, value),
+    ),
+    ...unset.flatMap((name) => followerWarnings(current.find((param) => param.name === name))),
+  ];
   if (options.dryRun === true) {
     const shown = { set: set.map(({ name, kind, value }) => ({ name, kind, value })), unset };
     output.result(withWarnings(shown, warnings));
@@ -56,6 +71,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     showWarnings(output, warnings);
     return finishPublish(context, { seq }, seq, options, warnings);
   }
+  showWarnings(output, warnings);
   const answer = await request('/grove/params/apply', {
     set: set.map(({ name, kind, value }) => ({ name, kind, value })),
     unset: [...unset],
@@ -64,7 +80,6 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const { seq } = read(seqAnswer, answer);
   if (!output.json) showDifference(output, difference, current);
   output.line(`published ${count(set.length + unset.length, 'change')} as seq ${seq}`);
-  showWarnings(output, warnings);
   await finishPublish(context, answer, seq, options, warnings);
 }
 

@@ -15,8 +15,14 @@ export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
     ['leader', status.leader_fp],
     ['seq', `${status.current_seq}, published ${status.created_at}`],
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],
+    ...(status.room === undefined ? [] : [['room', roomText(status.room)] as const]),
     ['linked', count(status.connected_peers, 'peer')],
   ];
+}
+
+function roomText(room: { bytes_left: number; bytes_max: number; members_left: number }): string {
+  const { bytes_left, bytes_max, members_left } = room;
+  return `${bytes_left} of ${bytes_max} bytes left, enough for ${count(members_left, 'more member')}`;
 }
 
 // i[impl ctl.advice]

@@ -3,7 +3,15 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { isParamKind, isSecretKind, kindOfValue, paramKinds } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { secretIn } from '../../text/index.ts';
-import { paramsAnswer, paramsOfPayload, payloadAnswer, read, seqAnswer } from '../answers.ts';
+import {
+  type ParamAnswer,
+  paramsAnswer,
+  paramsOfPayload,
+  payloadAnswer,
+  read,
+  readersAnswer,
+  seqAnswer,
+} from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -18,10 +26,14 @@ export const valueHelp = `A value is kept as it is, blanks too. CRLF becomes LF;
 of kind multiline. After the name a word that begins with a dash is the value; before one that looks like an option, write --.
 `;
 
+/** Enough for 256 labels. */
+const readersCharactersMax = 20_000;
+
 interface SetOptions extends ChangeOptions, WaitOptions {
   readonly kind?: string;
   readonly file?: string;
   readonly for?: readonly string[];
+  readonly forAll?: true;
 }
 
 export function addParamCommands(grove: Command, run: Run): void {
@@ -57,10 +69,12 @@ export function addParamCommands(grove: Command, run: Run): void {
     )
     .option('--file <file>', 'read the value from a file')
     .addOption(
-      new Option('--for <member>', 'only this member can read the secret; may be given again').argParser(
-        (member: string, others: readonly string[] = []) => [...others, member],
-      ),
+      new Option(
+        '--for <member>',
+        'only this member can read the secret; may be given again (default: its present readers, else all)',
+      ).argParser((member: string, others: readonly string[] = []) => [...others, member]),
     )
+    .addOption(new Option('--for-all', 'every member can read the secret from now on').conflicts('for'))
     .addHelpText(
       'after',
       `${example(
@@ -89,13 +103,21 @@ async function params({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/params');
   output.result(answer);
   if (output.json) return;
-  const rows = read(paramsAnswer, answer).map(({ name, kind, value, version_seq, readers }) => [
-    name,
-    kind,
-    String(version_seq),
-    readers === undefined ? value : `secret, for ${count(readers.length, 'member')}`,
-  ]);
-  output.line(table(output.style, ['NAME', 'KIND', 'SINCE', 'VALUE'], rows));
+  const known = read(paramsAnswer, answer);
+  // i[impl ctl.followers]
+  const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
+  const rows = known.map((param) => {
+    const { name, kind, value, version_seq, followers = 0, followers_unknown: unknown = 0 } = param;
+    const readers = readersText(param);
+    return [
+      name,
+      kind,
+      String(version_seq),
+      ...ifCounted(unknown === 0 ? String(followers) : `${followers} to ${followers + unknown}`),
+      readers === null ? value : `secret, for ${readers}`,
+    ];
+  });
+  output.line(table(output.style, ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), 'VALUE'], rows));
 }
 
 // i[impl ctl.param-get]
@@ -148,23 +170,50 @@ async function setParam(
 ): Promise<void> {
   const { request, output, io } = context;
   const value = await readValue(io, given, options.file);
-  const kind = options.kind ?? (await kindOf(request, name)) ?? kindOfValue(value);
+  const present = await paramNamed(request, name);
+  const kind = options.kind ?? present?.kind ?? kindOfValue(value);
   const isSecret = isParamKind(kind) && isSecretKind(kind);
-  if (options.for !== undefined && !isSecret)
-    throw usageError('--for is for secrets: add --kind password, since every member can read other params');
-  const readers = options.for === undefined ? {} : { for: [...options.for] };
+  const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
+  if (flag !== null && !isSecret)
+    throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
   const answer = await request('/grove/params/set', {
     name,
     kind,
     value,
-    ...readers,
+    ...(isSecret ? wantedReaders(options, present) : {}),
     ...changeParams(options),
   });
   const { seq } = read(seqAnswer, answer);
   output.line(`set ${safe(name)}, seq ${seq}`);
+  const readers = readersText(read(readersAnswer, answer));
+  if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   const warnings = isSecret ? emptyWarnings(name, value) : secretWarnings(name, value);
   showWarnings(output, warnings);
   await finishPublish(context, answer, seq, options, warnings);
+}
+
+// g[impl secret.keeps-readers]
+/** A node of an earlier release, whose list has no labels, opens a secret to all unless its readers are named again. */
+function wantedReaders(
+  options: SetOptions,
+  present: ParamAnswer | undefined,
+): { readonly [key: string]: Json } {
+  if (options.for !== undefined) return { for: [...options.for] };
+  if (present?.for_all !== false) return {};
+  if (present.reader_labels !== undefined) return options.forAll === true ? { for_all: true } : {};
+  return options.forAll === true ? {} : { for: present.readers ?? [] };
+}
+
+// g[impl secret.readers-named]
+/** Null for a param that is no secret. */
+function readersText({
+  readers,
+  for_all,
+  reader_labels,
+}: Pick<ParamAnswer, 'readers' | 'for_all' | 'reader_labels'>): string | null {
+  if (readers === undefined) return null;
+  if (for_all === true) return 'every member';
+  return reader_labels?.join(', ') ?? count(readers.length, 'member');
 }
 
 /** An empty secret usually comes from a file that was never written. No command shows the value later. */
@@ -173,7 +222,7 @@ function emptyWarnings(name: string, value: string): readonly string[] {
 }
 
 // i[impl ctl.secret-warning]
-function secretWarnings(name: string, value: string): readonly string[] {
+export function secretWarnings(name: string, value: string): readonly string[] {
   const what = secretIn(name, value);
   if (what === null) return [];
   return [
@@ -181,10 +230,11 @@ function secretWarnings(name: string, value: string): readonly string[] {
   ];
 }
 
-/** The kind a param has now; null when it is new. */
-async function kindOf(request: CommandContext['request'], name: string): Promise<string | null> {
-  const known = read(paramsAnswer, await request('/grove/params'));
-  return known.find((param) => param.name === name)?.kind ?? null;
+async function paramNamed(
+  request: CommandContext['request'],
+  name: string,
+): Promise<ParamAnswer | undefined> {
+  return read(paramsAnswer, await request('/grove/params')).find((param) => param.name === name);
 }
 
 async function unsetParam(
@@ -192,8 +242,20 @@ async function unsetParam(
   name: string,
   options: ChangeOptions & WaitOptions,
 ): Promise<void> {
+  const warnings = followerWarnings(await paramNamed(context.request, name));
+  showWarnings(context.output, warnings);
   const answer = await context.request('/grove/params/unset', { name, ...changeParams(options) });
   const { seq } = read(seqAnswer, answer);
   context.output.line(`unset ${safe(name)}, seq ${seq}`);
-  await finishPublish(context, answer, seq, options);
+  await finishPublish(context, answer, seq, options, warnings);
+}
+
+// i[impl ctl.followers]
+/** For a param that is about to be unset. Only the leader knows who follows it. */
+export function followerWarnings(param: ParamAnswer | undefined): readonly string[] {
+  const { name, followers = 0, followers_unknown: unknown = 0 } = param ?? {};
+  if (followers + unknown === 0) return [];
+  const known = `${count(followers, 'member')} ${followers === 1 ? 'follows' : 'follow'} ${name}`;
+  const others = unknown === 0 ? '' : `, and ${count(unknown, 'member')} cannot say`;
+  return [`${known}${others}: without it their apps run on a default, or not at all`];
 }

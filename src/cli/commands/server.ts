@@ -1,14 +1,7 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 import { type Command, Option } from 'commander';
 import { readNodeFingerprint } from '../../operator/index.ts';
-import {
-  auditAnswer,
-  groveStatusAnswer,
-  read,
-  reloadAnswer,
-  rolloutAnswer,
-  serverStatusAnswer,
-} from '../answers.ts';
+import { auditAnswer, read, reloadAnswer, rolloutAnswer, serverStatusAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
@@ -71,10 +64,10 @@ async function status(context: CommandContext): Promise<void> {
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],
-      ...groveSummary(read(groveStatusAnswer, node.grove)),
+      ...groveSummary(node.grove),
     ]),
   );
-  showProblems(output, read(groveStatusAnswer, node.grove));
+  showProblems(output, node.grove);
 }
 
 // i[impl ctl.reload]

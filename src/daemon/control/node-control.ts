@@ -21,6 +21,7 @@ import {
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { findProblems } from '../problems/problems.ts';
+import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -195,11 +196,16 @@ async function execute(
 /** Of a secret, who can read it stands in place of the value. */
 function paramsOf(payload: Payload, store: ControlSources['store']): readonly ParamStatus[] {
   const secrets = new Map(secretsOf(payload).map((secret) => [secret.name, secret]));
+  const labels = new Map(secrets.size === 0 ? [] : payload.members.map(({ fp, label }) => [fp, label]));
   return store.params().map((row) => {
     const secret = secrets.get(row.name);
     if (secret === undefined) return row;
     const readers = readersOf(payload, secret);
-    return { ...row, value: '', version_seq: secret.seq, readers, for_all: secret.for === undefined };
+    const for_all = secret.for === undefined;
+    const named = for_all
+      ? {}
+      : { reader_labels: readers.map((fp) => labels.get(fp) ?? shortFingerprint(fp)) };
+    return { ...row, value: '', version_seq: secret.seq, readers, for_all, ...named };
   });
 }
 
@@ -226,6 +232,7 @@ function statusOf(parts: ControlSources): GroveStatus {
     connected_peers: connectedPeers(parts).size,
     problems,
     advice: findAdvice(parts),
+    room: roomLeft(payload),
   };
 }
 

@@ -5,6 +5,7 @@ import type { Member } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, spokenOver } from '../control/grove-view.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
+import { roomAdvice } from './room.ts';
 import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
 
 // i[impl daemon.advice]
@@ -49,7 +50,11 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
     });
   }
   if (standing.role === 'leader')
-    advice.push(...exposedSecrets(payload, store), ...unreadableSecretsAdvice(payload, system));
+    advice.push(
+      ...exposedSecrets(payload, store),
+      ...unreadableSecretsAdvice(payload, system),
+      ...roomAdvice(payload),
+    );
   return advice;
 }
 

@@ -1,13 +1,20 @@
 /** Finds secrets whose present value a removed member could read, so that the operator can set new values. */
 import type { Advice } from '../../operator/index.ts';
 import type { GroveStore } from '../../ports/index.ts';
-import { payloadView, readersOf, secretsOf, shortFingerprint } from '../../protocol/index.ts';
+import {
+  type Exposure,
+  exposuresOf,
+  isSetBefore,
+  payloadView,
+  secretsOf,
+  shortFingerprint,
+} from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 
-/** Number of most recent removals that are checked. */
-const removalsMax = 8;
+/** The newest removals get an advice each, the others one together. */
+const namedRemovalsMax = 8;
 
-/** Reading the history takes time, and the advice is the same until the next payload. */
+/** The advice is the same until the next payload. */
 const found = new WeakMap<Payload, readonly Advice[]>();
 
 // g[impl secret.exposed]
@@ -15,30 +22,58 @@ export function exposedSecrets(payload: Payload, store: GroveStore): readonly Ad
   if (payload.secrets.length === 0) return [];
   const known = found.get(payload);
   if (known !== undefined) return known;
-  const removals = store
-    .formerMembers()
-    .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
-    .slice(0, removalsMax);
-  const advice = removals.flatMap(({ fingerprint, removedAtSeq }) => {
-    const [before] = store.history({ limit: 1, beforeSeq: removedAtSeq });
-    const last = before === undefined ? null : payloadView(before.signed.payload);
-    return last === null ? [] : exposedTo(fingerprint, last, payload);
-  });
-  found.set(payload, advice);
-  return advice;
+  const exposures = presentExposures(payload, store);
+  const advice = exposures.slice(0, namedRemovalsMax).map((exposure) => ({
+    ...adviceFor(`${exposure.label} was`, [exposure]),
+    fingerprint: exposure.fingerprint,
+  }));
+  const others = exposures.slice(namedRemovalsMax);
+  const who = others.length === 1 ? '1 more member was' : `${others.length} more members were`;
+  const all = others.length === 0 ? advice : [...advice, adviceFor(who, others)];
+  found.set(payload, all);
+  return all;
 }
 
-function exposedTo(fingerprint: string, last: Payload, payload: Payload): readonly Advice[] {
-  const names = secretsOf(payload)
-    .filter(({ name, seq }) =>
-      secretsOf(last).some(
-        (secret) =>
-          secret.name === name && secret.seq === seq && readersOf(last, secret).includes(fingerprint),
-      ),
-    )
-    .map(({ name }) => name);
-  if (names.length === 0) return [];
-  const label = last.members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
-  const message = `${label} was removed and could read ${names.join(', ')}: set new values, and change them where they are used`;
-  return [{ code: 'secrets-exposed', message }];
+/** Newest removal first, each with the secrets that have got no new value since. */
+function presentExposures(payload: Payload, store: GroveStore): readonly Exposure[] {
+  const secrets = secretsOf(payload);
+  const recorded = new Map(store.exposures().map((exposure) => [exposure.fingerprint, exposure]));
+  return store
+    .formerMembers()
+    .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
+    .flatMap(({ fingerprint, removedAtSeq: seq }, index) => {
+      const older = new Set(secrets.filter((secret) => isSetBefore(secret, { seq })).map(({ name }) => name));
+      if (older.size === 0) return [];
+      const exposure =
+        recorded.get(fingerprint) ??
+        (index < namedRemovalsMax ? fromHistory(store, fingerprint, seq) : undefined);
+      const couldRead = exposure?.couldRead.filter((name) => older.has(name)) ?? [];
+      const mayHaveRead = exposure?.mayHaveRead.filter((name) => older.has(name)) ?? [...older];
+      const label = exposure?.label ?? shortFingerprint(fingerprint);
+      return couldRead.length + mayHaveRead.length === 0
+        ? []
+        : [{ fingerprint, label, couldRead, mayHaveRead }];
+    });
+}
+
+/** An earlier release stored removals without a record. */
+function fromHistory(store: GroveStore, fingerprint: string, removedAtSeq: number): Exposure | undefined {
+  const [after, before] = store
+    .history({ limit: 2, beforeSeq: removedAtSeq + 1 })
+    .map(({ signed }) => payloadView(signed.payload));
+  if (before === undefined || after === undefined) return undefined;
+  return exposuresOf(before, after).find((exposure) => exposure.fingerprint === fingerprint);
+}
+
+function adviceFor(whoWas: string, exposures: readonly Exposure[]): Advice {
+  const certain = new Set(exposures.flatMap(({ couldRead }) => couldRead));
+  const possible = new Set(
+    exposures.flatMap(({ mayHaveRead }) => mayHaveRead).filter((name) => !certain.has(name)),
+  );
+  const reading = [
+    ...(certain.size === 0 ? [] : [`could read ${[...certain].join(', ')}`]),
+    ...(possible.size === 0 ? [] : [`may have read ${[...possible].join(', ')}`]),
+  ];
+  const message = `${whoWas} removed and ${reading.join(', and ')}: set new values, and change them where they are used`;
+  return { code: 'secrets-exposed', message };
 }

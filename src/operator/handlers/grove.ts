@@ -33,6 +33,7 @@ import {
   seqSchema,
   timeZoneSchema,
 } from '../schemas.ts';
+import { readersAnswer, watchReaders } from '../secret-readers.ts';
 import { whoAsked } from '../who-asked.ts';
 
 type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
@@ -245,11 +246,12 @@ export const groveMethods: readonly Method[] = [
         ...paramSchema.shape,
         secret: z.boolean().optional(),
         for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
+        for_all: z.boolean().optional(),
         ...changeOptions,
       }),
-    (call, { name, kind, value, secret, for: readers, ...options }) => {
-      if (isSecretKind(kind)) return setSecret(call, { name, kind, value, readers }, options);
-      if (secret === true || readers !== undefined) return refuseSecret(name);
+    (call, { name, kind, value, secret, for: readers, for_all: isForAll = false, ...options }) => {
+      if (isSecretKind(kind)) return setSecret(call, { name, kind, value, readers, isForAll }, options);
+      if (secret === true || readers !== undefined || isForAll) return refuseSecret(name);
       return change(call, { kind: 'params', set: [{ name, kind, value }], unset: [] }, options, numbered);
     },
   ),
@@ -336,7 +338,7 @@ export const groveMethods: readonly Method[] = [
   ),
 ];
 
-export function change(
+export async function change(
   call: MethodCall,
   wanted: Change,
   { expect_seq, force, request_id }: ChangeOptions,
@@ -347,11 +349,13 @@ export function change(
   const forced = force === true ? { force } : {};
   const named = request_id === undefined ? {} : { requestId: request_id };
   const secret = secretValue === undefined ? {} : { secretValue };
-  return execute(
+  const secretAdvice = watchReaders(call.control, wanted);
+  const outcome = await execute(
     call,
     { type: 'change', change: wanted, ...expected, ...forced, ...named, ...secret },
     answered,
   );
+  return outcome.ok ? { ok: true, value: { ...outcome.value, ...secretAdvice() } } : outcome;
 }
 
 /** Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not. */
@@ -384,14 +388,17 @@ interface GivenSecret {
   readonly kind: ParamKind;
   readonly value: string;
   readonly readers: readonly string[] | undefined;
+  readonly isForAll: boolean;
 }
 
 // i[impl grove.secrets]
-function setSecret(
+async function setSecret(
   call: MethodCall,
-  { name, kind, value, readers }: GivenSecret,
+  { name, kind, value, readers, isForAll }: GivenSecret,
   options: ChangeOptions,
-): MethodOutcome | Promise<MethodOutcome> {
+): Promise<MethodOutcome> {
+  if (isForAll && readers !== undefined)
+    return refuse('invalid_request', 'for_all: not together with for', { field: 'for_all' });
   const named: string[] = [];
   for (const reader of readers ?? []) {
     const member = findMember(call.control, reader);
@@ -407,8 +414,12 @@ function setSecret(
     name,
     secretKind: kind,
     for: readers === undefined ? null : named,
+    keepsReaders: readers === undefined && !isForAll,
   } as const;
-  return change(call, wanted, options, numbered, value);
+  const outcome = await change(call, wanted, options, numbered, value);
+  return outcome.ok
+    ? { ok: true, value: { ...outcome.value, ...readersAnswer(call.control, name) } }
+    : outcome;
 }
 
 // i[impl grove.no-secrets]

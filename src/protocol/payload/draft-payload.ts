@@ -18,7 +18,7 @@ import {
 import { successionOf } from '../leaders/terms.ts';
 import { integerMax, type PayloadLimits, paramsMax, paramValueBytesMax, payloadLimits } from '../limits.ts';
 import { draftSecret, draftSecrets, type NextReaders, type SecretSealer } from '../secrets/draft-secrets.ts';
-import { secretsOf } from '../secrets/secrets.ts';
+import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type {
   Change,
   ErrorCode,
@@ -41,6 +41,7 @@ import {
 } from './names.ts';
 import { paramValueProblem, plainValue } from './param-values.ts';
 import { describePayloadRefusal, toJson, validatePayload } from './payload.ts';
+import { countedBytes, reservedBytes, withoutExcessKeys } from './payload-room.ts';
 
 /** The change that creates a grove: its first payload lists the leader as the only member. */
 export interface InitChange {
@@ -138,10 +139,25 @@ export function draftPayload(
     seq,
     now,
   });
-  // These must always be possible: publishing the same again ends a fork, and a grove whose leader is gone needs another.
-  const isUrgent = ['republish', 'take-over'].includes(change.kind);
-  const capBytes = isUrgent ? limits.payloadBytesMax : limits.payloadBytesLeaderMax;
-  return measured(payload, { current, capBytes, limits });
+  const draft = measured(payload, { current, isUrgent: isUrgent(change, current, payload), limits });
+  const isIdle = change.kind === 'share-keys' && draft.ok && hasSameSecrets(draft.value.payload, current);
+  return isIdle ? { ok: true, value: { unchanged: true } } : draft;
+}
+
+// g[impl payload.removal-fits]
+/**
+ * Changes that must always be possible: publishing the same again ends a fork, a grove whose leader is gone needs another,
+ * and a member or a standby that is no longer trusted has to go.
+ */
+function isUrgent(change: Change, current: Payload, next: Payload): boolean {
+  if (change.kind === 'standby') return !change.add;
+  if (change.kind === 'invite' || change.kind === 'rename')
+    return next.members.length < current.members.length + (change.kind === 'invite' ? 1 : 0);
+  return ['republish', 'take-over', 'revoke', 'no-standby'].includes(change.kind);
+}
+
+function hasSameSecrets(one: Payload, other: Payload): boolean {
+  return JSON.stringify(one.secrets) === JSON.stringify(other.secrets);
 }
 
 /** Null when the change concerns only secrets and would not alter them. */
@@ -162,9 +178,7 @@ function nextSecrets(
     assert(secretValue !== undefined, 'a secret comes with its value');
     return draftSecret(current, next, sealer, change, secretValue);
   }
-  const secrets = draftSecrets(current, next, sealer, unsetSecrets);
-  const isSame = JSON.stringify(secrets) === JSON.stringify(current.secrets);
-  return { ok: true, value: change.kind === 'share-keys' && isSame ? null : secrets };
+  return { ok: true, value: draftSecrets(current, next, sealer, unsetSecrets) };
 }
 
 function draftFirst(current: Payload | null, init: InitChange, now: number): DraftVerdict {
@@ -181,11 +195,8 @@ function draftFirst(current: Payload | null, init: InitChange, now: number): Dra
     params,
     secrets,
   });
-  return measured(payload, {
-    current: null,
-    capBytes: payloadLimits.payloadBytesLeaderMax,
-    limits: payloadLimits,
-  });
+  // The grove that this one replaces may be fuller than a leader lets its own become.
+  return measured(payload, { current: null, isUrgent: true, limits: payloadLimits });
 }
 
 function apply(current: Payload, change: Change, options: DraftOptions): ContentVerdict {
@@ -473,25 +484,24 @@ function ascending<Entry>(list: readonly Entry[], key: keyof Entry): readonly En
   return isSorted ? list : list.toSorted((left, right) => (left[key] < right[key] ? -1 : 1));
 }
 
-// g[impl payload.leader-size]
+interface Size {
+  readonly current: Payload | null;
+  /** The change may use the room that a leader otherwise leaves free. */
+  readonly isUrgent: boolean;
+  readonly limits: PayloadLimits;
+}
+
 /** The size rule, then the same judgement every receiver will make. */
 function measured(
-  payload: Payload,
-  size: { readonly current: Payload | null; readonly capBytes: number; readonly limits: PayloadLimits },
-): DraftVerdict {
-  const json = toJson(payload);
-  const canonical = canonicalBytes(json);
-  rememberCanonical(json, canonical);
-  const bytes = canonical.length;
-  const publishedBytes =
-    bytes > size.capBytes && size.current !== null ? canonicalBytes(toJson(size.current)).length : 0;
-  if (bytes > size.capBytes && bytes >= publishedBytes) {
-    return refuse(
-      'requirements_invalid',
-      `the payload would have ${bytes} bytes, at most ${size.capBytes} are allowed: shorten or unset params, or revoke members`,
-      { current_bytes: bytes, cap_bytes: size.capBytes, published_bytes: publishedBytes },
-    );
-  }
+  drafted: Payload,
+  size: Size,
+): Verdict<PayloadDraft & { readonly unchanged: false }, Refusal> {
+  const whole = printed(drafted);
+  const excess = whole.bytes - size.limits.payloadBytesLeaderMax;
+  const { payload, json, bytes } =
+    excess > 0 && size.current !== null ? printed(withoutExcessKeys(size.current, drafted, excess)) : whole;
+  const problem = sizeProblem(payload, bytes, size);
+  if (problem !== null) return problem;
   const { grove_id, leader_fp } = payload;
   const verdict = validatePayload(json, {
     leaderFingerprint: leader_fp,
@@ -504,6 +514,41 @@ function measured(
     verdict.ok ? '' : `a draft must be valid, but ${describePayloadRefusal(verdict.reason)}`,
   );
   return { ok: true, value: { unchanged: false, payload, json, canonicalBytes: bytes } };
+}
+
+function printed(payload: Payload) {
+  const json = toJson(payload);
+  const canonical = canonicalBytes(json);
+  rememberCanonical(json, canonical);
+  return { payload, json, bytes: canonical.length };
+}
+
+// g[impl payload.leader-size] g[impl payload.keys-counted]
+function sizeProblem(
+  payload: Payload,
+  bytes: number,
+  { current, isUrgent, limits }: Size,
+): RefusalVerdict | null {
+  const reserved = isUrgent ? 0 : reservedBytes(payload);
+  const capBytes = isUrgent ? limits.payloadBytesMax : limits.payloadBytesLeaderMax;
+  const counted = bytes + reserved;
+  if (counted <= capBytes) return null;
+  // A longer number alone is no growth.
+  const isGrowing = current === null || counted > countedBytes({ ...current, seq: payload.seq });
+  if (!isGrowing && bytes <= limits.payloadBytesMax) return null;
+  const keys =
+    reserved === 0 ? '' : ` with the keys of secrets that members still have to get (${reserved} bytes)`;
+  const isFirstForAll = groveKeyOf(payload) !== null && current !== null && groveKeyOf(current) === null;
+  const remedy = `${isFirstForAll ? 'name the readers of the secret with --for, ' : ''}shorten or unset params, or revoke members`;
+  return refuse(
+    'requirements_invalid',
+    `the payload would have ${counted} bytes${keys}, at most ${capBytes} are allowed: ${remedy}`,
+    {
+      current_bytes: counted,
+      cap_bytes: capBytes,
+      published_bytes: current === null ? 0 : countedBytes(current),
+    },
+  );
 }
 
 interface RefusalVerdict {

@@ -106,10 +106,13 @@ class SecretDraft {
     this.#secrets = this.#secrets.filter(({ name }) => !names.includes(name));
   }
 
-  // g[impl secret.for]
+  // g[impl secret.for] g[impl secret.keeps-readers]
   /** Null when the secret has this value and these readers already. */
-  set({ name, secretKind: kind, for: named }: SecretChange, value: string): Verdict<true, Refusal> | null {
+  set(change: SecretChange, value: string): Verdict<true, Refusal> | null {
+    const { name, secretKind: kind } = change;
     const before = this.#secrets.find((secret) => secret.name === name);
+    const kept = change.keepsReaders === true ? before?.for?.map(({ fp }) => fp) : undefined;
+    const named = kept ?? change.for;
     const seq = this.#next.seq;
     if (named === null) {
       if (before?.kind === kind && before.for === undefined && this.#valueOf(before) === value) return null;
@@ -223,7 +226,7 @@ export function planKeys(
   stepMembers: number,
 ): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
   const keys = groveKeyOf(current);
-  const isFirst = keys === null && change.kind === 'secret' && change.for === null;
+  const isFirst = keys === null && change.kind === 'secret' && isForAll(current, change);
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const lacking = current.members.filter(
@@ -242,6 +245,13 @@ export function planKeys(
     for (const { fp, key: sealed } of wrapFor(members, key, place, sealer)) wrapped.set(fp, sealed);
   });
   return { steps, prepared: { key, isNew, wrapped } };
+}
+
+function isForAll(current: Payload, { name, for: named, keepsReaders }: SecretChange): boolean {
+  // Without a grove key, a secret that exists has named readers.
+  return (
+    named === null && !(keepsReaders === true && secretsOf(current).some((secret) => secret.name === name))
+  );
 }
 
 function removesMembers(change: Change): boolean {
@@ -338,7 +348,7 @@ function secretProblem({ name }: SecretChange, value: string): Refused | null {
 function keysUnknown(labels: readonly string[]): Refused {
   return refuse(
     'requirements_invalid',
-    `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked and runs a program that knows secrets`,
+    `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked and runs a program that knows secrets. Wait for that, or name other readers with --for`,
   );
 }
 

@@ -13,6 +13,7 @@ import { oneContentPerNumber } from './one-content-per-number.ts';
 import { reportsAreGenuine } from './reports-are-genuine.ts';
 import { requestsAreAnswered } from './requests-are-answered.ts';
 import { revokedLinksClose } from './revoked-links-close.ts';
+import { secretOnlyForReaders } from './secret-only-for-readers.ts';
 import { seqNeverFalls } from './seq-never-falls.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
 
@@ -26,6 +27,7 @@ export function standardChecks(): readonly Check[] {
     seqNeverFalls(),
     appliedIsVerified(),
     oneContentPerNumber(),
+    secretOnlyForReaders(),
     trustIsMembership(),
     revokedLinksClose(),
     endedTokensStayEnded(),

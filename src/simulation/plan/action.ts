@@ -4,6 +4,7 @@
  */
 
 import type { CrashPoint } from '../world/simulated-disk.ts';
+import type { SecretDeed } from './secret-deeds.ts';
 
 /** How a lying member breaks the protocol. */
 export type Lie =
@@ -64,6 +65,7 @@ export type Deed =
       readonly heardWithinMs?: number;
     }
   | { readonly do: 'unset'; readonly name: string }
+  | SecretDeed
   | { readonly do: 'invite' | 'revoke'; readonly node: number }
   | { readonly do: 'join'; readonly node: number; readonly through: readonly number[] }
   | { readonly do: 'leave'; readonly node: number }

@@ -12,6 +12,7 @@ import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
 import { carryOutOnApp } from './app-deeds.ts';
 import { lyingOf } from './lies.ts';
+import { setSecret } from './secret-deeds.ts';
 import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
 
 /** Disk backups and other state while a plan runs. */
@@ -34,6 +35,9 @@ export function carryOut(world: World, action: Action, state: PlanState): void {
       return;
     case 'recovery-key':
       world.leader.change({ kind: 'recovery-key', key: world.recovery.publicKey });
+      return;
+    case 'secret':
+      setSecret(world, action);
       return;
     case 'unset':
       world.leader.change({ kind: 'params', set: [], unset: [action.name] });

@@ -42,6 +42,13 @@ const actionSchema = z.discriminatedUnion('do', [
     heardWithinMs: z.number().positive().optional(),
   }),
   action({ do: z.literal('unset'), name }),
+  action({
+    do: z.literal('secret'),
+    name,
+    for: nodes.optional(),
+    forAll: z.boolean().optional(),
+    node: node.optional(),
+  }),
   ofNode('invite'),
   ofNode('revoke'),
   action({ do: z.literal('join'), node, through: nodes }),

@@ -27,6 +27,7 @@ import { publishStorm, starvedLinks } from './publishing.ts';
 import { relaysDie } from './relays.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
+import { secretsChange } from './secrets.ts';
 import { tokensEnd } from './tokens.ts';
 
 export type { ExpectedFailure, Scenario, Script } from './scenario.ts';
@@ -74,6 +75,7 @@ export const scenarios: readonly Scenario[] = [
   fullDisks,
   slowDisks,
   ...leaderChanges,
+  secretsChange,
   ...liars,
   forkingLeader,
   everything,

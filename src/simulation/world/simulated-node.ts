@@ -315,6 +315,15 @@ export class SimulatedNode {
     );
   }
 
+  setSecret(change: Extract<Change, { kind: 'secret' }>, value: string): void {
+    const requestId = this.#requestId();
+    this.process?.system.ask(
+      { type: 'publish', requestId, change, expectSeq: null, force: false, actor: simulatedOperator },
+      this.#answered(requestId, 'publish', () => {}),
+      { value, keys: undefined },
+    );
+  }
+
   join(
     through: readonly SimulatedNode[],
     leader: SimulatedNode,

@@ -2,12 +2,15 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import {
+  canonicalBytes,
   carrySecrets,
   createPureSigner,
   draftPayload,
+  exposuresOf,
   groveKeyOf,
   openSecret,
   type Payload,
+  payloadBytesLeaderMax,
   readersOf,
   type SecretSealer,
   secretsOf,
@@ -266,5 +269,100 @@ describe('secrets of a grove that is founded again', () => {
       { name: 'db-token', kind: 'password', for: both, isCarried: true },
       { name: 'root-key', kind: 'password', for: [other.fingerprint], isCarried: false },
     ]);
+  });
+});
+
+describe('a node that missed the payloads before a removal', () => {
+  // g[verify secret.exposure-recorded]
+  it('records every secret that it cannot rule out', () => {
+    const grove = new Grove();
+    grove.set('read', 'one', [other]);
+    grove.set('not-read', 'one', [member]);
+    const before = grove.payload;
+    grove.set('set-meanwhile', 'one', [member]);
+    grove.change({ kind: 'revoke', fp: other.fingerprint });
+    grove.set('set-last', 'one');
+    const exposure = { label: 'node-3', couldRead: ['read'], mayHaveRead: ['set-meanwhile'] };
+    expect(exposuresOf(before, grove.payload)).toMatchObject([exposure]);
+    grove.change({ kind: 'standby', add: true, fp: member.fingerprint });
+    grove.change({ kind: 'standby', add: false, fp: member.fingerprint });
+    expect(exposuresOf(before, grove.payload)[0]?.mayHaveRead).toContain('not-read');
+  });
+});
+
+describe('a nearly full grove', () => {
+  const text = (name: string, length: number) => ({ name, kind: 'text', value: 'x'.repeat(length) }) as const;
+  const invite = { kind: 'invite', member: { fp: late.fingerprint, label: 'late' } } as const;
+  const enrol: Change = {
+    kind: 'enrol',
+    newcomers: [{ fp: late.fingerprint, wanted: 'late', isNumbered: false }],
+  };
+
+  /** Fills the payload as an earlier release could, without counting keys. */
+  function leaveFree(grove: Grove, bytes: number): void {
+    const filled = (last: number) => ({
+      ...grove.payload,
+      params: [
+        text('aaa', 60_000),
+        text('bbb', 60_000),
+        text('ccc', 60_000),
+        text('ddd', last),
+        text('eee', 1),
+      ],
+    });
+    grove.payload = filled(payloadBytesLeaderMax - bytes - canonicalBytes(toJson(filled(0))).length);
+  }
+
+  // g[verify payload.keys-counted]
+  it.each([invite, enrol])('counts the key of a new member that it has not heard: $kind', (change) => {
+    const grove = new Grove();
+    grove.known = [leader, member, other];
+    grove.set('smtp-password', 'hunter2');
+    leaveFree(grove, 150);
+    expect(grove.change(change)).toContain('with the keys of secrets that members still have to get');
+    leaveFree(grove, 200);
+    expect(grove.change(change)).toBe('published');
+    grove.known = signers;
+    expect(grove.change({ kind: 'share-keys' })).toBe('published');
+    expect(grove.read('smtp-password', late)).toBe('hunter2');
+  });
+
+  // g[verify payload.keys-counted]
+  it('counts the keys of all members for its first secret', () => {
+    const grove = new Grove();
+    grove.known = [leader];
+    leaveFree(grove, 500);
+    expect(grove.set('smtp-password', 'hunter2')).toContain('name the readers of the secret with --for');
+    expect(grove.set('smtp-password', 'hunter2', [leader])).toBe('published');
+  });
+
+  // g[verify payload.keys-wait]
+  it('gives the keys that fit, and changes values while the others wait', () => {
+    const grove = new Grove();
+    grove.known = [leader];
+    grove.set('smtp-password', 'hunter2');
+    leaveFree(grove, 150);
+    grove.known = signers;
+    const readers = () =>
+      signers.filter((signer) => grove.read('smtp-password', signer) === 'hunter2').length;
+    expect([grove.change({ kind: 'share-keys' }), readers()]).toEqual(['published', 2]);
+    expect(grove.change({ kind: 'share-keys' })).toBe('unchanged');
+    expect(grove.change({ kind: 'params', set: [{ ...text('eee', 1), value: 'y' }], unset: [] })).toBe(
+      'published',
+    );
+    expect([grove.change({ kind: 'params', set: [], unset: ['aaa'] }), readers()]).toEqual(['published', 3]);
+  });
+
+  // g[verify payload.removal-fits]
+  it('removes a member although the payload grows by it', () => {
+    const grove = new Grove();
+    grove.known = [leader];
+    grove.set('db-token', 'one', [leader]);
+    grove.change({ kind: 'standby', add: true, fp: member.fingerprint });
+    leaveFree(grove, 0);
+    // The standby's key for the secret comes with the next payload.
+    grove.known = signers;
+    expect(grove.change({ kind: 'revoke', fp: other.fingerprint })).toBe('published');
+    expect(canonicalBytes(toJson(grove.payload)).length).toBeGreaterThan(payloadBytesLeaderMax);
   });
 });

@@ -72,7 +72,10 @@ export function SetDialog({ param, old }: SetDialogProps) {
   const present = paramNamed(name);
   // A secret is in no draft: its text ends with the dialog.
   const [secret, setSecret] = useState('');
-  const [readers, setReaders] = useState(() => readersOf(present));
+  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
+  const [chosen, setReaders] = useState<readonly string[] | null>();
+  const readers = chosen === undefined ? readersOf(present) : chosen;
+  const chosenReaders = chosen === undefined ? {} : chosen === null ? { for_all: true } : { for: chosen };
   const changeKind = (kind: string): void => {
     const isTyped = isSecret({ kind }) && !isSecret(typed);
     if (isTyped && typed.value !== present?.value) setSecret(typed.value);
@@ -84,11 +87,11 @@ export function SetDialog({ param, old }: SetDialogProps) {
     old !== null ? `Put back ${old.name}` : param === null ? 'Set a parameter' : `Change ${param.name}`;
   return (
     <Dialog title={title} close={closeDialog}>
-      <ActionForm<{ seq: number }>
+      <ActionForm<{ seq: number; for_all?: boolean; reader_labels?: readonly string[] }>
         method="/grove/params/set"
         params={() =>
           isSecret(typed)
-            ? { name, kind: typed.kind, value: secret, ...(readers === null ? {} : { for: readers }) }
+            ? { name, kind: typed.kind, value: secret, ...chosenReaders }
             : { name, kind: kindFor(typed), value: typed.value }
         }
         disabled={isSecret(typed) && readers?.length === 0}
@@ -98,8 +101,11 @@ export function SetDialog({ param, old }: SetDialogProps) {
           if (!isWaiting) draft.forget();
           closeDialog();
         }}
-        done={({ seq }) => {
-          notify(`${name} is published in version ${seq}.`);
+        done={({ seq, for_all, reader_labels }) => {
+          const who = for_all === true ? 'every member' : reader_labels?.join(', ');
+          notify(
+            `${name} is published in version ${seq}.${who === undefined ? '' : ` It can be read by ${who}.`}`,
+          );
           draft.forget();
           closeDialog();
         }}
@@ -111,8 +117,7 @@ export function SetDialog({ param, old }: SetDialogProps) {
             change={(text) => {
               // The name of a secret can be corrected without typing the secret again.
               change(isSecret(typed) ? { ...typed, name: text } : renamed(typed, text));
-              const known = paramNamed(text);
-              if (known?.readers !== undefined) setReaders(readersOf(known));
+              if (readersOf(paramNamed(text)) !== null) setReaders(undefined);
             }}
             required
           />
@@ -141,6 +146,11 @@ export function SetDialog({ param, old }: SetDialogProps) {
           change={changeKind}
         />
         {isSecret(typed) && <SecretReaders readers={readers} change={setReaders} />}
+        {isSecret(typed) && readers === null && readersOf(present) !== null && (
+          <p class="note" role="status">
+            Only some members can read {name} now. Every member will be able to read the new value.
+          </p>
+        )}
       </ActionForm>
     </Dialog>
   );

@@ -58,6 +58,7 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
     if (answer.ok) props.done(answer.value);
     else if (isGone.current) notify(endOf(answer.refusal), isWithdrawn(answer.refusal) ? 'done' : 'bad');
     else if (!isWithdrawn(answer.refusal)) setRefusal(answer.refusal);
+    if (answer.ok) showSecretAdvice(answer.value);
     if (!answer.ok && answer.refusal.details?.came_first !== undefined) props.cameFirst?.();
   }
 
@@ -95,6 +96,12 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
       </div>
     </form>
   );
+}
+
+/** The answer to any change has advice when a reader of secrets lost its membership or its role. */
+function showSecretAdvice(answer: unknown): void {
+  const { secret_advice = [] } = (answer ?? {}) as { secret_advice?: readonly { message: string }[] };
+  for (const { message } of secret_advice) notify(`${message}.`, 'bad');
 }
 
 function isWithdrawn({ details }: OperatorRefusal): boolean {

@@ -1,0 +1,129 @@
+/**
+ * Hides the values of secret params in the output of commands, in diffs and in copies of files. A file has a value as a
+ * template helper wrote it, so every helper's form of the value is hidden.
+ */
+import type { HeldApp } from './app-plan.ts';
+import { lineDiff } from './line-diff.ts';
+import { writtenForms } from './template-helpers.ts';
+
+export const secretMark = '[secret]';
+/** Number of lines of a multi-line secret, such as a private key, that are hidden one by one. */
+const secretLinesMax = 512;
+/** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
+export const secretLineCharactersMin = 8;
+
+/** The values of an app's secret params, and the earlier values that its last run had. */
+export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition' | 'values'>): string[] {
+  return definition.params.flatMap(({ name, secret }) =>
+    secret ? [values[name]?.value, values[name]?.toldValue].filter((value) => typeof value === 'string') : [],
+  );
+}
+
+// i[impl app.secret-forms]
+/** The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them. */
+export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
+  const forms = secrets.flatMap((secret) => {
+    const lines = secret
+      .split('\n', secretLinesMax)
+      .map((line) => line.trim())
+      .filter((line) => line.length >= lineCharactersMin);
+    return [secret, ...lines].flatMap(writtenForms);
+  });
+  return [...new Set(forms)].filter((form) => form !== '');
+}
+
+/** `text` with a mark in place of each secret. */
+export function hideSecrets(text: string, secrets: readonly string[]): string {
+  return hideForms(text, secretForms(secrets));
+}
+
+/**
+ * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a piece of it,
+ * and a secret such as `sec` would be found in the marks.
+ */
+export function hideForms(text: string, forms: readonly string[]): string {
+  if (forms.length === 0) return text;
+  const places: [start: number, end: number][] = [];
+  for (const form of [secretMark, ...forms]) {
+    for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
+      places.push([at, at + form.length]);
+  }
+  places.sort(([left], [right]) => left - right);
+  let shown = '';
+  let done = 0;
+  for (const [start, end] of places) {
+    if (start >= done) shown += text.slice(done, start) + secretMark;
+    done = Math.max(done, end);
+  }
+  return shown + text.slice(done);
+}
+
+// i[impl app.earlier-secrets]
+/**
+ * Hides the secrets of a file that the node wrote with other values, which it may no longer know. `wanted` is the next
+ * content of the file, and shows where a secret stands. `forms.whole` are those of whole values.
+ */
+export function hideEarlierSecrets(
+  found: string,
+  wanted: string,
+  forms: { readonly all: readonly string[]; readonly whole: readonly string[] },
+): string {
+  const hidden = hideForms(found, forms.all);
+  const next = hideForms(wanted, forms.all);
+  if (hideForms(found, forms.whole).split(secretMark).length >= next.split(secretMark).length) return hidden;
+  const nextLines = next.split('\n');
+  const starts = startsOfSecretLines(nextLines);
+  // A secret on lines of its own, such as a private key, has no text to find it by: any other line may be part of it.
+  const isAnywhere = nextLines.some(beginsWithSecret) || forms.whole.some((form) => form.includes('\n'));
+  return hideOtherLines(hidden, next, (line) => (isAnywhere ? secretMark : hideAfter(line, starts)));
+}
+
+/** Hides the lines of `found` that `wanted` does not have. */
+export function hideOtherLines(
+  found: string,
+  wanted: string,
+  hide: (line: string) => string = () => secretMark,
+): string {
+  const staying = new Set(['', ...wanted.split('\n').map((line) => line.trim())]);
+  return found
+    .split('\n')
+    .map((line) => (staying.has(line.trim()) ? line : hide(line)))
+    .join('\n');
+}
+
+// g[impl apps.diff]
+/**
+ * The difference of a file from its wanted content. The file may have a value that the node no longer knows, so the removed
+ * lines are hidden in each changed part that gets a secret.
+ */
+export function hiddenDiff(found: string | null, wanted: string, secrets: readonly string[]): string {
+  const forms = secretForms(secrets);
+  const hide = (text: string) => hideForms(text, forms);
+  const starts = startsOfSecretLines(hide(wanted).split('\n'));
+  return lineDiff(found ?? '', wanted, (part) => {
+    const getsSecret = part.some(({ sign, text }) => sign === '+' && hide(text) !== text);
+    return part.map(({ sign, text }) => {
+      if (sign !== '-') return { sign, text: hide(text) };
+      return { sign, text: getsSecret ? secretMark : hideAfter(hide(text), starts) };
+    });
+  });
+}
+
+function beginsWithSecret(line: string): boolean {
+  return /^[\s"']*\[secret\]/.test(line);
+}
+
+/** The text before the first secret of each line, such as `PASSWORD=`. Without a quote, which may depend on the value. */
+function startsOfSecretLines(hiddenLines: readonly string[]): readonly string[] {
+  const starts = hiddenLines
+    .filter((line) => line.includes(secretMark) && !beginsWithSecret(line))
+    .map((line) => line.slice(0, line.indexOf(secretMark)).trimStart().replace(/["']$/, ''));
+  return [...new Set(starts)];
+}
+
+/** Hides the rest of a line that has the start of a secret line, also as a comment. */
+function hideAfter(line: string, starts: readonly string[]): string {
+  const from = line.search(/[^\s#;/]/);
+  const start = starts.find((text) => line.includes(text) && line.indexOf(text) <= from);
+  return start === undefined ? line : line.slice(0, line.indexOf(start) + start.length) + secretMark;
+}

@@ -1,0 +1,127 @@
+/**
+ * Helpers that write a value in the syntax of a file format. Each either quotes the value so that the format's
+ * parser returns exactly the same value, or refuses it. They return the text or the reason.
+ */
+
+export type Written =
+  | { readonly ok: true; readonly text: string }
+  | { readonly ok: false; readonly problem: string };
+export type Helper = (value: string) => Written;
+
+/** C0, DEL, C1 and the two separators that some readers take for a line end. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
+const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
+const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
+
+/** The same without tab and LF, and with the halves of a surrogate pair, which UTF-8 cannot carry. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
+const unfitForDotenv = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}\p{Surrogate}]/u;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: XML 1.0 has no way to write these
+const unfitForXml = /[\u{0}-\u{8}\u{b}\u{c}\u{e}-\u{1f}\u{fffe}\u{ffff}\p{Surrogate}]/u;
+/** Markup, and the white space that a parser normalises in an attribute. */
+const escapedInXml = /[&<>"'\t\n\r\u{7f}-\u{9f}\u{2028}\u{2029}]/gu;
+const xmlEntities: { readonly [character: string]: string } = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&apos;',
+};
+
+const lineProblem = 'has a line break or a control character';
+
+// i[impl app.template-values]
+/** `{{name}}`: inserts the value unchanged and refuses line breaks. */
+export const plain: Helper = (value) =>
+  breaksLine.test(value)
+    ? refuse(
+        `${lineProblem}: write {{name | shell}} or {{name | json}} to quote it, or {{{name}}} to take it as it is`,
+      )
+    : write(value);
+
+// i[impl app.template-helpers]
+export const helpers: { readonly [name: string]: Helper } = {
+  /** One word of a POSIX shell. */
+  shell: (value) =>
+    value.includes('\0')
+      ? refuse('has a NUL, which no shell takes')
+      : write(`'${value.replaceAll("'", "'\\''")}'`),
+  /** What stands behind `NAME=` in a file that systemd (`EnvironmentFile=`) and a shell read alike. */
+  env: (value) =>
+    breaksLine.test(value)
+      ? refuse(`${lineProblem}, and a file of variables is one of lines`)
+      : write(`"${value.replace(/["\\`$]/g, '\\$&')}"`),
+  /** A JSON string with its quotes, which is also a valid YAML string. */
+  json: (value) => write(JSON.stringify(value).replace(hiddenInJson, unicodeEscape)),
+  /** One parameter of an nginx directive. */
+  nginx: (value) => {
+    if (breaksLine.test(value)) return refuse(lineProblem);
+    // nginx puts variables into quoted strings too, and knows no way to write a dollar sign.
+    if (value.includes('$')) return refuse('has a $, which nginx takes for a variable');
+    return write(`"${value.replace(/["\\]/g, '\\$&')}"`);
+  },
+  // i[impl app.template-url-xml]
+  /** One part of a URL: a user, a password, a segment of the path, or a name or value of the query. */
+  url: (value) =>
+    /\p{Surrogate}/u.test(value)
+      ? refuse('is not valid Unicode')
+      : write(encodeURIComponent(value).replace(/[!'()*]/g, percentEscape)),
+  /** The text of an XML element, or of an attribute between quotes of either kind. */
+  xml: (value) =>
+    unfitForXml.test(value)
+      ? refuse('has a control character, which XML cannot hold')
+      : write(value.replace(escapedInXml, (found) => xmlEntities[found] ?? `&#${found.charCodeAt(0)};`)),
+  dotenv,
+};
+
+export const helperNames: readonly string[] = Object.keys(helpers);
+
+// i[impl app.template-dotenv]
+/**
+ * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape, so the value
+ * stands unchanged between quotes in which none of them reads anything into it.
+ */
+function dotenv(value: string): Written {
+  const unfit = (what: string) =>
+    refuse(
+      `${what}, and readers of .env files disagree on that: choose another value, or the helper env or json`,
+    );
+  if (unfitForDotenv.test(value)) return unfit('has a control character');
+  // python-dotenv puts variables in, and reads `\\` and `\'` as escapes, between single quotes too.
+  const variableAt = value.indexOf('${');
+  if (variableAt !== -1 && value.includes('}', variableAt)) return unfit('has a $ before braces');
+  if (/\\(\\|$)/.test(value)) return unfit('has two backslashes in a row, or one at its end');
+  if (!value.includes("'")) return write(`'${value}'`);
+  return /["$`\\]/.test(value) ? unfit('has a \' together with ", $, ` or \\') : write(`"${value}"`);
+}
+
+/** `{{{name}}}` and the text of a template that asks for CRLF. */
+export function withCrlf(text: string): string {
+  return text.replace(/\r?\n/g, '\r\n');
+}
+
+/** Every text that a template can make of a value, without the quotes around it. Also as a program prints JSON. */
+export function writtenForms(value: string): readonly string[] {
+  const written = Object.values(helpers).flatMap((helper) => {
+    const form = helper(value);
+    // A helper that writes no quotes around a value escapes those in it.
+    return form.ok ? [/^["']/.test(form.text) ? form.text.slice(1, -1) : form.text] : [];
+  });
+  return [value, withCrlf(value), JSON.stringify(value).slice(1, -1), ...written];
+}
+
+function percentEscape(character: string): string {
+  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+}
+
+function unicodeEscape(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+}
+
+function write(text: string): Written {
+  return { ok: true, text };
+}
+
+function refuse(problem: string): Written {
+  return { ok: false, problem };
+}

@@ -1,0 +1,45 @@
+/** Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody edited. */
+import {
+  hideEarlierSecrets,
+  hideForms,
+  hideOtherLines,
+  secretForms,
+  secretLineCharactersMin,
+} from './rules/hide-secrets.ts';
+
+export interface CopySecrets {
+  /** The present and earlier values of the app's secret params; null when it has some and they are not at hand. */
+  readonly secrets: readonly string[] | null;
+  /** The next content, if the node last wrote the file with other values; null for a repair or a first write. */
+  readonly wanted: Buffer | null;
+}
+
+// i[impl app.earlier-secrets]
+/** Every other byte of the file stays as it is. */
+export function copyWithoutSecrets(bytes: Buffer, { secrets, wanted }: CopySecrets): Buffer {
+  if (secrets === null)
+    return Buffer.from(hideOtherLines(toBytesText(bytes), toBytesText(wanted ?? Buffer.alloc(0))), 'latin1');
+  if (secrets.length === 0) return bytes;
+  // An editor on Windows may have saved the file as UTF-16.
+  const all = [...byteForms(secrets), ...(bytes.includes(0) ? byteForms(secrets, 'utf16le') : [])];
+  const found = toBytesText(bytes);
+  if (wanted === null) return Buffer.from(hideForms(found, all), 'latin1');
+  const whole = secretForms(secrets, Number.POSITIVE_INFINITY).map((form) => toBytesText(Buffer.from(form)));
+  return Buffer.from(hideEarlierSecrets(found, toBytesText(wanted), { all, whole }), 'latin1');
+}
+
+/** The forms of secrets, one character a byte. */
+export function byteForms(secrets: readonly string[], encoding: BufferEncoding = 'utf8'): readonly string[] {
+  return secretForms(secrets, secretLineCharactersMin).map((form) =>
+    toBytesText(Buffer.from(form, encoding)),
+  );
+}
+
+/** One character a byte: cuts and secrets meet bytes, whatever characters they are part of. */
+export function toBytesText(bytes: Buffer): string {
+  return bytes.toString('latin1');
+}
+
+export function fromBytesText(bytesText: string): string {
+  return Buffer.from(bytesText, 'latin1').toString('utf8');
+}

@@ -1,0 +1,83 @@
+/** Tells an operator who can read a secret, and which secrets need a new value after a member or a leader has gone. */
+import { payloadView, secretsOf } from '../protocol/index.ts';
+import type { Change, Json, Payload, Secret } from '../protocol/types.ts';
+import type { NodeControl } from './control.ts';
+
+type Fields = { readonly [key: string]: Json };
+
+// g[impl secret.readers-named]
+/** The readers of a secret, for the answer to the request that set it. */
+export function readersAnswer(control: NodeControl, name: string): Fields {
+  const params = control.params();
+  const param = params.ok ? params.value.find((known) => known.name === name) : undefined;
+  if (param?.readers === undefined) return {};
+  const { readers, for_all = false, reader_labels } = param;
+  return { readers, for_all, ...(reader_labels === undefined ? {} : { reader_labels }) };
+}
+
+/**
+ * Call it before a change, and the result after it: that gives the field `secret_advice` of the answer, when the change
+ * removed a member or ended the role of a leader or standby that could read secrets.
+ */
+export function watchReaders(control: NodeControl, change: Change): () => Fields {
+  const isReplacing = 'replace' in change && change.replace === true;
+  const mayDrop =
+    isReplacing || ['revoke', 'standby', 'no-standby', 'hand-over', 'take-over'].includes(change.kind);
+  const before = mayDrop ? payloadInForce(control) : null;
+  return () => {
+    const after = before === null ? null : payloadInForce(control);
+    if (before === null || after === null || after.secrets.length === 0) return {};
+    const advice = [...ofRemoved(control, before, after), ...ofFormerLeaders(change, before, after)];
+    return advice.length === 0 ? {} : { secret_advice: advice };
+  };
+}
+
+function payloadInForce(control: NodeControl): Payload | null {
+  const stored = control.payload();
+  return stored.ok ? payloadView(stored.value.payload as Fields) : null;
+}
+
+// g[impl secret.exposed]
+function ofRemoved(control: NodeControl, before: Payload, after: Payload): readonly Fields[] {
+  const removed = new Set(before.members.map(({ fp }) => fp));
+  for (const { fp } of after.members) removed.delete(fp);
+  const status = removed.size === 0 ? null : control.status();
+  const advice = status?.is_member === true ? (status.advice ?? []) : [];
+  return advice
+    .filter(({ code, fingerprint }) => code === 'secrets-exposed' && removed.has(fingerprint ?? ''))
+    .map(({ code, message }) => ({ code, message, commands: [] }));
+}
+
+// g[impl secret.former-leaders]
+/** The payload does not tell a named reader from a former leader or standby, so only the operator can drop one. */
+function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly Fields[] {
+  const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
+  const staying = [nextLeader, ...standbysOf(after)];
+  const former = [before.leader_fp, ...standbysOf(before)].filter((fp) => !staying.includes(fp));
+  const isReader = (secret: Secret, fp: string) => secret.for?.some((reader) => reader.fp === fp) === true;
+  const secrets = secretsOf(after).filter((secret) => former.some((fp) => isReader(secret, fp)));
+  if (secrets.length === 0) return [];
+  const labels = new Map(after.members.map(({ fp, label }) => [fp, label]));
+  const commands = secrets.map(({ name, kind, for: readers = [] }) => {
+    const others = readers.map(({ fp }) => fp).filter((fp) => !former.includes(fp));
+    const options = (others.length === 0 ? [nextLeader] : others).map(
+      (fp) => `--for ${wordFor(fp, labels.get(fp))}`,
+    );
+    return `seedling-ctl grove param set ${name} --kind ${kind} --file FILE ${options.join(' ')}`;
+  });
+  const who = former
+    .filter((fp) => secrets.some((secret) => isReader(secret, fp)))
+    .map((fp) => labels.get(fp) ?? fp);
+  const names = secrets.map(({ name }) => name).join(', ');
+  const message = `${who.join(', ')} can still read ${names}, new values too. Unless that is meant, set new values for the other readers on ${labels.get(nextLeader) ?? nextLeader}`;
+  return [{ code: 'former-leader-reads', message, commands }];
+}
+
+function standbysOf({ standby = [] }: Payload): readonly string[] {
+  return standby.map(({ leader_fp }) => leader_fp);
+}
+
+/** A label with blanks or signs of the shell would need quotes. */
+function wordFor(fingerprint: string, label: string | undefined): string {
+  return label !== undefined && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);
+}

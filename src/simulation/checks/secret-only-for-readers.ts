@@ -1,0 +1,118 @@
+/**
+ * Checks that the value of a secret opens only for the nodes that the operator meant. Every key of the world tries each signed
+ * payload, and a removed member also tries the keys that it had before.
+ */
+import { openKey, openWith, payloadView, secretsOf, wrappedFor } from '../../protocol/index.ts';
+import type { Payload, Secret } from '../../protocol/types.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check, World } from '../world/world.ts';
+
+const name = 'secret-only-for-readers';
+
+/** Fingerprints, every member, or the readers of the value before. */
+type Meant = readonly string[] | 'all' | 'same';
+
+interface SecretValue {
+  meant: Meant;
+  /** Fingerprints that were entitled to the value in some payload. */
+  readonly entitled: Set<string>;
+}
+
+/** What the check knows of a signed payload. */
+interface Seen {
+  readonly payload: Payload;
+  /** By the name of the secret. */
+  readonly values: ReadonlyMap<string, SecretValue>;
+  /** Fingerprints that this payload, or one that it builds on, removed. */
+  readonly removed: ReadonlySet<string>;
+}
+
+const valuesOfWorlds = new WeakMap<World, Map<string, SecretValue>>();
+
+/** A value that no other secret of this world has, meant for these readers. */
+export function newSecretValue(world: World, meant: Meant): string {
+  const values = valuesOfWorlds.get(world) ?? new Map<string, SecretValue>();
+  valuesOfWorlds.set(world, values);
+  const text = `secret value ${values.size + 1}.`;
+  values.set(text, { meant, entitled: new Set() });
+  return text;
+}
+
+// g[impl secret.only-for-readers]
+export function secretOnlyForReaders(): Check {
+  const seen = new Map<string, Seen>();
+  const keys = new KeyRings();
+  return {
+    name,
+    stored: (world, node, { seq, hash }) => {
+      const known = valuesOfWorlds.get(world);
+      if (known === undefined || seen.has(hash)) return;
+      // The first node that stores a payload has signed it, and the payload before is the one that it built on.
+      const [own, previous] = node.store.history({ limit: 2, beforeSeq: seq + 1 });
+      if (own?.version.hash !== hash) return;
+      const payload = payloadView(own.signed.payload);
+      const before = seen.get(previous?.version.hash ?? '');
+      const removed = removedUpTo(payload, before);
+      const values = new Map<string, SecretValue>();
+      seen.set(hash, { payload, values, removed });
+      for (const secret of secretsOf(payload)) {
+        for (const reader of world.nodes) {
+          const value = known.get(keys.open(reader, payload, secret, removed.has(reader.fingerprint)) ?? '');
+          if (value === undefined) continue;
+          if (!values.has(secret.name)) entitle(value, payload, before?.values.get(secret.name));
+          values.set(secret.name, value);
+          if (!value.entitled.has(reader.fingerprint) && node.lies === null)
+            world.violate(name, node, `${reader.name} can open ${secret.name} in version ${seq}`);
+        }
+      }
+    },
+  };
+}
+
+/** The leader and the standbys can read every secret. */
+function entitle(value: SecretValue, payload: Payload, earlier: SecretValue | undefined): void {
+  const members = payload.members.map(({ fp }) => fp);
+  if (value.meant === 'same') {
+    const isNamed = earlier !== undefined && earlier.meant !== 'all';
+    value.meant = isNamed ? members.filter((fp) => earlier.entitled.has(fp)) : 'all';
+  }
+  const leaders = [payload, ...(payload.standby ?? [])].map(({ leader_fp }) => leader_fp);
+  for (const fp of [...(value.meant === 'all' ? members : value.meant), ...leaders]) value.entitled.add(fp);
+}
+
+/** A new leader may go on from an older payload, with a grove key from before the removals that it held. */
+function removedUpTo(payload: Payload, before: Seen | undefined): ReadonlySet<string> {
+  if (before === undefined) return new Set();
+  const sealed = (of: Payload) =>
+    secretsOf(of)
+      .map(({ value }) => value)
+      .join();
+  const isSameLeader = before.payload.leader_fp === payload.leader_fp;
+  if (!isSameLeader && sealed(before.payload) !== sealed(payload)) return new Set();
+  const removed = new Set([
+    ...before.removed,
+    ...(isSameLeader ? before.payload.members.map(({ fp }) => fp) : []),
+  ]);
+  for (const { fp } of payload.members) removed.delete(fp);
+  return removed;
+}
+
+/** Every key that was ever wrapped for a node. */
+class KeyRings {
+  /** By fingerprint, then by the wrapped key: unwrapping is slow, and most payloads repeat the keys of the one before. */
+  readonly #rings = new Map<string, Map<string, Uint8Array | null>>();
+
+  /** The value as `reader` can open it, or null. */
+  open({ signer }: SimulatedNode, payload: Payload, secret: Secret, triesOldKeys: boolean): string | null {
+    const ring = this.#rings.get(signer.fingerprint) ?? new Map<string, Uint8Array | null>();
+    this.#rings.set(signer.fingerprint, ring);
+    const wrapped = wrappedFor(payload, secret, signer.fingerprint);
+    if (wrapped !== null && !ring.has(wrapped))
+      ring.set(wrapped, openKey(payload.grove_id, secret, wrapped, signer));
+    for (const key of triesOldKeys ? ring.values() : [ring.get(wrapped ?? '') ?? null]) {
+      const value = key === null ? null : openWith(payload.grove_id, secret, key);
+      if (value !== null) return value;
+    }
+    return null;
+  }
+}

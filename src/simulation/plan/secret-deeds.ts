@@ -1,0 +1,35 @@
+/** Secrets as an action of plans. */
+import { newSecretValue } from '../checks/secret-only-for-readers.ts';
+import type { SeededRandom } from '../world/seeded-random.ts';
+import type { World } from '../world/world.ts';
+
+/** The leader gives a secret a new value. Without `for` and `forAll` the secret keeps its readers. */
+export interface SecretDeed {
+  readonly do: 'secret';
+  readonly name: string;
+  readonly for?: readonly number[];
+  readonly forAll?: boolean;
+  /** Another node than the newest leader, which may believe that it leads. */
+  readonly node?: number;
+}
+
+export function setSecret(world: World, deed: SecretDeed): void {
+  const named = deed.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;
+  const keepsReaders = named === null && deed.forAll !== true;
+  const node = deed.node === undefined ? world.leader : world.nodes[deed.node];
+  const members = node?.context?.standing?.members ?? [];
+  // The operator interface refuses a reader that is no member.
+  if (named?.some((fingerprint) => !members.includes(fingerprint)) === true) return;
+  const value = newSecretValue(world, named ?? (keepsReaders ? 'same' : 'all'));
+  node?.setSecret(
+    { kind: 'secret', name: deed.name, secretKind: 'password', for: named, keepsReaders },
+    value,
+  );
+}
+
+/** A new value for one of two secrets: for some nodes, for all, or for the same readers. */
+export function someSecret(random: SeededRandom, nodes: number): SecretDeed {
+  const name = random.chance(0.5) ? 'db-token' : 'smtp-password';
+  const some = [...new Set([random.below(nodes), random.below(nodes)])];
+  return { do: 'secret', name, ...random.pick([{ for: some }, { forAll: true }, {}, {}]) };
+}

@@ -1,0 +1,72 @@
+/** Secrets in diffs and in copies of files, also values that the node no longer knows. */
+import { describe, expect, it } from 'vitest';
+import { hiddenDiff, hideSecrets } from '../../src/apps/rules/hide-secrets.ts';
+import { copyWithoutSecrets } from '../../src/apps/secret-bytes.ts';
+
+const key = (body: string) => `-----BEGIN KEY-----\n${body}\n-----END KEY-----\n`;
+
+function copy(found: string, wanted: string | null, ...secrets: string[]): string {
+  const next = wanted === null ? null : Buffer.from(wanted);
+  return copyWithoutSecrets(Buffer.from(found), { secrets, wanted: next }).toString();
+}
+
+// i[verify app.secret-forms]
+describe('hidden text', () => {
+  it('shows no piece of two secrets that overlap', () => {
+    expect(hideSecrets('x kereru-totara-rimu x', ['kereru-totara', 'totara-rimu'])).toBe('x [secret] x');
+  });
+
+  it('does not give away a secret that is part of the mark', () => {
+    expect(hideSecrets(hideSecrets('a=secret b=cre', ['secret', 'cre']), ['secret'])).toBe(
+      'a=[secret] b=[secret]',
+    );
+  });
+});
+
+// i[verify app.earlier-secrets]
+describe('the copy of a file', () => {
+  it('keeps all that a person wrote, also bytes that are no text', () => {
+    const found = Buffer.from('# caf\xe9\nA="old\\$1"\nB=2\n', 'latin1');
+    const kept = copyWithoutSecrets(found, { secrets: ['new', 'old$1'], wanted: Buffer.from('A="new"\n') });
+    expect(kept.toString('latin1')).toBe('# caf\xe9\nA="[secret]"\nB=2\n');
+  });
+
+  it('has no secret when an editor saved the file as UTF-16', () => {
+    const kept = copyWithoutSecrets(Buffer.from('A=kereru\n', 'utf16le'), {
+      secrets: ['kereru'],
+      wanted: null,
+    });
+    expect(kept.toString().replaceAll('\0', '')).toBe('A=[secret]\n');
+  });
+
+  it('has no forgotten value in the place of a secret', () => {
+    expect(copy('A=\'forgotten\'\n# A="older"\nDATA=1\n', 'A="new"\n', 'new')).toBe(
+      'A=[secret]\n# A=[secret]\nDATA=1\n',
+    );
+    expect(copy(`[tls]\n${key('Zm9yZ290dGVu')}`, `[tls]\n${key('bmV3LW9uZQ')}`, key('bmV3LW9uZQ'))).toBe(
+      '[tls]\n[secret]\n[secret]\n[secret]\n',
+    );
+  });
+
+  it('has only the lines of the next content when the secrets are not at hand, as after a crash', () => {
+    const kept = copyWithoutSecrets(Buffer.from('A=new\nB=2\n'), {
+      secrets: null,
+      wanted: Buffer.from('B=2\n'),
+    });
+    expect(kept.toString()).toBe('[secret]\nB=2\n');
+  });
+
+  it('keeps the password of a file that the node takes over', () => {
+    expect(copy('A=theirs\n', null, 'ours')).toBe('A=theirs\n');
+  });
+});
+
+// g[verify apps.diff]
+describe('the diff of a file', () => {
+  it('hides a forgotten value far from the new one', () => {
+    const middle = '1\n2\n3\n4\n5\n6\n';
+    expect(hiddenDiff(`A="forgotten"\n${middle}`, `${middle}A="new\\$"\n`, ['new$'])).toBe(
+      '-A=[secret]\n 1\n 2\n…\n 5\n 6\n+A="[secret]"',
+    );
+  });
+});

@@ -1,0 +1,41 @@
+/** Real nodes in this process, operated through the command line, for the tests about secrets. */
+import { expect, onTestFinished } from 'vitest';
+import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+
+export type OperatedNode = Awaited<ReturnType<typeof operatedNode>>;
+
+export async function operatedNode(options: Partial<NodeOptions> = {}) {
+  const { path: dataDir, remove } = temporaryDirectory();
+  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...options });
+  onTestFinished(async () => {
+    await node.close();
+    remove();
+  });
+  const attempt = (...words: readonly string[]) => ctl(['--data-dir', dataDir, ...words]);
+  /** All that a successful command prints. */
+  const run = async (...words: readonly string[]) => {
+    const { exitCode, stdout, stderr } = await attempt(...words);
+    expect(exitCode, `${words.join(' ')}: ${stderr}`).toBe(0);
+    return stdout + stderr;
+  };
+  const json = async (...words: readonly string[]) => JSON.parse((await attempt('--json', ...words)).stdout);
+  return { dataDir, control: node.control, fingerprint: node.control.status().own_fp, attempt, run, json };
+}
+
+/** A leader `office`, and members of these labels. */
+export async function groveOf(...labels: readonly string[]): Promise<OperatedNode[]> {
+  const leader = await operatedNode();
+  await leader.run('grove', 'init', '--label', 'office');
+  const nodes = [leader];
+  for (const label of labels) {
+    const member = await operatedNode();
+    await member.run(
+      'grove',
+      'join',
+      (await leader.json('grove', 'invite', member.fingerprint, label)).invite,
+    );
+    nodes.push(member);
+  }
+  return nodes;
+}

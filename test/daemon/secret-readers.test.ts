@@ -1,0 +1,91 @@
+/** What an operator is told about the readers of secrets, on real nodes. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { groveOf, type OperatedNode } from './secret-nodes.ts';
+
+type Three = [OperatedNode, OperatedNode, OperatedNode];
+
+function setToken(leader: OperatedNode, value: string, ...options: readonly string[]) {
+  return leader.run('grove', 'param', 'set', 'db-token', value, '--kind', 'password', ...options);
+}
+
+/** The leader knows the key of a member from its first report on. */
+async function setFirstToken(leader: OperatedNode): Promise<void> {
+  const words = 'grove param set db-token first --kind password --for clinic-1 --for clinic-2'.split(' ');
+  await expect.poll(async () => (await leader.attempt(...words)).exitCode).toBe(0);
+  await setToken(leader, 'one', '--for', 'clinic-1');
+}
+
+async function advice(node: OperatedNode, wanted: string): Promise<string[]> {
+  const found: { code: string; message: string }[] = (await node.json('grove', 'status')).advice;
+  return found.filter(({ code }) => code === wanted).map(({ message }) => message);
+}
+
+// g[verify secret.keeps-readers] g[verify secret.readers-named]
+it('a new value keeps the readers until others are named, and every answer names them', async () => {
+  const [leader, , other] = (await groveOf('clinic-1', 'clinic-2')) as Three;
+  await setFirstToken(leader);
+  expect(await setToken(leader, 'two')).toMatch(/read by (office, clinic-1|clinic-1, office)\n/);
+  const kept = await leader.json('grove', 'param', 'set', 'db-token', 'three');
+  expect(kept).toMatchObject({ for_all: false, readers: expect.not.arrayContaining([other.fingerprint]) });
+  expect(await leader.run('grove', 'params')).toMatch(/secret, for (office, clinic-1|clinic-1, office)/);
+  expect(await setToken(leader, 'four', '--for', 'clinic-2')).not.toContain('clinic-1');
+  expect(await setToken(leader, 'five', '--for-all')).toContain('read by every member');
+  expect(await setToken(leader, 'six')).toContain('read by every member');
+  const both = await leader.attempt(
+    'grove',
+    'param',
+    'set',
+    'db-token',
+    'x',
+    '--for-all',
+    '--for',
+    'clinic-1',
+  );
+  expect(both.exitCode).toBe(2);
+});
+
+// g[verify secret.former-leaders] g[verify secret.exposed] g[verify secret.exposure-recorded]
+it('advice on secrets comes with the end of a standby, a revocation and a hand-over, and stays with the next leader', async () => {
+  const [leader, next] = (await groveOf('clinic-1', 'clinic-2')) as Three;
+  await setFirstToken(leader);
+  await leader.run('grove', 'standby', 'add', 'clinic-2');
+  const dropped = await leader.run('grove', 'standby', 'remove', 'clinic-2');
+  expect(dropped).toContain('clinic-2 can still read db-token');
+  expect(dropped).toMatch(
+    /grove param set db-token --kind password --file FILE( --for (office|clinic-1)){2}\n/,
+  );
+  await expect.poll(() => next.control.status()).toMatchObject({ current_seq: 7 });
+
+  const exposed = 'clinic-2 was removed and could read db-token';
+  expect(await leader.run('grove', 'revoke', 'clinic-2')).toContain(exposed);
+  expect(await leader.run('grove', 'hand-over', 'clinic-1')).toContain('--file FILE --for clinic-1\n');
+  await expect.poll(() => advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);
+  await setToken(next, 'two', '--for', 'clinic-1', '--force');
+  expect(await advice(next, 'secrets-exposed')).toEqual([]);
+});
+
+// g[verify payload.room] i[verify ctl.secret-warning]
+it('apply warns of a password as plain text, and status of a grove that is four fifths full', async () => {
+  const [leader] = (await groveOf()) as Three;
+  const file = join(temporaryDirectory(), 'params.json');
+  const apply = (set: object, ...options: readonly string[]) => {
+    writeFileSync(file, JSON.stringify({ set }));
+    return leader.run('grove', 'apply', file, ...options);
+  };
+  for (const options of [['--dry-run'], []])
+    expect(await apply({ 'smtp-password': 'hunter2' }, ...options)).toContain(
+      'smtp-password looks like a secret',
+    );
+
+  const large = 'x'.repeat(65_000);
+  await apply({ one: large, two: large, three: large });
+  expect(await leader.run('status')).toMatch(
+    /room +50\d{3} of 245760 bytes left, enough for 55\d more members/,
+  );
+  expect(await advice(leader, 'room-low')).toEqual([]);
+  await apply({ four: 'x'.repeat(2_000) });
+  expect(await advice(leader, 'room-low')).toEqual([expect.stringContaining('nearly full')]);
+});

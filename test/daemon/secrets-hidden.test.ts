@@ -1,0 +1,81 @@
+/**
+ * For any password and any helper, nothing that a node answers, logs or stores has the password. Each password is made of
+ * signs that helpers escape and of words that none does, so a word shows a leak in whatever form.
+ * `SECRET_SEED` and `SECRET_RUNS` choose other and more passwords.
+ */
+import { appendFileSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { helperNames, renderTemplate } from '../../src/apps/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { operatedNode } from './secret-nodes.ts';
+
+const signs = fc.string({
+  unit: fc.constantFrom(...`$"'\\\`&<>%# {}/é€😀\n\u2028`),
+  minLength: 1,
+  maxLength: 3,
+});
+const password = fc.tuple(signs, signs).map(([first, second]) => `Kereru${first}Totara${second}Rimu`);
+const words = /Kereru|Totara|Rimu/;
+const tags = ['{{word}}', '{{{word}}}', ...helperNames.map((helper) => `{{word | ${helper}}}`)];
+const runs = { seed: Number(process.env.SECRET_SEED ?? 1), numRuns: Number(process.env.SECRET_RUNS ?? 12) };
+
+// i[verify app.secret-forms] i[verify app.earlier-secrets]
+it('no answer, event, log line or stored byte has a password in any form that a template writes', async () => {
+  const heard: string[] = [];
+  const write = (...line: unknown[]) => void heard.push(JSON.stringify(line));
+  const node = await operatedNode({ log: { debug: write, info: write, warn: write, error: write } });
+  node.control.subscribe(null, (delivery) => heard.push(JSON.stringify(delivery)) > 0);
+  await node.run('grove', 'init', '--label', 'office');
+  const work = temporaryDirectory();
+  let count = 0;
+
+  const property = fc.asyncProperty(password, password, fc.boolean(), async (first, last, isCrlf) => {
+    count += 1;
+    const [app, second] = [`shop-${count}`, `${last}Rimu`];
+    const [target, file] = [join(work, `${app}.conf`), join(work, 'app.json')];
+    const fitting = tags.filter((tag) => [first, second].every((word) => renderTemplate(tag, { word }).ok));
+    const lines = fitting.map((tag, index) => `key${index}=${tag}\n`).join('');
+    const define = (template: string, more: object = {}) => {
+      const params = [{ name: 'word', kind: 'multiline', secret: true, required: true }];
+      const rest = { follow: { word: app }, on_change: ['/bin/cat', target], on_drift: 'report' };
+      writeFileSync(file, JSON.stringify({ app, params, render: [{ target, template }], ...rest, ...more }));
+      return file;
+    };
+    const ask = async (...command: readonly string[]) => {
+      const said = (await node.run(...command)) + (await node.run('--json', ...command));
+      heard.push(said);
+      return said;
+    };
+    const set = async (value: string, runs: number) => {
+      await ask('grove', 'param', 'set', app, '--kind', 'password', value);
+      const printed = async () => (await node.run('apps', 'logs', app)).split('key0=').length - 1;
+      await expect.poll(printed, { interval: 10 }).toBe(runs);
+      await expect.poll(() => node.control.apps.list().every(({ state }) => state === 'idle')).toBe(true);
+    };
+
+    await ask('apps', 'apply', define(`${isCrlf ? '{{%crlf}}' : ''}${lines}`));
+    await set(first, 1);
+    expect(readFileSync(target, 'utf8')).toMatch(words);
+    appendFileSync(target, 'DEBUG=1\n');
+    heard.push(JSON.stringify(await node.attempt('apps', 'diff', app)));
+    expect(heard.at(-1)).toContain('DEBUG=1');
+    await ask('apps', 'apply', define(lines.replaceAll('key', 'name')), '--dry-run');
+    await ask('apps', 'apply', define('none\n', { params: [], follow: {} }), '--dry-run');
+    await set(second, 2);
+    const [copy] = await node.json('apps', 'overwritten', app);
+    expect(await ask('apps', 'overwritten', app, copy.name)).toContain('DEBUG=1');
+    for (const command of ['logs', 'show']) await ask('apps', command, app);
+    for (const command of ['params', 'history', 'status', 'payload']) await ask('grove', command);
+
+    expect(heard.splice(0).filter((text) => words.test(text))).toEqual([]);
+    const stored = readdirSync(node.dataDir, { recursive: true, encoding: 'utf8' }).map((name) =>
+      join(node.dataDir, name),
+    );
+    expect(
+      stored.filter((path) => statSync(path).isFile() && words.test(readFileSync(path, 'latin1'))),
+    ).toEqual([]);
+  });
+  await fc.assert(property, { ...runs, endOnFailure: true });
+});
