@@ -25,11 +25,6 @@ export interface GrovePorts {
   readonly actions: AppActions;
   readonly changes: AppChanges;
   readonly secrets: SecretBox;
-  /**
-   * Calls `work` once the code that awaits an answer has run, before any timer or input. Default: at once, so that a leader
-   * sends a payload before it answers.
-   */
-  readonly afterAnswers?: (work: () => void) => void;
 }
 
 /** Counts events that are too frequent to be reported one by one. */

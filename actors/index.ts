@@ -1,6 +1,8 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
 export { reportedApps } from './apps/app-summary.ts';
+export { relayStateOf } from './gossip/reports-actor.ts';
+export { treeStateOf } from './gossip/tree-actor.ts';
 export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';

@@ -1,4 +1,4 @@
-/** The objects that the actors of one node share: its ports, caches and tables. */
+/** The ports, caches and tables of one node. Each actor names the few that it uses with `Needs`. */
 
 import type { PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
@@ -8,7 +8,6 @@ import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import type { LinkTable } from './links/link-table.ts';
 import type { PayloadShelf } from './payloads/payload-shelf.ts';
 import type { PayloadWork } from './payloads/payload-work.ts';
-import type { ShortWay } from './short-way.ts';
 
 export interface OperationOutcome {
   readonly succeeded: boolean;
@@ -35,9 +34,6 @@ export interface NodeResources {
   readonly ports: GrovePorts;
   readonly work: PayloadWork;
   readonly links: LinkTable;
-  /** Sends a payload over a link that is up, by the link's id. `base`: as a patch of that payload. */
-  readonly wires: Map<string, (version: Version, base: string | null) => void>;
-  readonly shortWay: ShortWay;
   readonly shelf: PayloadShelf;
   /** A later payload that this node held of its grove before it started, and has no more; null when there was none. */
   readonly lost: Version | null;
@@ -54,3 +50,9 @@ export interface NodeResources {
   readonly counters: GroveCounters;
   readonly log: GroveLog;
 }
+
+/** The resources and the ports that one actor is given. */
+export type Needs<
+  Resource extends Exclude<keyof NodeResources, 'ports'>,
+  Port extends keyof GrovePorts,
+> = Pick<NodeResources, Resource> & { readonly ports: Pick<GrovePorts, Port> };

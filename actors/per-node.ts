@@ -1,77 +1,54 @@
 /**
- * Finds the parts of a node from its actor system. All nodes of a process share the machines, so an actor looks up
- * the ports of the node that it runs in.
+ * Gives actors and actions the resources of the node that they run in. All nodes of a process share the machines, so
+ * the resources are found by the actor system.
  */
 import type { AnyActorRef, CallbackActorLogic, EventObject, NonReducibleUnknown } from 'xstate';
 import { fromCallback } from 'xstate';
+import { sendFrom } from '../machines/index.ts';
 import { assert } from '../src/protocol/index.ts';
 import type { NodeResources } from './node-resources.ts';
 
 type AnySystem = AnyActorRef['system'];
+type Make<Made> = (resources: NodeResources) => Made;
 
-const partsOfSystems = new WeakMap<AnySystem, NodeResources>();
+const resourcesOfSystems = new WeakMap<AnySystem, NodeResources>();
 
-/** Sets the parts that the actors of this system find. Call it before the system starts. */
-export function bindParts(system: AnySystem, parts: NodeResources): void {
-  partsOfSystems.set(system, parts);
+/** Sets the resources that the actors of this system find. Call it before the system starts. */
+export function bindParts(system: AnySystem, resources: NodeResources): void {
+  resourcesOfSystems.set(system, resources);
 }
 
 /** Caches the result of `make` for each node. */
-function onceForNode<Made extends object>(make: (parts: NodeResources) => Made): (system: AnySystem) => Made {
+export function oncePerNode<Made extends object>(make: Make<Made>): (system: AnySystem) => Made {
   const made = new WeakMap<AnySystem, Made>();
   return (system) => {
     const known = made.get(system);
     if (known !== undefined) return known;
-    const parts = partsOfSystems.get(system);
-    assert(parts !== undefined, 'a system is bound to its parts before it starts');
-    const first = make(parts);
+    const resources = resourcesOfSystems.get(system);
+    assert(resources !== undefined, 'a system is bound to its resources before it starts');
+    const first = make(resources);
     made.set(system, first);
     return first;
   };
 }
 
 /** An action that does one synchronous step with the node's ports and answers the machine with an event. */
-export function answerWithParts<Params, Answer extends EventObject>(
-  make: (parts: NodeResources) => (params: Params) => Answer,
-) {
-  const stepOf = onceForNode(make);
+export function answerWithParts<Params, Answer extends EventObject>(make: Make<(params: Params) => Answer>) {
+  const stepOf = oncePerNode(make);
   return (
     { self, system }: { readonly self: AnyActorRef; readonly system: AnySystem },
     params: Params,
-  ): void => self.send(stepOf(system)(params));
+  ): void => sendFrom(self, self, stepOf(system)(params));
 }
 
-/** An action like that of `answerWithParts`, without an answer. */
-export function actWithParts<Params>(make: (parts: NodeResources) => (params: Params) => void) {
-  const actOf = onceForNode(make);
-  return ({ system }: { readonly system: AnySystem }, params: Params): void => actOf(system)(params);
-}
-
-/** The logic of an actor, which the machines of all nodes share and which finds the parts of its node. */
+/** The logic of a callback actor, made for each node from its resources. */
 export function actorWithParts<Event extends EventObject, Input extends NonReducibleUnknown>(
-  make: (parts: NodeResources) => CallbackActorLogic<Event, Input>,
+  make: Make<CallbackActorLogic<Event, Input>>,
 ): CallbackActorLogic<Event, Input> {
-  const logicOf = onceForNode((parts) => afterPostponed(parts, make(parts)));
+  const logicOf = oncePerNode(make);
   return {
     ...fromCallback<Event, Input>(() => {}),
     start: (state, scope) => logicOf(scope.system).start?.(state, scope),
     transition: (state, event, scope) => logicOf(scope.system).transition(state, event, scope),
   };
-}
-
-/** Sends the postponed event of a payload before each event of the actor: see `short-way.ts`. */
-function afterPostponed<Event extends EventObject, Input extends NonReducibleUnknown>(
-  { shortWay }: NodeResources,
-  { config }: CallbackActorLogic<Event, Input>,
-): CallbackActorLogic<Event, Input> {
-  const run = config as Parameters<typeof fromCallback<Event, Input>>[0];
-  return fromCallback<Event, Input>((scope) =>
-    run({
-      ...scope,
-      sendBack: (event) => {
-        shortWay.settle();
-        scope.sendBack(event);
-      },
-    }),
-  );
 }

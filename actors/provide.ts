@@ -1,4 +1,5 @@
 /** Provides the machines with their actors and actions. No other file does. */
+import type { AnyActorLogic } from 'xstate';
 import {
   actuatorMachine,
   applierMachine,
@@ -8,15 +9,13 @@ import {
   joinMachine,
   peerMachine,
   publisherMachine,
-  reportsMachine,
   supervisorMachine,
-  treeMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
 import { recordOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
-import { withDirectSteps } from './direct-steps/index.ts';
-import { makeReport, saveReports, sendReports, verifyReports } from './gossip/signed-reports.ts';
+import { reportsActor } from './gossip/reports-actor.ts';
+import { treeActor } from './gossip/tree-actor.ts';
 import { dialerActor } from './links/dialer-actor.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
@@ -29,10 +28,10 @@ import {
   storePayload,
 } from './payloads/store-actor.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
-import { actorWithParts, actWithParts, answerWithParts } from './per-node.ts';
+import { actorWithParts, answerWithParts } from './per-node.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindParts`. */
-export const providedSupervisor = withDirectSteps(provideSupervisor());
+export const providedSupervisor = provideSupervisor();
 
 function provideSupervisor() {
   const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorWithParts(dialerActor) } });
@@ -46,14 +45,6 @@ function provideSupervisor() {
     actors: {
       keepAside: actorWithParts(keepAsideActor),
       readParked: actorWithParts(readParkedActor),
-    },
-  });
-  const reports = reportsMachine.provide({
-    actions: {
-      verifyReports: answerWithParts(verifyReports),
-      makeReport: answerWithParts(makeReport),
-      sendReports: actWithParts(sendReports),
-      saveReports: actWithParts(saveReports),
     },
   });
   const publisher = publisherMachine.provide({ actions: { publishChange: answerWithParts(publishChange) } });
@@ -77,13 +68,13 @@ function provideSupervisor() {
       bookkeeper: actorWithParts(bookkeeperActor),
       departGrove: actorWithParts(departGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt } }),
-      dialLoop: withDirectSteps(dialLoop),
-      peer: withDirectSteps(peer),
-      applier: withDirectSteps(applier),
-      tree: withDirectSteps(treeMachine),
-      reports: withDirectSteps(reports),
-      publisher: withDirectSteps(publisher),
-      paramActuator: withDirectSteps(paramActuator),
+      dialLoop,
+      peer,
+      applier,
+      tree: treeActor as AnyActorLogic,
+      reports: reportsActor as AnyActorLogic,
+      publisher,
+      paramActuator,
     },
   });
 }

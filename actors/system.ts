@@ -3,12 +3,11 @@
  * simulation share this code and differ in the ports only.
  */
 
-import { type ActorRefFrom, type AnyActorRef, createActor, type InspectionEvent } from 'xstate';
+import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
-import { reportsName } from '../machines/index.ts';
-import type { ToReports } from '../machines/report-events.ts';
-import type { SupervisorEmitted, SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
+import { reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
+import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore, PeerRow, ReportRow } from '../src/ports/index.ts';
@@ -26,12 +25,10 @@ import { FileWatch } from './apps/file-watch.ts';
 import { unreadableSecrets } from './apps/grove-value.ts';
 import { reportNews } from './gossip/report-triggers.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
-import { trackInspectors } from './inspected.ts';
 import { createLinkTable } from './links/link-table.ts';
 import type { NodeResources, SecretInput } from './node-resources.ts';
 import { createEventLog, type EventLog } from './operators/event-log.ts';
 import { createRequestDesk, type SettledRequest } from './operators/request-desk.ts';
-import { takeChange } from './ordinary-payloads.ts';
 import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
 import { standingOf } from './payloads/commit.ts';
 import { lastListing } from './payloads/last-listing.ts';
@@ -41,8 +38,6 @@ import { prepareKeys } from './payloads/prepare-keys.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindParts } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
-import { useOwnScheduler } from './scheduler.ts';
-import { ShortWay } from './short-way.ts';
 
 export interface GroveSystemOptions {
   readonly ports: GrovePorts;
@@ -75,12 +70,11 @@ export interface AppAsked {
 export interface GroveSystem {
   /** Of the payload in force; null outside a grove. */
   readonly standing: Standing | null;
-  /** Whoever reads it finds the machines up to date. */
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
   readonly events: EventLog;
   readonly shelf: PayloadShelf;
   readonly counters: Readonly<GroveCounters>;
-  /** Postpones no event of the machines from now on, so that an observer of the machines sees events at their real time. */
+  /** @deprecated Has no effect: observing a node never changes it. */
   follow(): void;
   /** Questions about apps that change nothing. */
   readonly survey: AppSurvey;
@@ -117,48 +111,33 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const kept = { patches: new WeakMap(), asks, outcomes: new Map(), secretInputs, files };
   const input = supervisorInput(options, shelf, work);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
-  const report = (event: SupervisorEmitted) => {
-    if (event.type === 'request.settled') desk.settle(event);
-    else if (event.type === 'node.failed') options.failed?.(event.detail);
-    else events.append(event);
-  };
-  const shortWay = new ShortWay(ports.clock, report);
-  const wires: NodeResources['wires'] = new Map();
-  const parts: NodeResources = { ports, work, links, wires, shortWay, shelf, lost, counters, log, ...kept };
-  const change = takeChange(parts);
+  const parts: NodeResources = { ports, work, links, shelf, lost, counters, log, ...kept };
 
   const supervisor = createActor(options.supervisor ?? providedSupervisor, {
-    id: 'supervisor',
-    systemId: 'supervisor',
-    clock: shortWay.machineClock,
+    id: supervisorName,
+    systemId: supervisorName,
+    clock: ports.clock,
     input,
-    ...(inspect === undefined ? {} : { inspect }),
+    ...(inspect === undefined ? {} : { inspect: (event) => inspect(withSender(event)) }),
   });
 
   supervisor.on('*', (event) => {
-    if (!shortWay.hasReported(event)) shortWay.observe(() => report(event));
-    if (event.type === 'request.settled' || event.type === 'node.failed') return;
-    tellReports(reportNews(event, supervisor.getSnapshot().context));
+    if (event.type === 'request.settled') return desk.settle(event);
+    if (event.type === 'node.failed') return options.failed?.(event.detail);
+    events.append(event);
+    const trigger = reportNews(event, supervisor.getSnapshot().context);
+    if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
   supervisor.subscribe({ error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`) });
-  const tellReports = (news: ToReports | null) => {
-    const reports: AnyActorRef | undefined = supervisor.system.get(reportsName);
-    if (news !== null && reports?.getSnapshot().status === 'active') reports.send(news);
-  };
-  trackInspectors(supervisor.system, inspect !== undefined);
-  useOwnScheduler(supervisor.system, ports.clock);
   bindParts(supervisor.system, parts);
   supervisor.start();
 
   const ask = (event: OperatorRequest | AppRequest, answer: (verdict: SettledRequest) => void) => {
-    shortWay.settle();
-    const tell = () => supervisor.send(event);
-    const send = event.type === 'publish' ? () => change(supervisor.system, event, tell) : tell;
-    desk.take(event.requestId, answer, supervisor.getSnapshot().status === 'active' ? send : null);
+    const isActive = supervisor.getSnapshot().status === 'active';
+    desk.take(event.requestId, answer, isActive ? () => supervisor.send(event) : null);
   };
-  const standingNow = () => shortWay.standing ?? supervisor.getSnapshot().context.standing;
   const held = () => {
-    const standing = standingNow();
+    const { standing } = supervisor.getSnapshot().context;
     return standing === null ? null : (shelf.get(standing.version)?.payload ?? null);
   };
   const askWithSecret: GroveSystem['ask'] = (event, answer, secret) => {
@@ -180,25 +159,15 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     desk.close();
   });
 
-  const ending = (done: () => void) => {
-    shortWay.settle();
-    end(done);
-  };
-
   return {
     get standing() {
-      return standingNow();
+      return supervisor.getSnapshot().context.standing;
     },
-    get supervisor() {
-      shortWay.settle();
-      return supervisor;
-    },
+    supervisor,
     events,
     shelf,
     counters,
-    follow: () => {
-      shortWay.isFollowed = true;
-    },
+    follow: () => {},
     survey: createAppSurvey(ports),
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
@@ -211,8 +180,8 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     },
     askApp,
     requestApp: (asked) => new Promise((resolve) => askApp(asked, resolve)),
-    shutDown: ending,
-    stop: () => new Promise((resolve) => ending(resolve)),
+    shutDown: end,
+    stop: () => new Promise((resolve) => end(resolve)),
   };
 }
 

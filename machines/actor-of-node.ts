@@ -1,10 +1,13 @@
-/** Lets actors of one node send events to each other directly, by name, instead of through their parent. */
-import type { AnyActorRef } from 'xstate';
+/** How the actors of one node find each other by name, and how those that are no statecharts sign their events. */
+import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 
-/** Names under which the actors of a node find each other. */
+type System = AnyActorRef['system'];
+
+export const supervisorName = 'supervisor';
 export const treeName = 'tree';
 export const applierName = 'applier';
 export const reportsName = 'reports';
+export const actuatorName = 'paramActuator';
 
 export function peerName(linkId: string): string {
   return `peer.${linkId}`;
@@ -12,11 +15,33 @@ export function peerName(linkId: string): string {
 
 /** The actor of that name; ourselves, who ignore the event, while it is being replaced or where a machine runs alone. */
 export function actorOfNode(name: string) {
-  return ({
-    system,
-    self,
-  }: {
-    readonly system: AnyActorRef['system'];
-    readonly self: AnyActorRef;
-  }): AnyActorRef => system.get(name) ?? self;
+  return ({ system, self }: { readonly system: System; readonly self: AnyActorRef }): AnyActorRef =>
+    system.get(name) ?? self;
+}
+
+export const toSupervisor = actorOfNode(supervisorName);
+
+/** The wire that the peer actor of a link invokes; undefined when the link has closed. */
+export function wireOfLink(system: System, linkId: string): AnyActorRef | undefined {
+  return system.get(peerName(linkId))?.getSnapshot().children.wire;
+}
+
+/** XState knows the sender of an event only when a statechart sends it with `sendTo`. */
+const senders = new WeakMap<EventObject, AnyActorRef>();
+
+/** Sends an event now. A receiver that has stopped or is being replaced gets nothing. */
+export function sendFrom<Event extends EventObject>(
+  sender: AnyActorRef,
+  receiver: AnyActorRef | undefined,
+  event: Event,
+): void {
+  if (receiver?.getSnapshot().status !== 'active') return;
+  senders.set(event, sender);
+  receiver.send(event);
+}
+
+/** Adds the sender to the inspection of an event that `sendFrom` sent. */
+export function withSender(inspected: InspectionEvent): InspectionEvent {
+  if (inspected.type !== '@xstate.event' || inspected.sourceRef !== undefined) return inspected;
+  return { ...inspected, sourceRef: senders.get(inspected.event) };
 }

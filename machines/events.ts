@@ -2,7 +2,7 @@
  * The events between actors, each with one line of documentation. `machines/README.md` lists them with sender and
  * receiver; a test compares the two lists.
  */
-import type { Offer, PayloadVerified } from '../src/protocol/gossip/broadcast-tree.ts';
+import type { Offer } from '../src/protocol/gossip/broadcast-tree.ts';
 import type { TermsPins } from '../src/protocol/leaders/terms.ts';
 import type {
   AbortReason,
@@ -195,8 +195,6 @@ export type SupervisorToPublisher = Publish | Found | RequestWithdraw | MemberHe
 /** A payload of ours is signed and stored. */
 export type PayloadPublished = {
   readonly type: 'payload.published';
-  /** Links that have carried the payload already. */
-  readonly sentOver?: readonly string[] | undefined;
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly standing: Standing;
@@ -296,12 +294,4 @@ export type RequestSettled = {
   readonly type: 'request.settled';
   readonly requestId: string;
   readonly verdict: Verdict<{ readonly [key: string]: Json }, Refusal>;
-};
-
-// Short way → applier.
-/** An ordinary payload was verified, forwarded and stored while the applier was idle. */
-export type PayloadTaken = {
-  readonly type: 'payload.taken';
-  readonly verified: PayloadVerified;
-  readonly applied: PayloadApplied;
 };

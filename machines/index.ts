@@ -1,6 +1,6 @@
 /** The door of the machines: what actors provide and run. */
 
-export { applierName, peerName, reportsName, treeName } from './actor-of-node.ts';
+export * from './actor-of-node.ts';
 export { appliedOf, storeInput, verifiedOf, verifyInput } from './applier/applier-context.ts';
 export { applierMachine } from './applier/applier-machine.ts';
 export { actuatorMachine } from './apps/actuator-machine.ts';
@@ -8,11 +8,8 @@ export { appMachine } from './apps/app-machine.ts';
 export { appDelays } from './delays.ts';
 export { dialAttemptMachine } from './dial/dial-attempt-machine.ts';
 export { dialMachine } from './dial/dial-machine.ts';
-export * from './ordinary-payload.ts';
 export { peerMachine } from './peer/peer-machine.ts';
 export { publishedOf, publisherMachine } from './publisher-machine.ts';
-export { reportsMachine } from './reports-machine.ts';
 export { joinMachine } from './supervisor/join-machine.ts';
 export { supervisorMachine } from './supervisor/supervisor-machine.ts';
 export { verifiedOfPublished } from './supervisor/supervisor-payloads.ts';
-export { treeMachine } from './tree-machine.ts';

@@ -31,8 +31,6 @@ export interface PublishRequest {
 export type PublishInput = { readonly request: PublishRequest; readonly current: Version | null };
 export interface PublishStored {
   readonly type: 'publish.stored';
-  /** Links that have carried the payload already. */
-  readonly sentOver?: PayloadPublished['sentOver'];
   readonly standing: Standing;
   readonly patch: Offer['patch'];
   readonly membersAdded: readonly string[];
@@ -238,7 +236,7 @@ export const publisherMachine = setup({
 /** What the supervisor hears of a published change. */
 export function publishedOf(
   { requestId, actor }: Pick<PublishRequest, 'requestId' | 'actor'>,
-  { standing, patch, membersAdded, membersRemoved, paramsChanged, sentOver }: PublishStored,
+  { standing, patch, membersAdded, membersRemoved, paramsChanged }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
@@ -249,7 +247,6 @@ export function publishedOf(
     membersAdded,
     membersRemoved,
     paramsChanged,
-    sentOver,
   };
 }
 

@@ -2,7 +2,14 @@
  * Placeholders for actors and actions that a machine names and the creator of the system has to provide. They throw
  * when they are used, because XState alone ignores an unknown source silently.
  */
-import { type EventObject, fromCallback, type NonReducibleUnknown } from 'xstate';
+import {
+  type ActorLogic,
+  type AnyActorLogic,
+  type EventObject,
+  fromCallback,
+  type NonReducibleUnknown,
+  type Snapshot,
+} from 'xstate';
 
 export function unprovidedActor<
   Input extends NonReducibleUnknown,
@@ -11,6 +18,13 @@ export function unprovidedActor<
   return fromCallback<Received, Input>(() => {
     throw new Error(`actor "${name}" was not provided`);
   });
+}
+
+/** Like `unprovidedActor`, for logic with a snapshot of its own. */
+export function unprovidedLogic<Input extends NonReducibleUnknown, Received extends EventObject>(
+  name: string,
+): ActorLogic<Snapshot<unknown>, Received, Input> {
+  return unprovidedActor<Input, Received>(name) as AnyActorLogic;
 }
 
 /** A placeholder for an action that finishes within one step and answers the machine with an event. */

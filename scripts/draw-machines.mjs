@@ -4,8 +4,9 @@
  * in dist/. A test draws them from the sources and fails when the page is stale.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join, posix, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createMachine } from 'xstate';
 import { diagramOf, statesOf } from './machine-diagram.mjs';
 
 /** Every machine, in the order of the page. */
@@ -17,8 +18,8 @@ const machines = [
   { title: 'Dial attempt', file: 'dial/dial-attempt-machine', exported: 'dialAttemptMachine' },
   { title: 'Publisher', file: 'publisher-machine', exported: 'publisherMachine' },
   { title: 'Applier', file: 'applier/applier-machine', exported: 'applierMachine' },
-  { title: 'Broadcast tree', file: 'tree-machine', exported: 'treeMachine' },
-  { title: 'Reports', file: 'reports-machine', exported: 'reportsMachine' },
+  { title: 'Broadcast tree', file: '../actors/gossip/tree-actor', exported: 'treeActor' },
+  { title: 'Reports', file: '../actors/gossip/reports-actor', exported: 'reportsActor' },
   { title: 'Param actuator', file: 'apps/actuator-machine', exported: 'actuatorMachine' },
   { title: 'App', file: 'apps/app-machine', exported: 'appMachine' },
 ];
@@ -43,8 +44,10 @@ creates the actor system may provide others.
  */
 export async function drawMachines(root, load) {
   const chapters = (await readMachines(root, load)).map(({ title, file, about, machine, delays }) => {
-    const opener = `${about} [\`machines/${file}.ts\`](../machines/${file}.ts)`;
-    if (Object.keys(machine.states).length === 0) return `## ${title}\n\n${opener}\n\nIt has one state.\n`;
+    const path = posix.join('machines', `${file}.ts`);
+    const opener = `${about} [\`${path}\`](../${path})`;
+    if (Object.keys(machine.states).length === 0)
+      return `## ${title}\n\n${opener}\n\nIt is plain actor logic around a pure function, without states.\n`;
     const diagram = `\`\`\`mermaid\n${diagramOf(machine, delays)}\n\`\`\``;
     return `## ${title}\n\n${opener}\n\n${diagram}\n\n${statesOf(machine, delays)}\n`;
   });
@@ -70,7 +73,9 @@ export async function readMachines(root, load) {
   };
   const read = [];
   for (const { title, file, exported } of machines) {
-    const { [exported]: machine } = await load(file);
+    const { [exported]: logic } = await load(file);
+    // Plain actor logic is drawn as a chart of one state.
+    const machine = 'states' in logic ? logic : createMachine({ id: logic.id });
     const about = firstSentence(readFileSync(join(root, 'machines', `${file}.ts`), 'utf8'));
     read.push({ title, file, about, machine, delays });
   }

@@ -22,7 +22,7 @@ export const movedModules = {
   'actors/event-reader': 'actors/operators/event-reader',
   'actors/file-watch': 'actors/apps/file-watch',
   'actors/grove-value': 'actors/apps/grove-value',
-  'actors/hello-lines': 'actors/links/hello-lines',
+  'actors/hello-lines': 'actors/links/wire-actor',
   'actors/last-listing': 'actors/payloads/last-listing',
   'actors/link-table': 'actors/links/link-table',
   'actors/listener-actor': 'actors/links/listener-actor',
@@ -66,6 +66,7 @@ export const movedModules = {
   'machines/peer-events': 'machines/peer/peer-events',
   'machines/peer-machine': 'machines/peer/peer-machine',
   'machines/peer-steps': 'machines/peer/peer-steps',
+  'machines/report-events': 'machines/gossip-events',
   'machines/supervisor-context': 'machines/supervisor/supervisor-context',
   'machines/supervisor-join': 'machines/supervisor/supervisor-join',
   'machines/supervisor-links': 'machines/supervisor/supervisor-links',
@@ -168,6 +169,18 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'machines/index': {
+    'actors/gossip/reports-actor': ['reportsActor as reportsMachine'],
+    'actors/gossip/tree-actor': ['treeActor as treeMachine'],
+  },
+  'machines/reports-machine': {
+    'actors/gossip/reports-actor': ['reportsActor as reportsMachine'],
+    'machines/gossip-events': ['type ReportsInput'],
+  },
+  'machines/tree-machine': {
+    'actors/gossip/tree-actor': ['treeActor as treeMachine'],
+    'machines/gossip-events': ['type PayloadRefused', 'type SupervisorToTree', 'type TreeInput'],
+  },
   'src/protocol/index': {
     'src/apps/rules/app-limits': ['*'],
     'src/apps/rules/app-plan': ['*'],
@@ -179,6 +192,16 @@ export const movedExports = {
     'src/apps/rules/shared-targets': ['*'],
   },
 };
+
+const oneWay = 'it served a way around the machines, and every payload passes through them now';
+const ordinaryPayloadExports = [
+  'candidateAtOnce',
+  'isAnnouncedFirst',
+  'judgedOrdinary',
+  'newsOfPublished',
+  'newsOfStored',
+  'publishesAtOnce',
+];
 
 /**
  * What was removed on purpose, with the reason: a whole module, or only the `exports` that are named.
@@ -202,4 +225,19 @@ export const gone = {
       'tryTargets',
     ],
   },
+  'actors/direct-steps/index': { why: oneWay },
+  'actors/direct-steps/routes': { why: oneWay },
+  'actors/direct-steps/step': { why: oneWay },
+  'actors/inspected': { why: oneWay },
+  'actors/node-parts': { why: oneWay, exports: ['actWithParts'] },
+  'actors/ordinary-payloads': { why: oneWay },
+  'actors/report-actions': { why: oneWay, exports: ['sendReports'] },
+  'actors/scheduler': { why: oneWay },
+  'actors/short-way': { why: oneWay },
+  'machines/applier-context': { why: oneWay, exports: ['judgement'] },
+  'machines/index': { why: oneWay, exports: ordinaryPayloadExports },
+  'machines/ordinary-payload': { why: oneWay },
+  'src/daemon/system-ports': { why: oneWay, exports: ['afterAnswers'] },
+  'src/protocol/broadcast-tree': { why: oneWay, exports: ['nextAnnounceDelay', 'pushesOf'] },
+  'src/protocol/index': { why: oneWay, exports: ['nextAnnounceDelay', 'pushesOf'] },
 };

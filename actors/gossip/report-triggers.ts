@@ -1,6 +1,7 @@
 /** Translates events of the grove into events for the reports machine, so that the node's own report stays current. */
+
+import type { ToReports } from '../../machines/gossip-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { ToReports } from '../../machines/report-events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 
 /** `context` is the supervisor's state after the event. Null for events that reports do not mention. */

@@ -1,24 +1,25 @@
-/** The actions of the reports machine: signing and verifying reports, sending them over links, and storing them. */
-import type { MakeReport, VerifyReports } from '../../machines/reports-machine.ts';
+/** Signs, verifies and stores reports for the reports actor. */
+import type { ReportsHeard } from '../../machines/gossip-events.ts';
 import {
   formatTimestamp,
   isListed,
   type RelayEvent,
-  type RelayOutput,
   type RelayState,
   signReport,
 } from '../../src/protocol/index.ts';
 import type { Report, ReportFacts } from '../../src/protocol/types.ts';
 import { reportedApps } from '../apps/app-summary.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
+type VerifyReports = { readonly heard: ReportsHeard; readonly relay: RelayState };
+type MakeReport = { readonly relay: RelayState; readonly isForced: boolean };
 type Verified = Extract<RelayEvent, { type: 'reports.verified' }>;
 type Made = Extract<RelayEvent, { type: 'report.made' }>;
 
 // g[impl report.verified]
 /** Reports of members that are newer than what is known of them, and genuine. */
-export function verifyReports({ ports, work, counters }: NodeResources) {
+export function verifyReports({ ports, work, counters }: Needs<'work' | 'counters', 'signer' | 'clock'>) {
   const { signer, clock } = ports;
   const sha256 = (bytes: Uint8Array) => signer.sha256(bytes);
 
@@ -71,7 +72,7 @@ export function verifyReports({ ports, work, counters }: NodeResources) {
 
 // g[impl report.count]
 /** This node's own report, unless it would say what the last one said. */
-export function makeReport({ ports }: NodeResources) {
+export function makeReport({ ports }: Needs<never, 'signer' | 'clock' | 'store'>) {
   const { signer, clock, store } = ports;
   return ({ relay, isForced }: MakeReport): Made => {
     const now = clock.now();
@@ -99,14 +100,8 @@ function isSaid(last: Report, { seq, hash, lost, apps, problems }: ReportFacts):
   return JSON.stringify(before) === JSON.stringify([seq, hash, lost, apps, problems]);
 }
 
-export function sendReports({ links, work }: NodeResources) {
-  return ({ linkId, message }: Extract<RelayOutput, { do: 'send' }>): void => {
-    links.get(linkId)?.send(work.encodeMessage(message));
-  };
-}
-
 /** A batch that the store cannot write is dropped: members send new reports anyway. */
-export function saveReports({ ports, log }: NodeResources) {
+export function saveReports({ ports, log }: Needs<'log', 'store'>) {
   return ({ relay, fingerprints }: { relay: RelayState; fingerprints: readonly string[] }): void => {
     const rows = fingerprints.flatMap((fingerprint) => {
       const known = relay.known.get(fingerprint);

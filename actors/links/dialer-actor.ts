@@ -2,9 +2,9 @@
 import { fromCallback } from 'xstate';
 import type { AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
 import { parseNamedAddress } from '../../src/protocol/index.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 
-export function dialerActor({ ports, links }: NodeResources) {
+export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
   return fromCallback<{ type: string }, DialAddressInput>(({ input, sendBack }) => {
     const { address, fingerprint } = input;
     const tell = (event: AddressToAttempt) => sendBack(event);

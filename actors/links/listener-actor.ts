@@ -6,11 +6,15 @@ import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { watchWorld } from './world-watch.ts';
 
-export function listenerActor({ ports, links, log }: NodeResources) {
+export function listenerActor({
+  ports,
+  links,
+  log,
+}: Needs<'links' | 'log', 'transport' | 'store' | 'clock' | 'host'>) {
   return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack }) => {
     const { transport, store } = ports;
     const tell = (event: LinkAccepted | WorldChanged) => sendBack(event);

@@ -2,22 +2,22 @@
  * One link as an actor: lines become events, events become lines. It lives as long as its peer actor; when that is
  * stopped, the link is closed.
  */
-import { type AnyActorRef, fromCallback } from 'xstate';
-import { reportsName } from '../../machines/index.ts';
+import { fromCallback } from 'xstate';
+import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
+import { reportsName, sendFrom } from '../../machines/index.ts';
 import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
-import type { ReportsHeard, ToReports } from '../../machines/report-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import { closeCodes, formatTimestamp } from '../../src/protocol/index.ts';
-import type { PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
-import { receivePayload } from '../ordinary-payloads.ts';
-import { helloLines } from './hello-lines.ts';
+import type { HelloMessage, PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
+import type { Needs } from '../node-resources.ts';
+import type { PayloadWork } from '../payloads/payload-work.ts';
 
-export function wireActor(parts: NodeResources) {
-  const { links, wires, shelf, ports, work, counters, shortWay } = parts;
-  const takePayload = receivePayload(parts);
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches', 'clock'>;
+
+export function wireActor(needs: WireNeeds) {
+  const { links, shelf, ports, work, counters } = needs;
   const lineOfHello = helloLines(work);
-  return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, system }) => {
+  return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, self, system }) => {
     const link = links.get(input.linkId);
     const tell = (event: WireToPeer) => sendBack(event);
     const now = () => formatTimestamp(ports.clock.now());
@@ -28,14 +28,10 @@ export function wireActor(parts: NodeResources) {
     let over = false;
     let hasGreeted = false;
     /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
-    const toReports = (event: ToReports | ReportsHeard) => {
-      const reports: AnyActorRef | undefined = system.get(reportsName);
-      if (reports?.getSnapshot().status === 'active') reports.send(event);
-    };
+    const toReports = (event: ToReports | ReportsHeard) => sendFrom(self, system.get(reportsName), event);
     const end = (lostAt: string | null) => {
       over = true;
       links.drop(link.id);
-      wires.delete(link.id);
       if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, lostAt });
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
@@ -52,7 +48,6 @@ export function wireActor(parts: NodeResources) {
       if (link.waitingBytes > 0) held = { seq, hash };
       else sendPayload({ seq, hash }, base);
     };
-    wires.set(link.id, sendOrHold);
     const pass = (event: WireToPeer) => {
       tell(event);
       if (hasGreeted || event.type !== 'hello') return;
@@ -63,18 +58,10 @@ export function wireActor(parts: NodeResources) {
 
     link.open({
       line: (bytes) => {
-        const event = eventOf(bytes, parts, now);
+        const event = eventOf(bytes, needs, now);
         if (event === null) return;
-        if (event.type === 'version') {
-          const message = withLeaderKey(event, link);
-          const passLater = () => pass(message);
-          if (shortWay.postponeCopy(message, passLater)) return;
-          shortWay.settle();
-          takePayload(system, link.id, message, passLater);
-          return;
-        }
-        shortWay.settle();
-        if (event.type !== 'reports') pass(event);
+        if (event.type === 'version') tell(withLeaderKey(event, link));
+        else if (event.type !== 'reports') pass(event);
         else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
       },
       malformed: (detail) => {
@@ -87,20 +74,23 @@ export function wireActor(parts: NodeResources) {
         if (version !== null) sendPayload(version, null);
       },
       closed: (how) => {
-        shortWay.settle();
         end(isLoss(how) ? now() : null);
         tell({ type: 'wire.closed', ...how, at: now() });
       },
     });
 
+    let isClosing = false;
     receive((event) => {
+      // The tree and the reports hear of a close only when the link has ended.
+      if (isClosing) return;
       if (event.type === 'wire.close') {
+        isClosing = true;
         // The held payload is sent before the close, because it may be the one that removes the peer.
         if (held !== null) sendPayload(held, null);
         held = null;
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {
-        if (!shortWay.hasSent(event.hash, link.id)) sendOrHold(event, event.base);
+        sendOrHold(event, event.base);
       } else {
         link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
       }
@@ -129,12 +119,8 @@ function isLoss({ by, code }: LinkClosed): boolean {
 }
 
 /** Turns a line into an event; null for lines that need no action. */
-function eventOf(
-  line: Uint8Array,
-  parts: NodeResources,
-  now: () => string,
-): WireToPeer | ReportsMessage | null {
-  const { work, counters } = parts;
+function eventOf(line: Uint8Array, needs: WireNeeds, now: () => string): WireToPeer | ReportsMessage | null {
+  const { work, counters } = needs;
   const message = work.parseMessage(line);
   if (!message.ok) {
     // g[impl gossip.malformed]
@@ -146,17 +132,13 @@ function eventOf(
     counters.unknownMessages += 1;
     return null;
   }
-  if (message.value.type === 'patch') return versionOf(message.value, line, parts);
+  if (message.value.type === 'patch') return versionOf(message.value, line, needs);
   return message.value.type === 'hello' ? { at: now(), ...message.value } : message.value;
 }
 
 // g[impl gossip.patch]
 /** Rebuilds the payload of a patch. The patch line is kept, and is forwarded unchanged. */
-function versionOf(
-  patch: PatchMessage,
-  line: Uint8Array,
-  { shelf, work, patches }: NodeResources,
-): WireToPeer {
+function versionOf(patch: PatchMessage, line: Uint8Array, { shelf, work, patches }: WireNeeds): WireToPeer {
   const base = shelf.peek(patch.base);
   if (base === null) return { type: 'patch.unreadable' };
   const { hash, canonical, signed } = base;
@@ -164,4 +146,30 @@ function versionOf(
   if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its payload' };
   patches.set(message.payload, { base: hash, line });
   return message;
+}
+
+/** Hellos about one payload differ mostly in the push mode. */
+const helloLinesMax = 4;
+
+/** Encodes a node's hello once for all links that have the same push mode. */
+export function helloLines(work: PayloadWork): (hello: HelloMessage) => Uint8Array {
+  let said: readonly { readonly hello: HelloMessage; readonly line: Uint8Array }[] = [];
+  return (hello) => {
+    const known = said.find((earlier) => isSameHello(earlier.hello, hello));
+    if (known !== undefined) return known.line;
+    const line = work.encodeMessage(hello);
+    const current = said.filter((earlier) => earlier.hello.our_payload_hash === hello.our_payload_hash);
+    said = [...current, { hello, line }].slice(-helloLinesMax);
+    return line;
+  };
+}
+
+/** The other fields follow from the payload's hash, or are the same as long as the process runs. */
+function isSameHello(one: HelloMessage, other: HelloMessage): boolean {
+  return (
+    one.our_payload_hash === other.our_payload_hash &&
+    one.push === other.push &&
+    one.patches === other.patches &&
+    one.recovering === other.recovering
+  );
 }

@@ -14,8 +14,10 @@ import {
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
+
+export type CommitNeeds = Needs<'shelf' | 'work', 'store' | 'clock' | 'signer'>;
 
 export interface Committed {
   readonly standing: Standing;
@@ -41,31 +43,31 @@ export interface CommitOptions {
  * returns, because peers receive it next. A member's payload survives a killed process without a flush, and its
  * peers have copies.
  */
-export function commitPayload(parts: NodeResources, options: CommitOptions): Committed {
-  const { commit, committed } = prepare(parts, options);
-  const { store } = parts.ports;
+export function commitPayload(needs: CommitNeeds, options: CommitOptions): Committed {
+  const { commit, committed } = prepare(needs, options);
+  const { store } = needs.ports;
   if (commit.role === 'leader') store.commitPayload(commit);
   else store.commitPayloadUnflushed(commit);
   return committed;
 }
 
 function prepare(
-  parts: NodeResources,
+  needs: CommitNeeds,
   options: CommitOptions,
 ): { readonly commit: PayloadCommit; readonly committed: Committed } {
-  const { clock, signer } = parts.ports;
+  const { clock, signer } = needs.ports;
   const { version, revokesUs, replacesSameSeq, audit } = options;
-  const shelved = parts.shelf.get(version);
+  const shelved = needs.shelf.get(version);
   assert(shelved !== null, `payload ${version.seq} is at hand when it is stored`);
   const { payload } = shelved;
   const leaderKey = shelved.signed.leader_key;
   assert(leaderKey !== null, 'what is stored was verified with a key');
-  const before = options.previous === null ? null : parts.shelf.get(options.previous);
-  const diff = parts.work.diffPayloads(before?.payload ?? null, payload);
+  const before = options.previous === null ? null : needs.shelf.get(options.previous);
+  const diff = needs.work.diffPayloads(before?.payload ?? null, payload);
   const membersRemoved = diff.membersRemoved.map(({ fp }) => fp);
   const standing = standingOf(shelved, signer.fingerprint);
   const shared =
-    before === null ? undefined : sharedUpTo(parts.ports.store, before, payload, standing.version);
+    before === null ? undefined : sharedUpTo(needs.ports.store, before, payload, standing.version);
   const commit: Writable<PayloadCommit> = {
     role: standing.role,
     groveId: payload.grove_id,

@@ -17,7 +17,6 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Change, Payload, Refusal, Version } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
-import { resultOf } from '../short-way.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { commitPayload } from './commit.ts';
 import { lastListing } from './last-listing.ts';
@@ -29,8 +28,6 @@ export function publishChange(parts: NodeResources) {
   /** This program knows every part of a payload that it drafted itself. */
   let drafted: ShelvedPayload | null = null;
   return ({ request, current }: PublishInput): PublishDone => {
-    const known = parts.shortWay.work?.published;
-    if (known?.requestId === request.requestId) return resultOf(known.done);
     const refusal = unexpected(request, current?.seq ?? 0);
     if (refusal !== null) return { type: 'draft.refused', refusal };
     const before = current === null ? null : shelf.get(current);

@@ -18,33 +18,31 @@ import {
   readSuccession,
   refusedPayloadMs,
 } from '../../src/protocol/index.ts';
-import type { NodeResources } from '../node-resources.ts';
-import { resultOf } from '../short-way.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { commitPayload } from './commit.ts';
+import { type CommitNeeds, commitPayload } from './commit.ts';
 
 type Nothing = Record<never, never>;
 type NoEvent = { type: string };
+type KeepNeeds = Needs<'shelf', 'store' | 'clock'>;
 
 // g[impl store.flush-later]
 /** Stores a payload that was verified and sent on. A leader waits for its disk: the next number follows from this one. */
-export function storePayload(parts: NodeResources) {
+export function storePayload(needs: CommitNeeds) {
   return (input: StoreInput): StoreDone => {
-    const known = parts.shortWay.work?.received?.stored;
-    if (known?.hash === input.version.hash) return resultOf(known.done);
     return whenStoreFails<StoreDone>(
-      () => ({ type: 'payload.stored', ...commitPayload(parts, input) }),
+      () => ({ type: 'payload.stored', ...commitPayload(needs, input) }),
       (detail) => ({ type: 'store.failed', detail }),
     );
   };
 }
 
 /** Keeps what is not in force: parked payloads, refusals, evidence of forks. */
-export function keepAsideActor(parts: NodeResources) {
+export function keepAsideActor(needs: KeepNeeds) {
   return fromCallback<NoEvent, KeepInput>(({ input, sendBack }) => {
     const done = whenStoreFails<KeepDone>(
       () => {
-        keepAside(parts, input);
+        keepAside(needs, input);
         return { type: 'kept' };
       },
       (detail) => ({ type: 'keep.failed', detail }),
@@ -53,7 +51,7 @@ export function keepAsideActor(parts: NodeResources) {
   });
 }
 
-function keepAside({ ports, shelf }: NodeResources, input: KeepInput): void {
+function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
   const { store, clock } = ports;
   const now = clock.now();
   switch (input.kind) {
@@ -98,7 +96,7 @@ function keepAside({ ports, shelf }: NodeResources, input: KeepInput): void {
 }
 
 /** Reads back what is parked, to be judged again. */
-export function readParkedActor({ ports, log }: NodeResources) {
+export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
   return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
     const parked = whenStoreFails<ReturnType<typeof ports.store.parked>>(
       () => ports.store.parked(),
@@ -121,7 +119,7 @@ export function readParkedActor({ ports, log }: NodeResources) {
 
 // g[impl membership.floor]
 /** Ends the membership and stores the highest number seen, the floor. */
-export function departGroveActor({ ports }: NodeResources) {
+export function departGroveActor({ ports }: Needs<never, 'store'>) {
   return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
     const { store } = ports;
     const done = whenStoreFails<DepartDone>(
@@ -148,7 +146,7 @@ export function departGroveActor({ ports }: NodeResources) {
  * Saves rows of the address book. A batch that cannot be written is dropped, because later batches repeat the
  * important rows.
  */
-export function bookkeeperActor({ ports, log }: NodeResources) {
+export function bookkeeperActor({ ports, log }: Needs<'log', 'store'>) {
   return fromCallback<BookSave, Nothing>(({ receive }) => {
     receive(({ rows }) => {
       const failure = whenStoreFails<string | null>(

@@ -1,6 +1,6 @@
 /** Hashes a received payload and verifies its signature. The applier's machine decides about the result. */
 import type { CandidateVerified, VerifyInput } from '../../machines/applier/applier-actors.ts';
-import type { GroveFloor } from '../../src/ports/index.ts';
+import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
 import {
   beginnersOf,
   canonicalText,
@@ -11,15 +11,17 @@ import {
   verifyDigest,
   verifyTerms,
 } from '../../src/protocol/index.ts';
-import type { NodeResources } from '../node-resources.ts';
-import { resultOf } from '../short-way.ts';
+import type { Needs } from '../node-resources.ts';
 
-export function verifyCandidate({ ports, work, shelf, patches, shortWay }: NodeResources) {
+export function verifyCandidate({
+  ports,
+  work,
+  shelf,
+  patches,
+}: Needs<'work' | 'shelf' | 'patches', 'signer' | 'store' | 'clock'>) {
   const { signer, store, clock } = ports;
   const isProven = termsVerifier(signer.verify);
   return ({ message, leaderKey, pins, previous }: VerifyInput): CandidateVerified => {
-    const known = shortWay.work?.received;
-    if (known?.message === message) return resultOf(known.verified);
     const { payload, signature } = message;
     const digest = work.digestPayload(payload, (bytes) => signer.sha256(bytes));
     const signatureValid = verifyDigest(digest, signature, leaderKey, signer) && isProven(payload, pins);
@@ -45,10 +47,7 @@ export function verifyCandidate({ ports, work, shelf, patches, shortWay }: NodeR
 }
 
 /** The newest payload that this node held of the grove before it left. */
-export function floorOf(
-  store: NodeResources['ports']['store'],
-  payload: VerifyInput['message']['payload'],
-): GroveFloor | null {
+export function floorOf(store: GroveStore, payload: VerifyInput['message']['payload']): GroveFloor | null {
   const { grove_id, leader_fp } = payload;
   const succession = readSuccession(payload);
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)

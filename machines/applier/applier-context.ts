@@ -28,7 +28,7 @@ import type {
   StoreInput,
   VerifyInput,
 } from './applier-actors.ts';
-import { holdingOf, jumpRefusal, jumpSettled, rejectionOf } from './applier-judgement.ts';
+import { holdingOf, jumpRefusal, jumpSettled, rejectionOf, screen } from './applier-judgement.ts';
 
 export interface ApplierContext {
   ownFingerprint: string;
@@ -130,18 +130,10 @@ export function verifyInput(context: ApplierContext): VerifyInput {
   };
 }
 
-/** A guard and an action ask for the same judgement one after the other. */
-const judgements = new WeakMap<
-  CandidateVerified,
-  { readonly context: ApplierContext; readonly judged: Partial<ApplierContext> }
->();
-
-export function judgement(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
-  const known = judgements.get(verified);
-  if (known?.context === context) return known.judged;
-  const judged = judge(context, verified);
-  judgements.set(verified, { context, judged });
-  return judged;
+/** The verdict on the first waiting payload before it is hashed; null when none waits. */
+export function screenNext(context: ApplierContext): CandidateVerdict | null {
+  const [next] = context.queue;
+  return next === undefined ? null : screen(context, next.message);
 }
 
 export function judge(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {

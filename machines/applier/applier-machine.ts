@@ -2,13 +2,17 @@
  * The membership applier: it judges received payloads one at a time, lets the tree forward valid ones, stores them
  * and reports the changes. Verifying and storing are actions that answer with an event within the same step.
  */
-import { assign, cancel, enqueueActions, raise, sendTo, setup } from 'xstate';
-import { candidateQueueMax, forkEvidenceMax, isLater, parkedPayloadsMax } from '../../src/protocol/index.ts';
-import { actorOfNode, treeName } from '../actor-of-node.ts';
-import { inTurn } from '../changes.ts';
+import { type AnyActorRef, assign, cancel, enqueueActions, raise, sendTo, setup } from 'xstate';
+import {
+  candidateQueueMax,
+  forkEvidenceMax,
+  isLater,
+  type PayloadVerified,
+  parkedPayloadsMax,
+} from '../../src/protocol/index.ts';
+import { sendFrom, toSupervisor, treeName } from '../actor-of-node.ts';
 import { applierDelays } from '../delays.ts';
-import type { ApplierToSupervisor, PayloadTaken, SupervisorToApplier } from '../events.ts';
-import { parentOf } from '../parent-of.ts';
+import type { ApplierToSupervisor, SupervisorToApplier } from '../events.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
 import type {
   ApplierInput,
@@ -31,13 +35,14 @@ import {
   initialApplierContext,
   isKnownRefusal,
   isUntoldReceipt,
+  judge,
   judgedOf,
-  judgement,
   noCandidate,
   parkedKey,
   parkInput,
   queueWithParked,
   refuseInput,
+  screenNext,
   storeInput,
   verifiedOf,
   verifyInput,
@@ -48,20 +53,17 @@ import {
   jumpMissing,
   jumpNotStored,
   jumpSettled,
-  screen,
   screenedOutcome,
   verdictOutcome,
 } from './applier-judgement.ts';
 
 type ApplierEvent =
   | SupervisorToApplier
-  | PayloadTaken
   | CandidateVerified
   | StoreDone
   | KeepDone
   | ParkedRead
-  | { readonly type: 'parked.due' }
-  | { readonly type: 'store.due' };
+  | { readonly type: 'parked.due' };
 
 export const applierMachine = setup({
   types: {
@@ -75,18 +77,12 @@ export const applierMachine = setup({
   },
   guards: {
     hasCandidate: ({ context }) => context.queue.length > 0,
+    isWorthVerifying: ({ context }) => screenNext(context)?.kind === 'verify',
+    applies: ({ context }) => context.verdict?.kind === 'apply',
     hasNewer: ({ context }) => hasNewer(context),
     overtakes: ({ context, event }) =>
       event.type === 'standing.changed' &&
       (context.standing === null || isLater(event.standing.version, context.standing.version)),
-    isWorthVerifying: ({ context, event }) =>
-      event.type === 'candidate' && screen(context, event.message).kind === 'verify',
-    appliesAtOnce: ({ context, event }) =>
-      event.type === 'candidate.verified' && judgement(context, event).verdict?.kind === 'apply',
-    wantsVerifying: ({ context }) => context.screened?.kind === 'verify',
-    /** A payload that applies, with no operator's request, fork or full disk to report besides. */
-    isPlainlyApplied: ({ context }) =>
-      context.verdict?.kind === 'apply' && !context.degraded && context.candidate?.acceptedBy === undefined,
     isFork: ({ context }) => context.verdict?.kind === 'fork',
     keepsTheirs: ({ context }) => context.verdict?.kind === 'fork' && context.verdict.keep === 'theirs',
     isNewlyParked: ({ context }) =>
@@ -124,24 +120,18 @@ export const applierMachine = setup({
       const { requestId, seq } = accepting;
       enqueue.assign({ accepting: null });
       if (queue.some(({ acceptedBy }) => acceptedBy === requestId)) return;
-      enqueue.sendTo(parentOf, jumpSettled(requestId, jumpMissing(seq)));
+      enqueue.sendTo(toSupervisor, jumpSettled(requestId, jumpMissing(seq)));
     }),
     giveUpJump: enqueueActions(({ context, enqueue }) => {
       const { accepting, candidate, queue } = context;
       const waiting = [accepting?.requestId, candidate?.acceptedBy, ...queue.map((held) => held.acceptedBy)];
       const requestId = waiting.find((id) => id !== undefined);
-      if (requestId !== undefined) enqueue.sendTo(parentOf, jumpSettled(requestId, jumpGivenUp));
+      if (requestId !== undefined) enqueue.sendTo(toSupervisor, jumpSettled(requestId, jumpGivenUp));
     }),
     dropCandidate: assign(noCandidate),
-    takeAtOnce: assign(({ context, event }) => {
-      if (event.type !== 'candidate') return {};
-      const { linkId, fingerprint, boot, message } = event;
-      return { candidate: { linkId, fingerprint, boot, message }, screened: screen(context, message) };
-    }),
     takeCandidate: assign(({ context }) => {
       const [candidate = null, ...queue] = context.queue;
-      const screened = candidate === null ? null : screen(context, candidate.message);
-      return { candidate, screened, queue, verdict: null };
+      return { candidate, screened: screenNext(context), queue, verdict: null };
     }),
     requeue: assign(({ context }) =>
       context.candidate === null
@@ -151,39 +141,24 @@ export const applierMachine = setup({
     answerScreening: enqueueActions(({ context, enqueue }) => {
       const { screened } = context;
       if (screened === null || screened.kind === 'verify') return;
-      for (const event of answers(context, screenedOutcome(screened))) enqueue.sendTo(parentOf, event);
+      for (const event of answers(context, screenedOutcome(screened))) enqueue.sendTo(toSupervisor, event);
     }),
-    judge: assign(({ context, event }) =>
-      event.type === 'candidate.verified' ? judgement(context, event) : {},
-    ),
+    judge: assign(({ context, event }) => (event.type === 'candidate.verified' ? judge(context, event) : {})),
     answerVerdict: enqueueActions(({ context, enqueue }) => {
       if (context.verdict === null) return;
-      for (const event of answers(context, verdictOutcome(context.verdict))) enqueue.sendTo(parentOf, event);
+      for (const event of answers(context, verdictOutcome(context.verdict)))
+        enqueue.sendTo(toSupervisor, event);
     }),
     answerIgnored: enqueueActions(({ context, enqueue }) => {
-      for (const event of answers(context, { kind: 'ignored' })) enqueue.sendTo(parentOf, event);
+      for (const event of answers(context, { kind: 'ignored' })) enqueue.sendTo(toSupervisor, event);
     }),
-    handOn: enqueueActions(({ context, enqueue }) =>
-      enqueue.sendTo(actorOfNode(treeName), verifiedOf(context)),
-    ),
-    storeNext: enqueueActions(({ self, enqueue }) => enqueue.sendTo(self, { type: 'store.due' })),
+    forwardPayload,
     takeStored: assign(({ context, event }) =>
       event.type === 'payload.stored' ? afterStored(context, event) : {},
     ),
-    reportApplied: sendTo(parentOf, ({ context, event }) => {
+    reportApplied: sendTo(toSupervisor, ({ context, event }) => {
       if (event.type !== 'payload.stored') throw new Error('only a stored payload is applied');
       return appliedOf(context, event);
-    }),
-    settleApplied: enqueueActions(({ context, event, enqueue }) => {
-      if (event.type !== 'payload.stored') return;
-      enqueue.assign(inTurn<ApplierContext>(afterStored(context, event), noCandidate));
-      enqueue.sendTo(parentOf, appliedOf(context, event));
-    }),
-    followTaken: enqueueActions(({ context, event, enqueue }) => {
-      if (event.type !== 'payload.taken') return;
-      enqueue.assign(afterStored(context, event.applied));
-      enqueue.sendTo(actorOfNode(treeName), event.verified);
-      enqueue.sendTo(parentOf, event.applied);
     }),
     reportFork: enqueueActions(({ context, enqueue }) => {
       if (context.verdict?.kind !== 'fork' || context.forks.includes(context.verdict.version.hash)) return;
@@ -191,7 +166,7 @@ export const applierMachine = setup({
       const ours = context.standing?.version.hash ?? '';
       // Remembers both hashes of the fork, because peers with the replaced payload will send it again.
       enqueue.assign({ forks: [...context.forks, ours, version.hash].slice(-forkEvidenceMax) });
-      enqueue.sendTo(parentOf, {
+      enqueue.sendTo(toSupervisor, {
         type: 'fork.detected',
         seq: version.seq,
         hashes: [ours, version.hash].sort(),
@@ -217,7 +192,7 @@ export const applierMachine = setup({
       if (isUntoldReceipt(candidate)) {
         const { fingerprint, message } = candidate;
         const seq = Number(message.payload.seq);
-        enqueue.sendTo(parentOf, {
+        enqueue.sendTo(toSupervisor, {
           type: 'payload.received',
           fingerprint,
           seq,
@@ -225,16 +200,16 @@ export const applierMachine = setup({
       }
       if (!context.degraded) {
         const { detail } = event;
-        enqueue.sendTo(parentOf, { type: 'store.degraded', detail } satisfies ApplierToSupervisor);
+        enqueue.sendTo(toSupervisor, { type: 'store.degraded', detail } satisfies ApplierToSupervisor);
       }
       const requestId = context.candidate?.acceptedBy;
       if (requestId !== undefined)
-        enqueue.sendTo(parentOf, jumpSettled(requestId, jumpNotStored(event.detail)));
+        enqueue.sendTo(toSupervisor, jumpSettled(requestId, jumpNotStored(event.detail)));
     }),
     noteRecovered: enqueueActions(({ context, enqueue }) => {
       if (!context.degraded) return;
       enqueue.assign({ degraded: false });
-      enqueue.sendTo(parentOf, { type: 'store.recovered' } satisfies ApplierToSupervisor);
+      enqueue.sendTo(toSupervisor, { type: 'store.recovered' } satisfies ApplierToSupervisor);
     }),
     // Ignores a delayed event with an older standing than the current one.
     takeStanding: assign(({ context, event }) =>
@@ -264,26 +239,21 @@ export const applierMachine = setup({
     'standing.changed': { actions: 'takeStanding' },
     'join.began': { actions: 'takePin' },
     // Cancels the current work. Payloads that were already reported to the supervisor are not reported again.
-    'standing.lost': { target: '.settled', actions: ['giveUpJump', 'forgetGrove', 'cancelParked'] },
+    'standing.lost': { target: '.idle', actions: ['giveUpJump', 'forgetGrove', 'cancelParked'] },
     'jump.accept': { actions: 'noteAccepting' },
     // While a candidate is judged, the look at parked payloads is postponed.
     'parked.due': { actions: ['cancelParked', 'scheduleParked'] },
   },
   initial: 'rereading',
   states: {
-    settled: { entry: 'dropCandidate', always: 'idle' },
     idle: {
+      entry: 'dropCandidate',
       always: [
-        { guard: 'hasCandidate', target: 'screening', actions: 'takeCandidate' },
+        { guard: 'isWorthVerifying', target: 'verifying', actions: 'takeCandidate' },
+        { guard: 'hasCandidate', actions: ['takeCandidate', 'answerScreening', 'dropCandidate'] },
         { guard: 'wantsJump', target: 'rereading' },
       ],
       on: {
-        // Nothing waits before it.
-        candidate: [
-          { guard: 'isWorthVerifying', target: 'verifying', actions: 'takeAtOnce' },
-          { actions: ['takeAtOnce', 'answerScreening', 'dropCandidate'] },
-        ],
-        'payload.taken': { actions: 'followTaken' },
         'parked.due': 'rereading',
         'clock.moved': 'rereading',
       },
@@ -295,18 +265,12 @@ export const applierMachine = setup({
         'parked.read': [
           {
             guard: 'readAny',
-            target: 'settled',
+            target: 'idle',
             actions: ['queueParked', 'answerMissing', 'cancelParked', 'scheduleParked'],
           },
-          { target: 'settled', actions: 'answerMissing' },
+          { target: 'idle', actions: 'answerMissing' },
         ],
       },
-    },
-    screening: {
-      always: [
-        { guard: 'wantsVerifying', target: 'verifying' },
-        { target: 'settled', actions: 'answerScreening' },
-      ],
     },
     verifying: {
       entry: {
@@ -315,40 +279,35 @@ export const applierMachine = setup({
       },
       on: {
         'candidate.verified': [
-          { guard: 'isKnownRefusal', target: 'settled', actions: 'answerIgnored' },
-          { guard: 'appliesAtOnce', target: 'storing', actions: 'judge' },
+          { guard: 'isKnownRefusal', target: 'idle', actions: 'answerIgnored' },
           { target: 'judging', actions: 'judge' },
         ],
       },
     },
     judging: {
       always: [
+        { guard: 'applies', target: 'storing' },
         { guard: 'isFork', target: 'keepingEvidence' },
         { guard: 'isNewlyParked', target: 'parking' },
-        { guard: 'isParked', target: 'settled', actions: 'answerIgnored' },
+        { guard: 'isParked', target: 'idle', actions: 'answerIgnored' },
         { guard: 'isRefusedContent', target: 'refusing' },
-        { target: 'settled', actions: 'answerVerdict' },
+        { target: 'idle', actions: 'answerVerdict' },
       ],
     },
     storing: {
       // g[impl gossip.relay-before-store]
-      // The leader's signature stands for the payload: the links do not wait for the disk. XState sends events after all
-      // actions of a transition, so the payload is stored in the next one.
-      entry: ['handOn', 'storeNext'],
+      // The leader's signature stands for the payload: the links do not wait for the disk.
+      entry: [
+        { type: 'forwardPayload', params: ({ context }) => verifiedOf(context) },
+        { type: 'storePayload', params: ({ context }) => storeInput(context) },
+      ],
       on: {
-        'store.due': {
-          actions: { type: 'storePayload', params: ({ context }) => storeInput(context) },
+        'payload.stored': {
+          target: 'idle',
+          // g[impl leader.fork]
+          // Reports the fork after the payload, because a leader publishes at once on top of the stored payload.
+          actions: ['noteRecovered', 'reportApplied', 'reportFork', 'takeStored', 'answerVerdict'],
         },
-        'payload.stored': [
-          { guard: 'isPlainlyApplied', target: 'idle', actions: 'settleApplied' },
-          {
-            target: 'settled',
-            // g[impl leader.fork]
-            // Stores the evidence before reporting the fork, because a leader publishes at once on top of the stored
-            // payload.
-            actions: ['noteRecovered', 'reportApplied', 'reportFork', 'takeStored', 'answerVerdict'],
-          },
-        ],
         'store.failed': { target: 'degraded', actions: ['noteDegraded', 'reportFork'] },
       },
     },
@@ -357,13 +316,13 @@ export const applierMachine = setup({
       after: {
         storeRetry: [
           // A newer and smaller payload may fit on the full disk.
-          { guard: 'hasNewer', target: 'settled', actions: 'requeue' },
+          { guard: 'hasNewer', target: 'idle', actions: 'requeue' },
           { target: 'storing' },
         ],
       },
       // A leader stored a payload of its own meanwhile: what waits here is judged anew.
       on: {
-        'standing.changed': { target: 'settled', actions: ['noteRecovered', 'takeStanding', 'requeue'] },
+        'standing.changed': { target: 'idle', actions: ['noteRecovered', 'takeStanding', 'requeue'] },
       },
     },
     keepingEvidence: {
@@ -371,16 +330,16 @@ export const applierMachine = setup({
       on: {
         'standing.changed': {
           guard: 'overtakes',
-          target: 'settled',
+          target: 'idle',
           actions: ['reportFork', 'takeStanding', 'requeue'],
         },
         kept: [
           { guard: 'keepsTheirs', target: 'storing' },
-          { target: 'settled', actions: ['reportFork', 'answerVerdict'] },
+          { target: 'idle', actions: ['reportFork', 'answerVerdict'] },
         ],
         'keep.failed': [
           { guard: 'keepsTheirs', target: 'storing' },
-          { target: 'settled', actions: ['reportFork', 'answerVerdict'] },
+          { target: 'idle', actions: ['reportFork', 'answerVerdict'] },
         ],
       },
     },
@@ -388,22 +347,27 @@ export const applierMachine = setup({
       invoke: { src: 'keepAside', input: ({ context }) => parkInput(context) },
       on: {
         kept: {
-          target: 'settled',
+          target: 'idle',
           actions: ['noteParked', 'cancelParked', 'scheduleParked', 'answerVerdict'],
         },
-        'keep.failed': { target: 'settled', actions: 'answerVerdict' },
+        'keep.failed': { target: 'idle', actions: 'answerVerdict' },
       },
     },
     // g[impl membership.refused]
     refusing: {
       invoke: { src: 'keepAside', input: ({ context }) => refuseInput(context) },
       on: {
-        kept: { target: 'settled', actions: ['noteRefused', 'answerVerdict'] },
-        'keep.failed': { target: 'settled', actions: ['noteRefused', 'answerVerdict'] },
+        kept: { target: 'idle', actions: ['noteRefused', 'answerVerdict'] },
+        'keep.failed': { target: 'idle', actions: ['noteRefused', 'answerVerdict'] },
       },
     },
   },
 });
+
+/** `sendTo` would deliver the event after all actions of the transition, and so after the commit. */
+function forwardPayload({ self }: { readonly self: AnyActorRef }, verified: PayloadVerified): void {
+  sendFrom(self, self.system.get(treeName), verified);
+}
 
 /** What a stored payload leaves behind. */
 function afterStored(

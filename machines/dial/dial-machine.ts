@@ -3,8 +3,8 @@
  * the address book. It has no IO: it spawns an attempt for each dial and sends everything else to its parent.
  */
 import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
+import { toSupervisor } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
-import { parentOf } from '../parent-of.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
 import { type DialContext, type DialInput, type DialStep, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
@@ -110,7 +110,7 @@ function take(decide: (context: DialContext, event: DialEvent) => DialStep) {
           enqueue.raise({ type: 'tell.due' }, { id: 'tell', delay: 'tellPeersDelay' });
           break;
         case 'send':
-          enqueue.sendTo(parentOf, effect.event);
+          enqueue.sendTo(toSupervisor, effect.event);
           break;
       }
     }

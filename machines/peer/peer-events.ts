@@ -6,6 +6,7 @@ import type {
   HelloMessage,
   PeerEntry,
   PeersMessage,
+  ReportsMessage,
   Version,
   VersionMessage,
 } from '../../src/protocol/types.ts';
@@ -52,12 +53,16 @@ export type WireToPeer =
   | WireMalformed
   | WireClosed;
 
-// Peer → wire. A payload is named by its hash: the wire sends the line that was made once for it.
+// Tree → wire. A payload is named by its hash: the wire sends the line that was made once for it.
 /** Send the line of this payload; `base`: its patch of that one. */
 export type SendVersion = { readonly type: 'version'; readonly base: string | null } & Version;
+export type TreeToWire = HelloMessage | SendVersion;
+
+// Peer → wire.
 /** Finish what is queued, then close. */
 export type WireClose = { readonly type: 'wire.close'; readonly code: number; readonly reason: string };
-export type PeerToWire = HelloMessage | SendVersion | PeersMessage | AbortMessage | WireClose;
+/** The wire also takes the tree's messages and the reports. */
+export type PeerToWire = TreeToWire | ReportsMessage | PeersMessage | AbortMessage | WireClose;
 
 // Peer → supervisor.
 /** Both nodes have sent their hello, and the link was accepted. */
@@ -121,14 +126,11 @@ export type LinkHeard = Extract<TreeEvent, { type: 'link.greeted' | 'link.heard'
 export type PeerToTree = LinkHeard | Extract<TreeEvent, { type: 'patch.unreadable' }>;
 
 // Tree → peer.
-/** Send this over the link. */
-export type PeerSay = {
-  readonly type: 'peer.say';
-  readonly message: HelloMessage | SendVersion | PeersMessage;
-};
-export type TreeToPeer = PeerSay | PeerClose;
+export type TreeToPeer = PeerClose;
 
-// Supervisor → peer (PeerSay and PeerClose too).
+// Supervisor → peer.
+/** Send this over the link. */
+export type PeerSay = { readonly type: 'peer.say'; readonly message: TreeToWire | PeersMessage };
 /** How the payload this link brought was judged. */
 export type CandidateJudged = { readonly type: 'candidate.judged'; readonly linkId: string } & {
   readonly outcome: CandidateOutcome;

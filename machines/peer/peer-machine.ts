@@ -4,10 +4,9 @@
  */
 import { setup } from 'xstate';
 import { closeCodes } from '../../src/protocol/index.ts';
-import { actorOfNode, applierName, treeName } from '../actor-of-node.ts';
+import { actorOfNode, applierName, toSupervisor, treeName } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
 import { peerDelays } from '../delays.ts';
-import { parentOf } from '../parent-of.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { initialPeerContext, type PeerContext, type PeerInput, type PeerStep } from './peer-context.ts';
 import type { PeerToWire, SupervisorToPeer, TreeToPeer, WireToPeer } from './peer-events.ts';
@@ -67,7 +66,7 @@ function take(decide: (context: PeerContext, event: PeerEvent) => PeerStep) {
           enqueue.sendTo('wire', effect.event);
           break;
         case 'tell':
-          enqueue.sendTo(parentOf, effect.event);
+          enqueue.sendTo(toSupervisor, effect.event);
           break;
         case 'tree':
           enqueue.sendTo(toTree, effect.event);

@@ -22,11 +22,10 @@ import type {
   TrustSet,
   WorldChanged,
 } from '../events.ts';
+import type { ReportsInput, SupervisorToTree } from '../gossip-events.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
 import type { PeerToSupervisor, SupervisorToPeer } from '../peer/peer-events.ts';
-import type { ReportsInput } from '../reports-machine.ts';
-import type { SupervisorToTree } from '../tree-machine.ts';
 import type { JoinToSupervisor, SupervisorToJoin } from './join-machine.ts';
 
 export interface SupervisorInput {

@@ -5,7 +5,7 @@
 
 import { enqueueActions, setup } from 'xstate';
 import { closeCodes } from '../../src/protocol/index.ts';
-import { applierName, peerName, reportsName, treeName } from '../actor-of-node.ts';
+import { actuatorName, applierName, peerName, reportsName, treeName } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { expectType, hasChanges } from '../changes.ts';
@@ -13,11 +13,10 @@ import { supervisorDelays } from '../delays.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
 import type { LinkReject, TrustSet } from '../events.ts';
+import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
-import { reportsMachine } from '../reports-machine.ts';
-import { treeMachine } from '../tree-machine.ts';
-import { unprovidedActor } from '../unprovided.ts';
+import { unprovidedActor, unprovidedLogic } from '../unprovided.ts';
 import { joinMachine } from './join-machine.ts';
 import {
   initialContext,
@@ -47,8 +46,8 @@ export const base = setup({
     bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
     departGrove: unprovidedActor<Record<never, never>>('departGrove'),
     applier: applierMachine,
-    tree: treeMachine,
-    reports: reportsMachine,
+    tree: unprovidedLogic<TreeInput, SupervisorToTree>('tree'),
+    reports: unprovidedLogic<ReportsInput, ToReports>('reports'),
     dialLoop: dialMachine,
     join: joinMachine,
     publisher: publisherMachine,
@@ -585,6 +584,9 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
               break;
             case 'reports':
               enqueue.spawnChild('reports', { ...named(reportsName), input: services.reportsInput(after()) });
+              break;
+            case 'paramActuator':
+              enqueue.spawnChild('paramActuator', { ...named(actuatorName), input: {} });
               break;
             case 'dialLoop':
               enqueue.spawnChild('dialLoop', { id: effect.name, input: services.dialInput(after()) });

@@ -17,8 +17,8 @@ import type {
   StoreDegraded,
   TrustSet,
 } from '../events.ts';
+import type { SupervisorToTree } from '../gossip-events.ts';
 import type { CandidateJudged } from '../peer/peer-events.ts';
-import type { SupervisorToTree } from '../tree-machine.ts';
 import {
   nothing,
   type SupervisorContext,
@@ -98,6 +98,7 @@ function companionsOf({ standing, revoked, companions }: SupervisorContext): rea
 }
 
 /** The leader's own next payload: stored, so the links may have it. */
+// g[impl leader.send-first]
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { standing, actor } = event;
   return {
@@ -116,7 +117,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
 /** What the tree hears of the leader's own payload. */
 export function verifiedOfPublished(
   { input }: SupervisorContext,
-  { standing: { version, lineBytes }, patch, membersRemoved, sentOver }: PayloadPublished,
+  { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
 ): PayloadVerified {
   const offer = { version, lineBytes, patch };
   return {
@@ -126,7 +127,6 @@ export function verifiedOfPublished(
     boot: null,
     offer,
     membersRemoved,
-    sentOver,
   };
 }
 

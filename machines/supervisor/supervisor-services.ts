@@ -11,8 +11,7 @@ import { peerName } from '../actor-of-node.ts';
 import type { DialInput } from '../dial/dial-context.ts';
 import type { LinkDialled } from '../dial/dial-events.ts';
 import type { LinkAccepted, PayloadApplied } from '../events.ts';
-import type { ReportsInput } from '../reports-machine.ts';
-import type { TreeInput } from '../tree-machine.ts';
+import type { ReportsInput, TreeInput } from '../gossip-events.ts';
 import {
   type LinkRecord,
   type ServiceName,

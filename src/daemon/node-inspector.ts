@@ -1,5 +1,6 @@
 /** Starts the inspector and the server for metrics after the operator interface, if they are switched on. Their code is loaded only then. */
 import { hostname } from 'node:os';
+import type { InspectionEvent } from 'xstate';
 import type { GroveSystem } from '../../actors/index.ts';
 import type { InspectedNode, Inspector, InspectorLog, InspectorOptions } from '../inspector/index.ts';
 import { type NodeControl, type OperatorServer, packageVersion } from '../operator/index.ts';
@@ -31,6 +32,8 @@ export interface Served {
 }
 
 export interface InspectorInstruments {
+  /** Has to see the node's actors from their start. */
+  inspect(event: InspectionEvent): void;
   /** The same control, with its publishes timed. */
   measure(control: NodeControl): NodeControl;
   /** Throws `InspectorError`. */
@@ -44,15 +47,15 @@ export async function loadInspector(wanted: {
 }): Promise<InspectorInstruments | null> {
   const { inspector: settings, metrics: address } = wanted;
   if (settings === undefined && address === undefined) return null;
-  const { measureControl, PublishTimes, serveInspector, serveMetrics } = await import(
+  const { measureControl, PublishTimes, serveInspector, serveMetrics, watchTimers } = await import(
     '../inspector/index.ts'
   );
   const publishTimes = new PublishTimes();
   return {
+    inspect: watchTimers(systemClock),
     measure: (control) => measureControl(control, systemClock, (seconds) => publishTimes.note(seconds)),
     serve: async (parts) => {
       const shared = { clock: systemClock, log: parts.log, publishTimes, node: inspectedNode(parts) };
-      if (settings !== undefined) parts.system.follow();
       const inspector =
         settings === undefined
           ? null

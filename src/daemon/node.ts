@@ -46,7 +46,7 @@ import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
 import { keysProblems } from './problems/operator-keys.ts';
 import { shareKeys } from './share-keys.ts';
-import { afterAnswers, systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
+import { systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
 export const listenDefault = '127.0.0.1:7891';
 
@@ -68,10 +68,7 @@ export interface NodeOptions {
   readonly strictTimestampWindow?: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
-  /**
-   * A leader answers a change of params before it sends the payload. Only for a program that neither blocks nor ends in a subscriber or
-   * after an answer, because the payload waits for that code.
-   */
+  /** @deprecated Has no effect: a leader always sends a payload before it answers. */
   readonly answersFirst?: boolean;
   /** Definitions of apps, applied at the start. */
   readonly appsDir?: string;
@@ -211,7 +208,8 @@ function assemble(
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(
     options,
-    { ...systemPorts, ...orderPorts(options), transport, store, signer, ...apps.ports },
+    [options.inspect, instruments?.inspect].filter((observer) => observer !== undefined),
+    { ...systemPorts, transport, store, signer, ...apps.ports },
     onLoopback,
   );
   const definitions = new DefinitionsDirectory(signer.fingerprint, log);
@@ -348,11 +346,6 @@ function reachOf(listening: readonly string[], advertise: readonly string[]) {
 
 const systemPorts = { clock: systemClock, random: systemRandom, host: systemHost };
 
-// g[impl leader.answer-first]
-function orderPorts({ answersFirst = false }: NodeOptions): Pick<GrovePorts, 'afterAnswers'> {
-  return answersFirst ? { afterAnswers } : {};
-}
-
 function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKeys {
   return openAuthorisedKeys({
     dataDirectory: dataDir,
@@ -400,22 +393,24 @@ function describeOptions(options: NodeOptions) {
 
 function createSystem(
   options: NodeOptions & { readonly log: NodeLog },
+  observers: readonly ((event: InspectionEvent) => void)[],
   ports: GrovePorts,
   listensOnLoopback: boolean,
 ): GroveSystem {
   const { log } = options;
-  const system = createGroveSystem({
+  const inspect = (event: InspectionEvent) => {
+    for (const observe of observers) observe(event);
+  };
+  return createGroveSystem({
     ports,
     log: { warn: (message, details) => log.warn(details, message) },
     listensOnLoopback,
     strictTimestampWindow: options.strictTimestampWindow ?? false,
     ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
-    ...(options.inspect === undefined ? {} : { inspect: options.inspect }),
+    ...(observers.length === 0 ? {} : { inspect }),
     failed: (detail) => {
       log.error({ detail }, 'the node cannot go on');
       options.failed?.(detail);
     },
   });
-  if (options.inspect !== undefined) system.follow();
-  return system;
 }

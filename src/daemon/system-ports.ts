@@ -32,8 +32,3 @@ export const systemHost: Host = {
     return addresses.sort().join('\n');
   },
 };
-
-/** Node runs a tick that a promise job queued when no promise job is left, and before the event loop goes on. */
-export function afterAnswers(work: () => void): void {
-  queueMicrotask(() => process.nextTick(work));
-}

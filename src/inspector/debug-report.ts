@@ -2,6 +2,7 @@
 import type { Clock } from '../ports/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { actorsBelow, type InspectedActor, recordOf, snapshotOf } from './feed/actors.ts';
+import { watchTimers } from './feed/armed-timers.ts';
 import type { FeedHub } from './feed/feed-hub.ts';
 import { FlightRecorder, type Inspectable } from './feed/flight-recorder.ts';
 import { contextOf } from './feed/records.ts';
@@ -9,7 +10,7 @@ import { contextOf } from './feed/records.ts';
 /** Records in one report, the newest. */
 const recordsMax = 1_000;
 
-/** Collects data for this long. Earlier events are included only when the inspector runs. */
+/** Collects data for this long. Earlier events and timers of statecharts are included only when the inspector runs. */
 export async function reportMachines(
   parts: { readonly supervisor: unknown; readonly hub: FeedHub | null; readonly clock: Clock },
   seconds: number,
@@ -17,9 +18,16 @@ export async function reportMachines(
   const { supervisor, hub, clock } = parts;
   const failures: unknown[] = [];
   const idle = (): void => {};
+  const noteTimers = watchTimers(clock);
   const recorder =
     hub?.recorder ??
-    new FlightRecorder(supervisor as Inspectable, clock, idle, idle, (error) => failures.push(error));
+    new FlightRecorder(
+      supervisor as Inspectable,
+      clock,
+      (_actor, event) => noteTimers(event),
+      idle,
+      (error) => failures.push(error),
+    );
   const endDetail = hub?.addReader(idle) ?? (() => recorder.close());
   if (hub === null) recorder.detailed = true;
   await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), seconds * 1_000));
@@ -38,8 +46,8 @@ export async function reportMachines(
 }
 
 function describeActors(root: InspectedActor): Json {
-  return actorsBelow(root).map((actor) => {
+  return actorsBelow(root).map(({ actor, parent }) => {
     const { context, delays } = contextOf(actor);
-    return { ...recordOf(actor), status: snapshotOf(actor).status ?? null, context, delays };
+    return { ...recordOf({ actor, parent }), status: snapshotOf(actor).status ?? null, context, delays };
   }) as unknown as Json;
 }

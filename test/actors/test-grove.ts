@@ -69,7 +69,6 @@ export interface NodeOptions {
   readonly wrapStore?: (store: GroveStore) => GroveStore;
   readonly wrapSigner?: (signer: Signer) => Signer;
   readonly wrapTransport?: (transport: LinkTransport) => LinkTransport;
-  readonly afterAnswers?: (work: () => void) => void;
   /** Before anything runs. */
   readonly prepare?: (hooks: SimulatedHooks) => void;
 }
@@ -185,7 +184,6 @@ export class TestNode {
         actions: this.hooks,
         changes: this.hooks.changes(this.store.apps),
         secrets: this.secrets,
-        ...(options.afterAnswers === undefined ? {} : { afterAnswers: options.afterAnswers }),
       },
       log: { warn: (message) => this.warnings.push(message) },
       listensOnLoopback: false,

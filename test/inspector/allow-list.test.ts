@@ -9,7 +9,7 @@ import { type GroveNode, startNode } from '../../src/daemon/node.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from '../../src/inspector/feed/actors.ts';
 import { contextShapes, eventShape } from '../../src/inspector/feed/allow-list.ts';
 import { fields, show } from '../../src/inspector/feed/shown.ts';
-import { begin, walk } from '../machines/transition-rows.ts';
+import { handleInTree, initialTree } from '../../src/protocol/index.ts';
 
 const seen = new Map<string, Set<string>>();
 const operator = { kind: 'test', id: 'test', display: 'test' };
@@ -63,9 +63,10 @@ afterAll(async () => {
 });
 
 it('every machine ran, and has a list', () => {
-  const ids = Object.values(machines).flatMap((machine) =>
+  const charts = Object.values(machines).flatMap((machine) =>
     typeof machine === 'object' && 'root' in machine ? [machine.id] : [],
   );
+  const ids = [...charts, machines.treeName, machines.reportsName];
   expect([...seen.keys()].sort()).toEqual(ids.sort());
   expect(Object.keys(contextShapes).sort()).toEqual(ids.sort());
 });
@@ -81,7 +82,7 @@ it('every field of every context is shown or hidden on purpose', () => {
 });
 
 it('what each peer holds and whom a node asks for a payload is shown', () => {
-  const { context } = treeWith({ our_seq: 6, our_payload_hash: 'ab' });
+  const context = treeWith({ our_seq: 6, our_payload_hash: 'ab' });
   const wanted = { seq: 6, hash: 'ab' };
   expect(show(context, fields(contextShapes.tree ?? {}))).toMatchObject({
     links: [{ linkId: 'q1', fingerprint: 'f1', theirs: wanted }],
@@ -101,7 +102,13 @@ it('a patch is shown without the text that it inserts', () => {
 
 /** A tree with one link, whose peer said this hello. */
 function treeWith(claim: { readonly our_seq: number; readonly our_payload_hash: string }) {
-  const { snapshot } = begin(machines.treeMachine, { ownFingerprint: 'f0', boot: '1', standing: null });
+  const tree = initialTree({
+    fingerprint: 'f0',
+    boot: '1',
+    announceFirstBytes: 1,
+    claim: null,
+    lineBytes: 0,
+  });
   const hello = {
     type: 'hello',
     grove_id: 'grove',
@@ -112,10 +119,6 @@ function treeWith(claim: { readonly our_seq: number; readonly our_payload_hash: 
     push: 'version',
     ...claim,
   } as const;
-  return walk(
-    machines.treeMachine,
-    snapshot,
-    { type: 'link.opened', linkId: 'q1', fingerprint: 'f1', isKnown: false },
-    { type: 'link.greeted', linkId: 'q1', hello },
-  );
+  const opened = handleInTree(tree, { type: 'link.opened', linkId: 'q1', fingerprint: 'f1', isKnown: false });
+  return handleInTree(opened.state, { type: 'link.greeted', linkId: 'q1', hello }).state;
 }

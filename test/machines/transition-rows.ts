@@ -50,29 +50,8 @@ export function step<Machine extends AnyStateMachine>(
   before: SnapshotFrom<Machine>,
   event: EventFrom<Machine>,
 ): Step<Machine> {
-  const [snapshot, actions] = withOwnEvents(event, before, (from, next) => transition(machine, from, next));
+  const [snapshot, actions] = transition(machine, before, event);
   return { snapshot, ...seen(snapshot, before, actions) };
-}
-
-/** A machine takes the events that it sent itself without a delay right after the step. Their names end with `.due`. */
-export function withOwnEvents<
-  Snapshot,
-  Event,
-  Action extends { readonly type: string; readonly params?: unknown },
->(
-  event: Event,
-  before: Snapshot,
-  take: (snapshot: Snapshot, event: Event) => readonly [Snapshot, readonly Action[]],
-): readonly [Snapshot, readonly Action[]] {
-  const [snapshot, actions] = take(before, event);
-  const own = actions.find((action) => isOwnEvent(action));
-  if (own === undefined) return [snapshot, actions];
-  const [after, more] = withOwnEvents(fields(own.params).event as Event, snapshot, take);
-  return [after, [...actions.filter((action) => action !== own), ...more]];
-}
-
-function isOwnEvent({ type, params }: { readonly type: string; readonly params?: unknown }): boolean {
-  return type === 'xstate.sendTo' && String(fields(fields(params).event).type).endsWith('.due');
 }
 
 /** The last of several steps. */

@@ -36,6 +36,8 @@ describe('a source that was not provided', () => {
       'paramActuator/app/stopLeftovers',
       'paramActuator/registry',
       'peer/wire',
+      'reports',
+      'tree',
     ]);
   });
 

@@ -16,7 +16,7 @@ import {
   type Snapshot,
 } from 'xstate';
 import { getShortestPaths } from 'xstate/graph';
-import { rowOf, withOwnEvents } from '../machines/transition-rows.ts';
+import { rowOf } from '../machines/transition-rows.ts';
 import { isMark, marked, marksIn } from './marks.ts';
 import { Complaint, demand, type Model, type Moment, type Possible, type Start } from './model.ts';
 import {
@@ -79,11 +79,8 @@ export class Walker<Machine extends AnyStateMachine, Memory> {
   step(before: Situation<Machine, Memory>, choice: Choice<Machine>): Situation<Machine, Memory> {
     return this.#blaming(choice.type, () => {
       const { event, plan, answers } = choice;
-      const [snapshot, actions] = withOwnEvents<Snapshot<unknown>, typeof event, ExecutableActionObject>(
-        event,
-        plain(before.snapshot),
-        (from, next) => this.#run((scope) => this.#machine.transition(from as never, next, scope)),
-      );
+      const from = plain(before.snapshot);
+      const [snapshot, actions] = this.#run((scope) => this.#machine.transition(from as never, event, scope));
       const planned = plan === null ? before.surroundings : withoutPlan(before.surroundings, plan);
       const surroundings = answers ? withoutAnswer(planned) : planned;
       const { rows, after } = this.#note(surroundings, actions);

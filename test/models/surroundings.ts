@@ -27,6 +27,9 @@ export interface Surroundings {
 
 export const nobody: Surroundings = { planned: [], children: [], gone: [], unanswered: [] };
 
+/** Actions with parameters that no event answers. */
+const silentActions = ['forwardPayload'];
+
 type Params = { readonly [name: string]: unknown };
 
 export function afterwards(
@@ -53,7 +56,8 @@ export function afterwards(
         children = children.filter((child) => child.id !== id);
         break;
       default:
-        if (given !== undefined && !type.startsWith('xstate.')) unanswered = [...unanswered, type];
+        if (given !== undefined && !type.startsWith('xstate.') && !silentActions.includes(type))
+          unanswered = [...unanswered, type];
     }
   }
   return { planned, children, gone, unanswered };

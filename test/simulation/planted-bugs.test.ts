@@ -5,8 +5,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { enqueueActions } from 'xstate';
+import { reportsActor as reports } from '../../actors/gossip/reports-actor.ts';
 import { providedSupervisor } from '../../actors/provide.ts';
-import type { reportsMachine } from '../../machines/index.ts';
 import type { Clock, GroveStore, Link, LinkTransport } from '../../src/ports/index.ts';
 import { reportsComeInTime } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { type Plan, type PlayOptions, play } from '../../src/simulation/plan/index.ts';
@@ -123,9 +123,6 @@ describe('a report that its author did not make, or made long ago, is found', ()
   });
 
   it('when nodes accept an older report in place of a newer one', () => {
-    const { reports } = providedSupervisor.implementations.actors as {
-      readonly reports: typeof reportsMachine;
-    };
     const careless = Object.create(reports, {
       transition: {
         value: (...[snapshot, event, scope]: Parameters<typeof reports.transition>) => {
@@ -149,9 +146,6 @@ describe('a leader that does not hear from members in time is found', () => {
   const { plan } = scriptOf(relaysDie, 4);
 
   it('when nobody looks whether a neighbour handed reports on', () => {
-    const { reports } = providedSupervisor.implementations.actors as {
-      readonly reports: typeof reportsMachine;
-    };
     const trusting = Object.create(reports, {
       transition: {
         value: (...[snapshot, event, scope]: Parameters<typeof reports.transition>) =>

@@ -1,4 +1,6 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
+
+import { relayStateOf, treeStateOf } from '../../../actors/index.ts';
 import { peerName } from '../../../machines/index.ts';
 import type { GroveState } from '../../operator/index.ts';
 import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
@@ -46,16 +48,12 @@ export function knownAddresses({ system }: View) {
 
 /** What the broadcast tree knows of each link. */
 export function knownLinks({ system }: View) {
-  const tree = system.supervisor.getSnapshot().children['tree']?.getSnapshot();
-  return tree !== undefined && 'context' in tree && 'source' in tree.context ? tree.context : { links: [] };
+  return treeStateOf(system.supervisor.system) ?? { links: [] };
 }
 
 /** The newest report of each member, and members that this node lost. */
 export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
-  const reports = system.supervisor.getSnapshot().children['reports']?.getSnapshot();
-  return reports !== undefined && 'context' in reports && 'outbox' in reports.context
-    ? reports.context
-    : { known: ByFingerprint.of([]), lost: [] };
+  return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
 }
 
 /** The protocol version in the peer's last hello. */

@@ -80,7 +80,6 @@ async function run(stops: StopSignals): Promise<void> {
   const node = await startNode({
     ...configuration,
     log,
-    answersFirst: true,
     failed: () => stop(exitFailed),
     joinRefused,
     reload: (running) => reload.run(running),

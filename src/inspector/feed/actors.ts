@@ -1,31 +1,26 @@
-/**
- * Names the actors of a node for the feed. It reads fields that XState's types hide, so that no other file has to.
- */
+/** Names the actors of a node for the feed. */
 import type { ActorRecord, PeerOfActor, StateValue } from '../contract.ts';
 
 /** What is read of an XState actor, running or stopped. */
 export interface InspectedActor {
   readonly id: string;
   readonly sessionId: string;
-  readonly _parent?: InspectedActor;
-  /** A statechart's id; other logic has none. */
+  /** Statecharts, the tree and the reports have an id; callback actors have none. */
   readonly logic?: { readonly id?: string; readonly config?: object };
-  readonly system?: InspectedSystem;
   getSnapshot(): unknown;
 }
 
-export interface InspectedSystem {
-  getSnapshot(): {
-    readonly _scheduledEvents: { readonly [id: string]: ScheduledEvent };
-  };
+export interface PlacedActor {
+  readonly actor: InspectedActor;
+  /** Null for the supervisor. */
+  readonly parent: InspectedActor | null;
 }
 
-export interface ScheduledEvent {
-  readonly source: InspectedActor;
-  readonly event: { readonly type: string };
-  readonly id: string;
-  readonly startedAt: number;
-  readonly delay: number;
+export interface ArmedTimer {
+  /** Of the delayed event. */
+  readonly type: string;
+  /** Milliseconds since the epoch. */
+  readonly firesAt: number;
 }
 
 /** The parts of a snapshot that are read. */
@@ -34,6 +29,8 @@ export interface ShownSnapshot {
   readonly value?: StateValue;
   readonly context?: { readonly [field: string]: unknown };
   readonly children?: { readonly [id: string]: InspectedActor | undefined };
+  /** Of the tree and the reports, which keep their own timers. */
+  readonly timers?: { readonly armed: Iterable<ArmedTimer> };
 }
 
 export function snapshotOf(actor: InspectedActor): ShownSnapshot {
@@ -41,35 +38,33 @@ export function snapshotOf(actor: InspectedActor): ShownSnapshot {
 }
 
 export function machineOf(actor: InspectedActor): string | null {
-  return actor.logic?.config === undefined ? null : (actor.logic.id ?? null);
+  return actor.logic?.id ?? null;
 }
 
-export function recordOf(actor: InspectedActor): ActorRecord {
+export function recordOf({ actor, parent }: PlacedActor): ActorRecord {
   const machine = machineOf(actor);
   return {
     id: actor.sessionId,
     name: actor.id,
-    parent: actor._parent?.sessionId ?? null,
+    parent: parent?.sessionId ?? null,
     machine,
-    peer: peerOf(actor),
-    value: machine === null ? null : (snapshotOf(actor).value ?? null),
+    peer: peerOf(machine === null ? parent : actor),
+    value: machine === null ? null : (snapshotOf(actor).value ?? {}),
   };
 }
 
 /** The supervisor and all actors below it, parents first. */
-export function actorsBelow(root: InspectedActor): readonly InspectedActor[] {
-  const children = Object.values(snapshotOf(root).children ?? {}).filter((child) => child !== undefined);
-  return [root, ...children.flatMap(actorsBelow)];
+export function actorsBelow(
+  actor: InspectedActor,
+  parent: InspectedActor | null = null,
+): readonly PlacedActor[] {
+  const children = Object.values(snapshotOf(actor).children ?? {}).filter((child) => child !== undefined);
+  return [{ actor, parent }, ...children.flatMap((child) => actorsBelow(child, actor))];
 }
 
-/** The member that an actor is about: the peer of a link, or the target of a dial. */
-function peerOf(actor: InspectedActor): PeerOfActor | null {
-  const machine = machineOf(actor);
-  if (machine === null) return actor._parent === undefined ? null : peerOfMachine(actor._parent);
-  return peerOfMachine(actor);
-}
-
-function peerOfMachine(actor: InspectedActor): PeerOfActor | null {
+/** The member that a statechart and its callback actors are about: the peer of a link, or the target of a dial. */
+function peerOf(actor: InspectedActor | null): PeerOfActor | null {
+  if (actor === null) return null;
   const context = snapshotOf(actor).context ?? {};
   if (machineOf(actor) === 'peer') {
     const { fingerprint, direction } = context as unknown as PeerOfActor;

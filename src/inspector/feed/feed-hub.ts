@@ -4,6 +4,7 @@
  */
 
 import type { InspectionEvent } from 'xstate';
+import { withSender } from '../../../machines/index.ts';
 import type { NodeControl } from '../../operator/index.ts';
 import type { Clock, EventDelivery } from '../../ports/index.ts';
 import type { ActorContext, ActorRecord, EventGap, EventRecord, ReachedMark } from '../contract.ts';
@@ -83,7 +84,7 @@ export class FeedHub {
 
   /** Subscribes to XState's inspection events. */
   inspect(observer: (event: InspectionEvent) => void): { unsubscribe(): void } {
-    return (this.#options.supervisor as Inspectable).system.inspect(observer);
+    return (this.#options.supervisor as Inspectable).system.inspect((event) => observer(withSender(event)));
   }
 
   now(): number {
@@ -144,8 +145,8 @@ export class FeedHub {
 
   contexts(ids: ReadonlySet<string>): readonly ActorContext[] {
     return actorsBelow(this.root)
-      .filter(({ sessionId }) => ids.has(sessionId))
-      .map(contextOf);
+      .filter(({ actor }) => ids.has(actor.sessionId))
+      .map(({ actor }) => contextOf(actor));
   }
 
   /** The records of this range as one frame, which the pages share. */

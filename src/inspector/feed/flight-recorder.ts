@@ -4,6 +4,7 @@
  */
 
 import type { InspectionEvent } from 'xstate';
+import { withSender } from '../../../machines/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { recordsKept } from '../limits.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
@@ -43,7 +44,7 @@ export class FlightRecorder {
     // It runs inside the actors' own steps: a mistake here must end the watching, not the actor.
     this.#subscription = root.system.inspect((event) => {
       try {
-        this.#take(event);
+        this.#take(withSender(event));
       } catch (error) {
         this.close();
         failed(error);
@@ -76,13 +77,6 @@ export class FlightRecorder {
     const actor = inspected.actorRef as unknown as InspectedActor;
     this.#witness(actor, inspected);
     switch (inspected.type) {
-      case '@xstate.actor':
-        this.#note('started', actor, {
-          from: actor._parent?.sessionId ?? null,
-          type: machineOf(actor) ?? '',
-          ref: actor,
-        });
-        return;
       case '@xstate.event':
         this.#takeEvent(actor, inspected);
         return;
@@ -99,8 +93,12 @@ export class FlightRecorder {
   #takeEvent(actor: InspectedActor, inspected: InspectionEvent & { type: '@xstate.event' }): void {
     const { event } = inspected;
     const source = inspected.sourceRef as unknown as InspectedActor | undefined;
-    // `started` says as much.
-    if (event.type === 'xstate.init') return;
+    // The sender of an actor's first event is its parent.
+    if (event.type === 'xstate.init') {
+      const ref = { actor, parent: source ?? null };
+      this.#note('started', actor, { from: source?.sessionId ?? null, type: machineOf(actor) ?? '', ref });
+      return;
+    }
     // An actor that throws ends without a snapshot; its parent hears of it.
     if (source !== undefined && event.type.startsWith('xstate.error.actor.')) {
       this.#note('ended', source, { type: 'error' });
@@ -118,7 +116,7 @@ export class FlightRecorder {
     const transitions = this.#stepping.get(actor) ?? [];
     this.#stepping.delete(actor);
     if (machineOf(actor) !== null && status !== 'stopped') {
-      this.#note('step', actor, { type, value: value ?? null, transitions });
+      this.#note('step', actor, { type, value: value ?? {}, transitions });
     }
     if (status !== 'active') this.#note('ended', actor, { type: status });
   }

@@ -9,8 +9,9 @@ import type {
   StateValue,
 } from '../contract.ts';
 import { recordBytesMax, shownCharactersMax } from '../limits.ts';
-import { type InspectedActor, machineOf, recordOf, snapshotOf } from './actors.ts';
+import { type InspectedActor, machineOf, type PlacedActor, recordOf, snapshotOf } from './actors.ts';
 import { contextShapes, eventShape } from './allow-list.ts';
+import { armedTimers } from './armed-timers.ts';
 import { fields, show } from './shown.ts';
 import { type InspectedTransition, transitionTaken } from './transitions.ts';
 
@@ -28,7 +29,7 @@ export interface Entry {
   readonly transitions: readonly InspectedTransition[];
   /** Only while somebody reads along. */
   event: object | null;
-  ref: InspectedActor | null;
+  ref: PlacedActor | null;
   json: string | null;
 }
 
@@ -94,16 +95,13 @@ export function showContext(machine: string | null, context: object | undefined)
 const afterPattern = /^xstate\.after\.(.+?)\.([^.]+(?:\..+)?)$/;
 
 function armedDelays(actor: InspectedActor): readonly ArmedDelay[] {
-  const scheduled = actor.system?.getSnapshot()._scheduledEvents ?? {};
-  return Object.values(scheduled)
-    .filter(({ source }) => source === actor)
-    .map(({ event, startedAt, delay }) => {
-      const [, name, path] = afterPattern.exec(event.type) ?? [];
-      const [, ...states] = path?.split('.') ?? [];
-      return {
-        name: name ?? printable(event.type, shownCharactersMax),
-        state: name === undefined ? null : states.join('.'),
-        fires_at: startedAt + delay,
-      };
-    });
+  return armedTimers(actor).map(({ type, firesAt }) => {
+    const [, name, path] = afterPattern.exec(type) ?? [];
+    const [, ...states] = path?.split('.') ?? [];
+    return {
+      name: name ?? printable(type, shownCharactersMax),
+      state: name === undefined ? null : states.join('.'),
+      fires_at: firesAt,
+    };
+  });
 }

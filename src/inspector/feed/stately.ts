@@ -5,7 +5,14 @@
 import type { WebSocket } from 'ws';
 import type { InspectionEvent } from 'xstate';
 import { recordsKept, waitingBytesMax } from '../limits.ts';
-import { actorsBelow, type InspectedActor, machineOf, type ShownSnapshot, snapshotOf } from './actors.ts';
+import {
+  actorsBelow,
+  type InspectedActor,
+  machineOf,
+  type PlacedActor,
+  type ShownSnapshot,
+  snapshotOf,
+} from './actors.ts';
 import type { FeedHub } from './feed-hub.ts';
 import { showContext, showEvent } from './records.ts';
 
@@ -39,8 +46,8 @@ export function attachTool(socket: WebSocket, hub: FeedHub): () => void {
     }
   });
   const now = String(hub.now());
-  for (const actor of actorsBelow(hub.root)) {
-    send({ ...actorMessage(actor), rootId: hub.root.sessionId, createdAt: now });
+  for (const placed of actorsBelow(hub.root)) {
+    send({ ...actorMessage(placed), rootId: hub.root.sessionId, createdAt: now });
   }
   return () => {
     subscription.unsubscribe();
@@ -54,11 +61,11 @@ function messageOf(inspected: InspectionEvent): object | null {
   const actor = inspected.actorRef as unknown as InspectedActor;
   const sessionId = actor.sessionId;
   switch (inspected.type) {
-    case '@xstate.actor':
-      return actorMessage(actor);
     case '@xstate.event': {
       const source = inspected.sourceRef as unknown as InspectedActor | undefined;
       const { event } = inspected;
+      // The sender of an actor's first event is its parent.
+      if (event.type === 'xstate.init') return actorMessage({ actor, parent: source ?? null });
       return {
         type: inspected.type,
         sessionId,
@@ -80,12 +87,12 @@ function messageOf(inspected: InspectionEvent): object | null {
   }
 }
 
-function actorMessage(actor: InspectedActor): object {
+function actorMessage({ actor, parent }: PlacedActor): object {
   return {
     type: '@xstate.actor',
     name: actor.id,
     sessionId: actor.sessionId,
-    parentId: actor._parent?.sessionId,
+    parentId: parent?.sessionId,
     definition: definitionOf(actor),
     snapshot: shownSnapshot(actor, snapshotOf(actor)),
   };

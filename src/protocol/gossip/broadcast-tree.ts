@@ -146,8 +146,6 @@ export type TreeEvent =
       readonly boot: string | null;
       readonly offer: Offer;
       readonly membersRemoved: readonly string[];
-      /** Links from `pushesOf` that have carried the payload already. */
-      readonly sentOver?: readonly string[] | undefined;
     }
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
@@ -256,16 +254,6 @@ export function handleInTree(state: TreeState, event: TreeEvent): TreeStep {
   const turn = new Turn(state);
   turn.take(event);
   return { state: turn.state, outputs: turn.outputs };
-}
-
-/** The links that a verified payload goes out on, as `handleInTree` will select them, without the tree's next state. */
-export function pushesOf(state: TreeState, event: PayloadVerified): readonly SendPayload[] {
-  return new Turn(state).pushesOf(event);
-}
-
-/** How long after it is stored the next payload is announced, in milliseconds. */
-export function nextAnnounceDelay(state: TreeState): number {
-  return announceDelay(state, !state.isRested);
 }
 
 export function linkOf({ links }: Pick<TreeState, 'links'>, linkId: string | null): TreeLink | undefined {
@@ -524,18 +512,11 @@ class Turn {
     if (event.fingerprint !== this.state.fingerprint)
       this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
     for (const link of this.state.links) {
-      if (event.sentOver?.includes(link.linkId)) this.#edit(link).sent = offer.version;
-      else if (this.#isPushedOver(link, event)) this.#send(link.linkId);
+      if (this.#isPushedOver(link, event)) this.#send(link.linkId);
       else if (staysInGrove(link, event) && isBringer(link, event))
         this.#noteHeld(link.linkId, offer.version);
     }
     this.#endSearch(offer.version);
-  }
-
-  pushesOf(event: PayloadVerified): readonly SendPayload[] {
-    if (!this.#takeOffer(event.offer)) return [];
-    const eager = this.state.links.filter((link) => this.#isPushedOver(link, event));
-    return eager.map((link) => this.#sending(link, event.offer.version));
   }
 
   /** False for a known payload: one that could not be stored is verified a second time. */
@@ -570,7 +551,7 @@ class Turn {
           this.#announceOver(linkId);
     }
     if (this.state.announcing) return;
-    this.outputs.push({ do: 'wait', timer: 'announcements', ms: nextAnnounceDelay(this.state) });
+    this.outputs.push({ do: 'wait', timer: 'announcements', ms: announceDelay(this.state, !isRested) });
     this.#change({ announcing: true, isInBurst: !this.state.isRested, isRested: false });
   }
 

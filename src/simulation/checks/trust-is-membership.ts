@@ -50,7 +50,7 @@ function isSameList(some: readonly string[], others: readonly string[]): boolean
 
 /** The top state of the node's life. */
 function lifeOf(node: SimulatedNode): string {
-  const value = node.process?.machines.getSnapshot().value ?? 'gone';
+  const value = node.process?.system.supervisor.getSnapshot().value ?? 'gone';
   return typeof value === 'string' ? value : (Object.keys(value)[0] ?? '');
 }
 

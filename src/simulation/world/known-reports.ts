@@ -1,4 +1,5 @@
 /** What a node's process knows of the reports of members. */
+import { relayStateOf } from '../../../actors/index.ts';
 import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
@@ -17,8 +18,5 @@ export function rankOf(node: SimulatedNode): number | null {
 }
 
 function relayOf({ process }: SimulatedNode): RelayState | null {
-  const reports = process?.machines.getSnapshot().children.reports?.getSnapshot();
-  return reports !== undefined && 'context' in reports && 'outbox' in reports.context
-    ? reports.context
-    : null;
+  return process === null ? null : (relayStateOf(process.system.supervisor.system) ?? null);
 }

@@ -34,8 +34,6 @@ const simulatedOperator = { kind: 'ctl', id: 'f0', display: 'simulation' } as co
 /** One run of a node's process. */
 export interface Process {
   readonly system: GroveSystem;
-  /** The system's supervisor. Unlike `system.supervisor`, reading its state here does not hurry postponed events. */
-  readonly machines: GroveSystem['supervisor'];
   readonly clock: NodeClock;
   readonly transport: VirtualTransport;
   readonly hooks: SimulatedHooks;
@@ -150,7 +148,7 @@ export class SimulatedNode {
 
   /** The context of the node's supervisor; null while the node's process is down. */
   get context() {
-    return this.process?.machines.getSnapshot().context ?? null;
+    return this.process?.system.supervisor.getSnapshot().context ?? null;
   }
 
   /** The payload in force, as the process says; null outside a grove or when it is down. */
@@ -160,7 +158,7 @@ export class SimulatedNode {
 
   /** Whether the supervisor or the trust gate changed, or the node reported an event such as a new payload, since the last call. */
   hasChanged(): boolean {
-    const supervisor = this.process?.machines.getSnapshot();
+    const supervisor = this.process?.system.supervisor.getSnapshot();
     const trustChanges = this.process?.transport.trustChanges ?? 0;
     if (!this.#hasReported && supervisor === this.#seenSupervisor && trustChanges === this.#seenTrustChanges)
       return false;
@@ -192,8 +190,7 @@ export class SimulatedNode {
     });
     this.#wasInterrupted = false;
     this.#unflushed?.processStarted();
-    const machines = system.supervisor;
-    this.process = { system, machines, clock, transport, hooks };
+    this.process = { system, clock, transport, hooks };
     system.events.subscribe(null, (delivery) => {
       // Events of a dead process are ignored.
       if (delivery.kind !== 'event' || transport.isDead) return true;
@@ -214,7 +211,7 @@ export class SimulatedNode {
     this.unanswered.clear();
     this.#world.network.detach(process.transport);
     process.clock.stop();
-    process.machines.stop();
+    process.system.supervisor.stop();
     this.#unflushed?.processDied();
     this.#wasInterrupted = true;
     this.#world.noted(this, 'crashed', '');

@@ -1,6 +1,6 @@
 /** A node encodes an announcement once, however many links it goes to. */
 import { expect, it } from 'vitest';
-import { helloLines } from '../../../actors/links/hello-lines.ts';
+import { helloLines } from '../../../actors/links/wire-actor.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import type { HelloMessage } from '../../../src/protocol/types.ts';
 import { exampleHello } from '../../protocol/fixtures.ts';

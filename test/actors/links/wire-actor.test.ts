@@ -8,7 +8,6 @@ import { wireActor } from '../../../actors/links/wire-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
 import { createPayloadShelf } from '../../../actors/payloads/payload-shelf.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
-import { ShortWay } from '../../../actors/short-way.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../../src/ports/index.ts';
 import { closeCodes, digestPayload, parseMessage } from '../../../src/protocol/index.ts';
@@ -38,8 +37,7 @@ async function linkedPair() {
 /** The parts of a node that has no links, payloads or store. */
 function emptyParts() {
   const clock = { now: () => noon, setTimeout, clearTimeout, monotonicMs: () => 0 };
-  const shortWay = new ShortWay(clock, () => undefined);
-  return { links: createLinkTable(), wires: new Map(), shortWay, ports: { clock, signer } };
+  return { links: createLinkTable(), ports: { clock, signer } };
 }
 
 /** What the wire needs of a node, and a supervisor-like parent that notes what it says. */

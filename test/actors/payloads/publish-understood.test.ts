@@ -20,7 +20,6 @@ it('a payload with a field of a newer program is forwarded, and the leader refus
     ports,
     shelf,
     work: plainWork,
-    shortWay: { work: null },
   } as unknown as NodeResources);
   const request = {
     requestId: '1',

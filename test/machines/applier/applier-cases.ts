@@ -67,8 +67,8 @@ export const sentOn = (
   membersRemoved: readonly string[] = [],
   linkId: string | null = '7',
 ): Row => ({
-  to: 'parent',
-  event: {
+  act: 'forwardPayload',
+  with: {
     type: 'payload.verified',
     linkId,
     fingerprint: second,

@@ -1,24 +1,20 @@
 /**
- * The applier, tested with pure transitions: its answer to every kind of payload, and what it verifies, stores and
- * forwards.
+ * The applier, tested with pure transitions: the contents of its answers, and the bounds and options that its model
+ * leaves out.
  */
 import { describe, expect, it } from 'vitest';
-import { appliedOf, verifiedOf } from '../../../machines/applier/applier-context.ts';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';
 import { candidateQueueMax } from '../../../src/protocol/index.ts';
 import { example, leader, noon } from '../../protocol/fixtures.ts';
 import { offer, own, pinOf, second, standingOf } from '../grove-fixtures.ts';
-import { begin, eventsOf, walk } from '../transition-rows.ts';
+import { walk } from '../transition-rows.ts';
 import {
   detail,
-  type Events,
   judged,
   keeps,
   leadTo,
-  readsParked,
   rejected,
   sentOn,
-  standing,
   started,
   storedAs,
   stores,
@@ -28,41 +24,7 @@ import {
 
 const hourMs = 60 * 60_000;
 
-describe('an applier that starts', () => {
-  it('reads first what was parked before', () => {
-    const input = { ownFingerprint: own, standing, refused: [], strictTimestampWindow: false };
-    expect(begin(applierMachine, input).rows).toEqual([readsParked]);
-  });
-
-  it('knows no event that this file and the one of waiting payloads do not send', () => {
-    expect(eventsOf(applierMachine)).toEqual([
-      'candidate',
-      'candidate.verified',
-      'clock.moved',
-      'join.began',
-      'jump.accept',
-      'keep.failed',
-      'kept',
-      'parked.due',
-      'parked.read',
-      'payload.stored',
-      'payload.taken',
-      'standing.changed',
-      'standing.lost',
-      'store.due',
-      'store.failed',
-    ]);
-  });
-});
-
 describe('a candidate', () => {
-  it.each([
-    ['is older', 41, { kind: 'stale', seq: 41 }],
-    ['is held already', 42, { kind: 'duplicate', seq: 42 }],
-  ])('that %s is answered without verifying it', (_title, seq, outcome) => {
-    expect(leadTo(started(), offer({ seq }).candidate).out).toEqual([toLink(outcome)]);
-  });
-
   it.each([
     ['of another grove', { grove_id: '00000000-0000-4000-8000-000000000001' }, 'grove_mismatch'],
     ['of another leader', { leader_fp: own }, 'leader_mismatch'],
@@ -70,10 +32,6 @@ describe('a candidate', () => {
   ])('%s is refused without verifying it', (_title, change, reason) => {
     const { out } = leadTo(started(), offer(change).candidate);
     expect(out).toEqual([rejected('', reason), toLink({ kind: 'refused', reason, detail })]);
-  });
-
-  it("verifies a newer payload with the leader's key", () => {
-    expect(leadTo(started(), offer().candidate).out).toEqual([verifies(offer())]);
   });
 
   it('waits while another one is judged, and the oldest beyond a bound is dropped', () => {
@@ -110,22 +68,6 @@ describe('a verified payload', () => {
     ]);
     const following = offer({ seq: 44 });
     expect(leadTo(stored.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
-  });
-
-  it('that the short way has stored is told to the tree and the supervisor as if the applier had stored it', () => {
-    const storing = judged(offer());
-    const next = standingOf({ seq: 43 });
-    const changes = { standing: next, membersAdded: [], membersRemoved: [], paramsChanged: ['greeting'] };
-    const stored = { type: 'payload.stored', ...changes } as const;
-    const { context } = storing.snapshot;
-    const taken = leadTo(started(), {
-      type: 'payload.taken',
-      verified: verifiedOf(context),
-      applied: appliedOf(context, stored),
-    });
-    expect(taken.out).toEqual([sentOn(offer()), ...leadTo(storing.snapshot, stored).out]);
-    const following = offer({ seq: 44 });
-    expect(leadTo(taken.snapshot, following.candidate).out).toEqual([verifies(following, next)]);
   });
 
   it("reports the node's removal when the payload does not list the node", () => {
@@ -218,38 +160,4 @@ describe('a node that joins', () => {
     const accepting = joining(pinOf({ acceptRollback: true }));
     expect(judged(offered, accepting).out).toEqual([sentOn(offered), firstStored(offered)]);
   });
-});
-
-describe('an applier whose grove is lost', () => {
-  const offered = offer();
-  const failed = { type: 'store.failed', detail: 'full' } as const;
-
-  it.each<[string, Events]>([
-    ['a payload is verified', [offered.candidate]],
-    ['a payload is stored', [offered.candidate, offered.verified]],
-    ['a payload cannot be stored', [offered.candidate, offered.verified, failed]],
-    ['others wait', [offered.candidate, offer({ seq: 44 }).candidate]],
-  ])('follows nobody any more, also when this happens while %s', (_title, events) => {
-    const lost = leadTo(started(), ...events, { type: 'standing.lost' });
-    expect(lost.out).toEqual([]);
-    // What the disk or the verifier still answers changes nothing.
-    const late = leadTo(lost.snapshot, offered.verified, storedAs(standingOf({ seq: 43 })));
-    expect(late.out).toEqual([]);
-    expect(leadTo(late.snapshot, offered.candidate).out).toEqual([
-      rejected('', 'leader_mismatch'),
-      toLink({ kind: 'refused', reason: 'leader_mismatch', detail }),
-    ]);
-  });
-
-  it('applies nothing that is still parked', () => {
-    const candidates = [{ ...offered.candidate, linkId: null, boot: null }];
-    const from = started({ standing: null });
-    expect(leadTo(from, { type: 'parked.due' }, { type: 'parked.read', candidates }).out).toEqual([]);
-  });
-});
-
-it('an applier ignores a late message about an older payload of its own', () => {
-  const late = { type: 'standing.changed', standing: standingOf({ seq: 41 }) } as const;
-  const { out } = leadTo(started(), late, offer({ seq: 42 }).candidate);
-  expect(out).toEqual([toLink({ kind: 'duplicate', seq: 42 })]);
 });

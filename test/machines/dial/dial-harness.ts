@@ -127,7 +127,7 @@ export function startLoop(
       '*': { actions: 'note' },
     },
   });
-  const actor = createActor(parent, { clock });
+  const actor = createActor(parent, { systemId: 'supervisor', clock });
   actor.start();
   const loop = () => {
     const child = actor.getSnapshot().children.dialLoop;

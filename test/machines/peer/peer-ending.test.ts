@@ -77,7 +77,7 @@ function startLink() {
     ],
     on: { '*': { guard: 'isTold', actions: 'note' } },
   });
-  const actor = createActor(node, { clock });
+  const actor = createActor(node, { systemId: 'supervisor', clock });
   actor.start();
   return {
     clock,

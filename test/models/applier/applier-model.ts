@@ -189,10 +189,7 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
   },
   statesMax: 30_000,
   endings: /the grove is lost/,
-  unreachable: {
-    'applier.idle payload.taken[0]':
-      'only the short way sends this event, and the model offers every payload as a candidate',
-  },
+  unreachable: {},
   mutants: [
     {
       mistake: 'a payload is refused and its hash forgotten',
@@ -203,8 +200,7 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
       mistake: 'a payload is stored before it is sent on',
       machine: redefined(applierMachine, (root) => {
         const storing = state(root, 'storing');
-        const { actions } = storing.on['store.due'] as { readonly actions: object };
-        storing.entry = [actions, 'handOn'];
+        storing.entry = (storing.entry as object[]).toReversed();
       }),
       complaint: /sent on before it is stored/,
     },

@@ -80,19 +80,23 @@ export function judgeApplier(before: ApplierMemory, happening: Happening<Applier
 }
 
 function compare({ says, starts }: Course, rows: readonly Row[], isRetry = false): void {
-  const words = to(rows, 'parent').map(wordOf);
+  const isForward = (row: Row) => 'act' in row && row.act === 'forwardPayload';
+  const words = rows.flatMap((row) => {
+    if ('act' in row && isForward(row)) return [wordOf(row.with as Said)];
+    return to([row], 'parent').map(wordOf);
+  });
   // The tree received this payload before the failed write, so the retry sends the tree nothing.
   const said = words.filter((word) => !isRetry || !word.startsWith('verified')).join(', ');
   demand(said === says.join(', '), `says "${said}", should say "${says.join(', ')}"`);
   const started = rows.flatMap((row) => {
-    if ('act' in row) return [startOf(row.with)];
+    if ('act' in row) return isForward(row) ? [] : [startOf(row.with)];
     return 'spawn' in row ? [startOf(row.input)] : [];
   });
   demand(
     started.join(', ') === starts.join(', '),
     `starts "${started.join(', ')}", should start "${starts.join(', ')}"`,
   );
-  const sent = rows.findIndex((row) => 'to' in row && (row.event as Said).type === 'payload.verified');
+  const sent = rows.findIndex(isForward);
   const stored = rows.findIndex((row) => 'act' in row && row.act === 'storePayload');
   demand(stored === -1 || sent < stored, 'a payload is sent on before it is stored');
 }

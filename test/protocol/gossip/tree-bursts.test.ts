@@ -97,10 +97,3 @@ describe('with long payloads, the link to a peer that depends on this node', () 
     expect(lines(feeding, ends('a'))).toEqual(['c: hello l3 eager']);
   });
 });
-
-it('a payload is not sent again over a link that carried it before the tree heard of the payload', () => {
-  const state = linked('p1', 'a', 'b', 'c');
-  const sent = brings('a', 'p2', { sentOver: ['b'] });
-  expect(lines(state, sent)).toEqual(['c: p2 as patch of p1']);
-  expect(lines(state, sent, brings('a', 'p3'))).toContain('b: p3 as patch of p2');
-});

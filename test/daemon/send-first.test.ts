@@ -12,14 +12,17 @@ const actor = { kind: 'test', id: 'test', display: 'test' };
 const set = [{ name: 'greeting', kind: 'text' as const, value: 'kia ora' }];
 const greet: GroveCommand = { type: 'change', change: { kind: 'params', set, unset: [] } };
 
-// g[verify leader.answer-first]
+// g[verify leader.send-first]
 describe('a leader that changes params', () => {
-  it('has sent the payload when the program gets the answer, so the program may block or end', async () => {
-    const { leader } = await linkedPair();
-    const send = watchDatagrams();
-    await execute(leader, greet);
-    expect(send).toHaveBeenCalled();
-  });
+  it.each([{}, { answersFirst: true }])(
+    'has sent the payload when the program gets the answer, with the options %o',
+    async (options) => {
+      const { leader } = await linkedPair(options);
+      const send = watchDatagrams();
+      await execute(leader, greet);
+      expect(send).toHaveBeenCalled();
+    },
+  );
 
   it('has sent the payload when it calls a subscriber, so a slow one delays no member', async () => {
     const { leader } = await linkedPair();
@@ -33,16 +36,6 @@ describe('a leader that changes params', () => {
     });
     await execute(leader, greet);
     expect(await hadSent).toBe(true);
-  });
-
-  it('with `answersFirst` answers before a datagram leaves, and sends within the same turn', async () => {
-    const { leader, member } = await linkedPair({ answersFirst: true });
-    const send = watchDatagrams();
-    await execute(leader, greet);
-    expect(send).not.toHaveBeenCalled();
-    await new Promise((resolve) => process.nextTick(resolve));
-    expect(send).toHaveBeenCalled();
-    await expect.poll(() => member.control.params()).toMatchObject({ value: [{ value: 'kia ora' }] });
   });
 });
 
@@ -69,7 +62,7 @@ async function linkedPair(
 }
 
 async function start(options: Partial<NodeOptions> = {}): Promise<GroveNode> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'answer-first-'));
+  const dataDir = mkdtempSync(join(tmpdir(), 'send-first-'));
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...options });
   onTestFinished(async () => {
     await node.close();

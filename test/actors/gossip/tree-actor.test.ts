@@ -1,14 +1,17 @@
 /** The broadcast tree as an actor: its timers and its messages to links. */
 import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
-import { peerName, treeName } from '../../machines/actor-of-node.ts';
-import type { TreeToPeer } from '../../machines/peer/peer-events.ts';
-import { type SupervisorToTree, treeMachine } from '../../machines/tree-machine.ts';
-import { type TreeEvent, treeTimes } from '../../src/protocol/gossip/broadcast-tree.ts';
-import { closeCodes } from '../../src/protocol/index.ts';
-import { brings, greets, opens, says, stores } from '../protocol/gossip/tree-fixture.ts';
-import { standingOf } from './grove-fixtures.ts';
-import { ManualClock } from './manual-clock.ts';
+import { treeActor } from '../../../actors/gossip/tree-actor.ts';
+import type { NodeResources } from '../../../actors/node-resources.ts';
+import { bindParts } from '../../../actors/per-node.ts';
+import { peerName, treeName } from '../../../machines/actor-of-node.ts';
+import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
+import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
+import { type TreeEvent, treeTimes } from '../../../src/protocol/gossip/broadcast-tree.ts';
+import { closeCodes } from '../../../src/protocol/index.ts';
+import { standingOf } from '../../machines/grove-fixtures.ts';
+import { ManualClock } from '../../machines/manual-clock.ts';
+import { brings, greets, opens, says, stores } from '../../protocol/gossip/tree-fixture.ts';
 
 /** Milliseconds until every announcement of the first payload is sent. */
 const settlingMs = 10_000;
@@ -17,26 +20,35 @@ const settlingMs = 10_000;
 function startTree() {
   const clock = new ManualClock();
   const told: string[] = [];
-  const peer = fromCallback<AnyEventObject, { linkId: string }>(({ receive, input: { linkId } }) =>
-    receive(
-      (event) => void told.push(`${clock.now() - settlingMs} ${linkId}: ${wordOf(event as TreeToPeer)}`),
-    ),
+  const note = (linkId: string, event: AnyEventObject) =>
+    void told.push(`${clock.now() - settlingMs} ${linkId}: ${wordOf(event as TreeToPeer | TreeToWire)}`);
+  const wire = fromCallback<AnyEventObject, string>(({ receive, input }) =>
+    receive((event) => note(input, event)),
   );
+  const peer = setup({
+    types: { input: '' as string, context: {} as { linkId: string } },
+    actors: { wire },
+  }).createMachine({
+    context: ({ input }) => ({ linkId: input }),
+    invoke: { src: 'wire', id: 'wire', input: ({ context }) => context.linkId },
+    on: { 'peer.close': { actions: ({ context, event }) => note(context.linkId, event) } },
+  });
   const standing = standingOf({}, { version: { seq: 4, hash: 'p4' } });
   const node = setup({
     types: { events: {} as AnyEventObject },
-    actors: { tree: treeMachine, peer },
+    actors: { tree: treeActor, peer },
   }).createMachine({
     invoke: [
       { src: 'tree', systemId: treeName, input: { ownFingerprint: 'us', boot: '7', standing } },
       ...['a', 'b'].map((linkId) => ({
         src: 'peer' as const,
         systemId: peerName(linkId),
-        input: { linkId },
+        input: linkId,
       })),
     ],
   });
   const actor = createActor(node, { clock });
+  bindParts(actor.system, { ports: { clock } } as unknown as NodeResources);
   actor.start();
   const send = (...events: readonly (SupervisorToTree | TreeEvent)[]) => {
     for (const event of events) actor.system.get(treeName)?.send(event);
@@ -49,17 +61,15 @@ function startTree() {
 }
 
 /** A hello as its claim and wish, a payload as its hash, a close as its code. */
-function wordOf(event: TreeToPeer): string {
+function wordOf(event: TreeToPeer | TreeToWire): string {
   if (event.type === 'peer.close') return `close ${event.code}`;
-  const { message } = event;
-  if (message.type === 'version') return message.hash;
-  return message.type === 'hello' ? `hello ${message.our_payload_hash} ${message.push}` : message.type;
+  return event.type === 'version' ? event.hash : `hello ${event.our_payload_hash} ${event.push}`;
 }
 
 const wantsPayloads = 'hello p5 version';
 
 describe('the tree of a running node', () => {
-  it('sends hellos, payloads and closes to the peer actor of their link', () => {
+  it('sends hellos, payloads and closes to their link', () => {
     const { told, send } = startTree();
     send(says('b', 'p5'), brings('a', 'p6'), { type: 'link.surplus', fingerprint: 'b' });
     expect(told).toEqual(['0 b: p6', `0 b: close ${closeCodes.ok}`]);

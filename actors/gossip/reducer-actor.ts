@@ -1,0 +1,109 @@
+/**
+ * Actor logic around a pure function from state and event to state and outputs. The tree and the reports have no
+ * states to draw, so they are no statecharts.
+ */
+import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
+import { sendFrom } from '../../machines/index.ts';
+import type { Clock } from '../../src/ports/index.ts';
+import { oncePerNode } from '../per-node.ts';
+
+const clockOf = oncePerNode(({ ports }) => ports.clock);
+
+/** What the actor acts with. */
+export interface ReducerScope {
+  readonly self: AnyActorRef;
+  readonly system: AnyActorRef['system'];
+  readonly timers: Timers;
+}
+
+export interface Reducer<State, Event, Input, Output> {
+  /** The inspector shows the actor under this name. */
+  readonly id: string;
+  begin(input: Input): ReducerStep<State, Output>;
+  step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
+  /** Runs when the state after the step is in force, as the sends of a statechart do. */
+  carryOut(output: Output, state: State, scope: ReducerScope): void;
+}
+
+export interface ReducerStep<State, Output> {
+  readonly state: State;
+  readonly outputs: readonly Output[];
+}
+
+export type ReducerSnapshot<State> = Snapshot<undefined> & {
+  readonly context: State;
+  readonly timers: Timers;
+};
+
+export function reducerActor<State, Event extends EventObject, Input, Output>(
+  reducer: Reducer<State, Event, Input, Output>,
+): ActorLogic<ReducerSnapshot<State>, Event, Input> & { readonly id: string } {
+  const after = (
+    { state, outputs }: ReducerStep<State, Output>,
+    scope: ReducerScope,
+    defer: AnyActorScope['defer'],
+  ): ReducerSnapshot<State> => {
+    defer(() => {
+      for (const output of outputs) reducer.carryOut(output, state, scope);
+    });
+    return { status: 'active', output: undefined, error: undefined, context: state, timers: scope.timers };
+  };
+  return {
+    id: reducer.id,
+    getInitialSnapshot: ({ self, system, defer }, input) =>
+      after(reducer.begin(input), { self, system, timers: new Timers(self) }, defer),
+    start: ({ timers }, { self }) => {
+      self.subscribe({ complete: () => timers.clearAll(), error: () => timers.clearAll() });
+    },
+    transition: (snapshot, event, { self, system, defer }) => {
+      if (event.type === 'xstate.stop')
+        return { ...snapshot, status: 'stopped', output: undefined, error: undefined };
+      const scope = { self, system, timers: snapshot.timers };
+      return after(reducer.step(snapshot.context, event, scope), scope, defer);
+    },
+    getPersistedSnapshot: ({ timers: _timers, ...snapshot }) => snapshot,
+  };
+}
+
+/** The delayed events of one actor, by name. */
+export class Timers {
+  readonly #armed = new Map<
+    string,
+    { readonly type: string; readonly firesAt: number; readonly handle: unknown }
+  >();
+  readonly #self: AnyActorRef;
+
+  constructor(self: AnyActorRef) {
+    this.#self = self;
+  }
+
+  get #clock(): Clock {
+    return clockOf(this.#self.system);
+  }
+
+  /** For the inspector. */
+  get armed(): Iterable<{ readonly type: string; readonly firesAt: number }> {
+    return this.#armed.values();
+  }
+
+  /** Replaces the timer of this name. */
+  set<Event extends EventObject>(name: string, event: Event, delayMs: number): void {
+    this.clear(name);
+    const handle = this.#clock.setTimeout(() => {
+      this.#armed.delete(name);
+      sendFrom(this.#self, this.#self, event);
+    }, delayMs);
+    this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, handle });
+  }
+
+  clear(name: string): void {
+    const timer = this.#armed.get(name);
+    if (timer === undefined) return;
+    this.#armed.delete(name);
+    this.#clock.clearTimeout(timer.handle);
+  }
+
+  clearAll(): void {
+    for (const name of this.#armed.keys()) this.clear(name);
+  }
+}

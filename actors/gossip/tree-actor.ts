@@ -1,0 +1,85 @@
+/**
+ * The broadcast tree as an actor. It alone knows which links are eager, which peers announced a payload, and what
+ * each peer holds. `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and links.
+ */
+import type { AnyActorRef } from 'xstate';
+import type { PayloadRefused, ToTree, TreeInput } from '../../machines/gossip-events.ts';
+import { peerName, sendFrom, treeName, wireOfLink } from '../../machines/index.ts';
+import type { TreeToPeer, TreeToWire } from '../../machines/peer/peer-events.ts';
+import {
+  announceFirstBytesMax,
+  closeCodes,
+  handleInTree,
+  initialTree,
+  type TreeOutput,
+  type TreeState,
+  treeTimes,
+} from '../../src/protocol/index.ts';
+import { type ReducerScope, type ReducerStep, reducerActor } from './reducer-actor.ts';
+
+type Output =
+  | TreeOutput
+  | { readonly do: 'wait'; readonly timer: 'recovery'; readonly ms: number }
+  | { readonly do: 'time-refusal'; readonly refused: PayloadRefused };
+
+export const treeActor = reducerActor({ id: treeName, begin, step, carryOut });
+
+/** The state of a node's tree; undefined while the tree is being replaced. */
+export function treeStateOf(system: AnyActorRef['system']): TreeState | undefined {
+  return system.get(treeName)?.getSnapshot().context;
+}
+
+function begin(input: TreeInput): ReducerStep<TreeState, Output> {
+  const { ownFingerprint: fingerprint, boot, standing, announceFirstBytes, wasInterrupted } = input;
+  const state = initialTree({
+    fingerprint,
+    boot,
+    announceFirstBytes: announceFirstBytes ?? announceFirstBytesMax,
+    claim: standing,
+    lineBytes: standing?.lineBytes ?? 0,
+    isRecovering: wasInterrupted,
+  });
+  return {
+    state,
+    outputs: state.isRecovering ? [{ do: 'wait', timer: 'recovery', ms: treeTimes.recovery }] : [],
+  };
+}
+
+function step(before: TreeState, event: ToTree): ReducerStep<TreeState, Output> {
+  const taken = handleInTree(before, event);
+  if (event.type !== 'payload.refused') return taken;
+  return { state: taken.state, outputs: [...taken.outputs, { do: 'time-refusal', refused: event }] };
+}
+
+function carryOut(output: Output, _state: TreeState, { self, system, timers }: ReducerScope): void {
+  switch (output.do) {
+    case 'send-payload': {
+      const { linkId, version, base } = output;
+      sendFrom<TreeToWire>(self, wireOfLink(system, linkId), { type: 'version', ...version, base });
+      return;
+    }
+    case 'say-hello':
+      sendFrom<TreeToWire>(self, wireOfLink(system, output.linkId), output.hello);
+      return;
+    case 'close-link':
+      sendFrom<TreeToPeer>(self, system.get(peerName(output.linkId)), {
+        type: 'peer.close',
+        code: closeCodes.ok,
+        reason: 'enough other links',
+      });
+      return;
+    case 'wait':
+      timers.set<ToTree>(output.timer, { type: `${output.timer}.due` }, output.ms);
+      return;
+    case 'stop-waiting':
+      timers.clear(output.timer);
+      return;
+    // g[impl gossip.refused]
+    case 'time-refusal': {
+      const { hash, forMs } = output.refused;
+      // A payload that is set aside may have the timer of an earlier refusal, from a grove that was left since.
+      if (forMs === null) timers.clear(`refusal.${hash}`);
+      else timers.set<ToTree>(`refusal.${hash}`, { type: 'refusal.forgotten', hash }, forMs);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/** The input and the events of the tree and of the reports. Their logic is in `actors/gossip`. */
+import type { TreeEvent } from '../src/protocol/gossip/broadcast-tree.ts';
+import type {
+  RelayEvent,
+  RelayStanding,
+  RelayState,
+  RelayTimer,
+} from '../src/protocol/gossip/report-relay.ts';
+import type { ReportsMessage } from '../src/protocol/types.ts';
+import type { Standing } from './events.ts';
+
+export interface TreeInput {
+  readonly ownFingerprint: string;
+  readonly boot: string;
+  readonly announceFirstBytes?: number | undefined;
+  readonly standing: Standing | null;
+  /** The process before this one crashed. */
+  readonly wasInterrupted?: boolean | undefined;
+}
+
+/** A payload was refused for good or set aside; null: set aside, and so never asked for. */
+export type PayloadRefused = {
+  readonly type: 'payload.refused';
+  readonly hash: string;
+  readonly forMs: number | null;
+};
+
+export type ToTree = Exclude<TreeEvent, Pick<PayloadRefused, 'type'>> | PayloadRefused;
+
+/** Events from the supervisor: opened and closed links, and the results of judging payloads. */
+export type SupervisorToTree = Exclude<
+  ToTree,
+  { type: 'link.greeted' | 'link.heard' | 'patch.unreadable' | 'refusal.forgotten' | `${string}.due` }
+>;
+
+export interface ReportsInput {
+  readonly ownFingerprint: string;
+  /** Null outside a grove. */
+  readonly standing: RelayStanding | null;
+  readonly known: RelayState['known'];
+}
+
+// Wire → reports.
+/** A link brought reports; nothing of them is verified. */
+export type ReportsHeard = {
+  readonly type: 'reports.heard';
+  readonly linkId: string;
+  readonly message: ReportsMessage;
+};
+
+/** All events from other actors: changes of links, and of the state that the node reports. */
+export type ToReports = Exclude<
+  RelayEvent,
+  { type: 'reports.verified' | 'report.made' | `${RelayTimer}.due` }
+>;
