@@ -137,6 +137,7 @@ export const movedModules = {
   'src/protocol/member-standing': 'src/protocol/gossip/member-standing',
   'src/protocol/messages': 'src/protocol/wire/messages',
   'src/protocol/named-address': 'src/protocol/dialling/named-address',
+  'src/inspector/feed/event-records': 'src/inspector/feed/feed-hub',
   'src/protocol/names': 'src/protocol/payload/names',
   'src/protocol/operation-steps': 'src/apps/rules/operation-steps',
   'src/protocol/param-values': 'src/protocol/payload/param-values',

@@ -24,6 +24,7 @@ import {
 } from './tidy/repository.ts';
 import { checkImports } from './tidy/rooms.ts';
 import { readTree, treeOf } from './tidy/tree.ts';
+import { checkXState } from './tidy/xstate.ts';
 
 const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
 
@@ -39,6 +40,7 @@ describe('the project', () => {
     ['has no files that import each other', checkCircles],
     ['takes time, randomness and the environment from ports', checkGlobals],
     ['provides machines in one file', checkProvide],
+    ['uses no private field of XState, and makes the actors of every node in one function', checkXState],
     ['never edits a migration', checkMigrations],
     ['has the programs it names', checkPrograms],
     ['lists in machines/README.md exactly the events of its actors', checkMachineEvents],
@@ -54,6 +56,19 @@ describe('the project', () => {
     ['has a hash for every package it installs', checkLockedHashes],
   ])('%s', (_title, check) => {
     expect(check(project)).toEqual([]);
+  });
+});
+
+describe('the check of XState', () => {
+  it.each([
+    'self._parent;',
+    "system['_relay'](a, b, c);",
+    'const { _scheduledEvents } = system.getSnapshot();',
+    'interface Hidden { _clock: Clock }',
+    'system.scheduler = ours;',
+    'createActor(supervisorMachine);',
+  ])('finds %s', (text) => {
+    expect(checkXState(treeOf({ 'src/daemon/a.ts': text }))).toHaveLength(1);
   });
 });
 

@@ -11,7 +11,6 @@ import type { ActorContext, ActorRecord, EventGap, EventRecord, ReachedMark } fr
 import { batchMs } from '../limits.ts';
 import { actorsBelow, type InspectedActor, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
-import { eventRecordOf } from './event-records.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
 import { contextOf } from './records.ts';
 
@@ -183,4 +182,21 @@ export class FeedHub {
     // A page that has not read its data yet is served again later.
     if (behind) this.schedule();
   }
+}
+
+/** The first digits of an event's id are its milliseconds, in base 36. */
+const idTimeDigits = 9;
+
+export function eventRecordOf(
+  delivery: Exclude<EventDelivery, { kind: 'caught-up' }>,
+): EventRecord | EventGap {
+  if (delivery.kind === 'gap') return { type: 'gap', from: delivery.from, to: delivery.to };
+  const { id, type, timestamp, actor, data } = delivery.event;
+  const at = Number.parseInt(id.slice(0, idTimeDigits), 36);
+  return { id, type, timestamp, at, ...(actor === undefined ? {} : { actor: withoutSession(actor) }), data };
+}
+
+/** The session of a page is nobody else's business. */
+function withoutSession({ kind, id, display, user }: NonNullable<EventRecord['actor']>) {
+  return { kind, id, display, ...(user === undefined ? {} : { user }) };
 }
