@@ -3,17 +3,19 @@
  * change.
  */
 
-import { hiddenDiff, hideSecrets, secretValuesOf } from '../../src/apps/rules/hide-secrets.ts';
 import {
   type AppDefinition,
   type AppRestart,
   effectiveValues,
   type HeldApp,
+  hiddenDiff,
+  hideSecrets,
   isStepDue,
   missingValues,
   operationSteps,
   planChange,
   type SharedTarget,
+  secretValuesOf,
   sharedTargets,
   withValues,
 } from '../../src/apps/rules/index.ts';

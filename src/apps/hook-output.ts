@@ -1,5 +1,5 @@
 /** Collects the output of one run: its beginning, its end, and the number of bytes between them. */
-import { hideForms, secretMark } from './rules/hide-secrets.ts';
+import { hideForms, secretMark } from './rules/index.ts';
 import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';
 
 export interface KeptOutput {

@@ -13,7 +13,7 @@ export { createHookRunner, type HookRunnerOptions } from './hook-runner.ts';
 export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts';
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
-export { helperNames } from './rules/template-helpers.ts';
+export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export { systemCalls } from './system-calls.ts';
 export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';

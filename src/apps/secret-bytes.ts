@@ -5,7 +5,7 @@ import {
   hideOtherLines,
   secretForms,
   secretLineCharactersMin,
-} from './rules/hide-secrets.ts';
+} from './rules/index.ts';
 
 export interface CopySecrets {
   /** The present and earlier values of the app's secret params; null when it has some and they are not at hand. */

@@ -10,8 +10,15 @@ import Mustache from 'mustache';
 import { printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
 import type { AppValues } from './rules/app-types.ts';
-import { renderedBytesMax, templateDepthMax } from './rules/index.ts';
-import { type Helper, helperNames, helpers, plain, withCrlf } from './rules/template-helpers.ts';
+import {
+  type Helper,
+  helperNames,
+  helpers,
+  plain,
+  renderedBytesMax,
+  templateDepthMax,
+  withCrlf,
+} from './rules/index.ts';
 
 export interface TemplateProblem {
   readonly kind: 'template' | 'value';

@@ -170,7 +170,17 @@ describe('with a keyboard alone', () => {
     await pressForDialog(page, 'Change site-key');
     expect(await value.inputValue()).toBe('');
     expect(await page.getByLabel('clinic-2', { exact: true }).isChecked()).toBe(true);
-    await page.keyboard.press('Escape');
+    await value.fill('second');
+    await page.keyboard.press('ControlOrMeta+Enter');
+    await expect.poll(() => readFileSync(target, 'utf8')).toBe('second');
+    expect(await leader.ask('grove', 'params')).toMatchObject([{ for_all: false }]);
+
+    await pressForDialog(page, 'Change site-key');
+    await page.getByLabel('For', { exact: true }).selectOption('every member');
+    await page.getByText('Every member will be able to read the new value').waitFor();
+    await value.fill('third');
+    await page.keyboard.press('ControlOrMeta+Enter');
+    await expect.poll(() => leader.ask('grove', 'params')).toMatchObject([{ for_all: true }]);
     const kept = (readdirSync(leader.dataDir, { recursive: true }) as string[])
       .map((name) => join(leader.dataDir, name))
       .filter((path) => statSync(path).isFile())

@@ -30,7 +30,9 @@ it('a new value keeps the readers until others are named, and every answer names
   expect(await setToken(leader, 'two')).toMatch(/read by (office, clinic-1|clinic-1, office)\n/);
   const kept = await leader.json('grove', 'param', 'set', 'db-token', 'three');
   expect(kept).toMatchObject({ for_all: false, readers: expect.not.arrayContaining([other.fingerprint]) });
-  expect(await leader.run('grove', 'params')).toMatch(/secret, for (office, clinic-1|clinic-1, office)/);
+  expect(await leader.run('grove', 'params')).toMatch(
+    /secret, for 2 members: (office, clinic-1|clinic-1, office)/,
+  );
   expect(await setToken(leader, 'four', '--for', 'clinic-2')).not.toContain('clinic-1');
   expect(await setToken(leader, 'five', '--for-all')).toContain('read by every member');
   expect(await setToken(leader, 'six')).toContain('read by every member');

@@ -107,17 +107,21 @@ async function params({ request, output }: CommandContext): Promise<void> {
   // i[impl ctl.followers]
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
   const rows = known.map((param) => {
-    const { name, kind, value, version_seq, followers = 0, followers_unknown: unknown = 0 } = param;
-    const readers = readersText(param);
+    const { name, kind, value, version_seq, readers, followers = 0, followers_unknown: unknown = 0 } = param;
     return [
       name,
       kind,
       String(version_seq),
       ...ifCounted(unknown === 0 ? String(followers) : `${followers} to ${followers + unknown}`),
-      readers === null ? value : `secret, for ${readers}`,
+      readers === undefined ? value : `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`,
     ];
   });
   output.line(table(output.style, ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), 'VALUE'], rows));
+}
+
+function readersEnding({ for_all, reader_labels }: ParamAnswer): string {
+  if (for_all === true) return ', open to all';
+  return reader_labels === undefined ? '' : `: ${reader_labels.join(', ')}`;
 }
 
 // i[impl ctl.param-get]
