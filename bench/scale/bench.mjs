@@ -86,7 +86,7 @@ export async function benchScale(settings, log) {
     ],
     notes: [
       `Processor time is the leader's, the mean of ${settings.repeats} requests after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
-      'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the leader ran.',
+      'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
       'Members: one runs and is linked; the signed reports of the others were put into the store. The history has over 100 versions, and 8 members were just revoked.',
       'Apps: each writes one file and follows the published param.',
     ],

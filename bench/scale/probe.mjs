@@ -16,11 +16,16 @@ function mebibytes(field) {
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)[1]) / 1_024;
 }
 
-/** A block is the work between two ticks of a timer. Time in which other processes had the processor does not count. */
+/** The time for which the main thread has run, to a few milliseconds. */
+function mainThreadMs() {
+  return Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[0]) / 1e6;
+}
+
+/** A block is the main thread's work between two ticks of a timer. Time in which other processes had the processor does not count. */
 function tick() {
-  const [wallMs, usedMs] = [performance.now(), processorMs()];
-  watch.blockMs = Math.max(watch.blockMs, Math.min(wallMs - watch.wallMs, usedMs - watch.usedMs));
-  Object.assign(watch, { wallMs, usedMs });
+  const usedMs = mainThreadMs();
+  watch.blockMs = Math.max(watch.blockMs, usedMs - watch.usedMs);
+  watch.usedMs = usedMs;
 }
 
 serve({
@@ -30,8 +35,7 @@ serve({
     writeFileSync('/proc/self/clear_refs', '5');
     watch = {
       blockMs: 0,
-      wallMs: performance.now(),
-      usedMs: processorMs(),
+      usedMs: mainThreadMs(),
       timer: setInterval(tick, tickMs),
     };
   },

@@ -5,6 +5,7 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { parseDefinitionFile } from '../apps/index.ts';
 import { definitionFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
@@ -23,6 +24,9 @@ export interface DefinitionsOutcome {
   /** One message for each file that was not applied, at most ten. */
   readonly refused: readonly string[];
 }
+
+/** Applying pauses after this time: a thousand files take seconds, in which the node has to answer its peers. */
+const turnMsMax = 50;
 
 export class DefinitionsDirectory {
   /** Whom changes are recorded under. */
@@ -61,10 +65,14 @@ export class DefinitionsDirectory {
     this.#problems = [];
     const described = new Map<string, string>();
     const applied: string[] = [];
+    let turnBeganMs = performance.now();
     for (const name of directory === null ? [] : this.#filesOf(directory)) {
       if (this.#isOver) break;
       const app = await this.#applyFile(apps, join(directory ?? '', name), described);
       if (app !== null) applied.push(app);
+      if (performance.now() - turnBeganMs < turnMsMax) continue;
+      await setImmediate();
+      turnBeganMs = performance.now();
     }
     return { applied, refused: this.problems().map(({ message }) => message) };
   }

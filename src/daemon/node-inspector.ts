@@ -1,5 +1,6 @@
 /** Starts the inspector and the server for metrics after the operator interface, if they are switched on. Their code is loaded only then. */
 import { hostname } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import type { InspectionEvent } from 'xstate';
 import type { GroveSystem } from '../../actors/index.ts';
 import type { InspectedNode, Inspector, InspectorLog, InspectorOptions } from '../inspector/index.ts';
@@ -32,8 +33,8 @@ export interface Served {
 }
 
 export interface InspectorInstruments {
-  /** Has to see the node's actors from their start. */
-  inspect(event: InspectionEvent): void;
+  /** Has to see the node's actors from their start. Absent without the page. */
+  readonly inspect?: (event: InspectionEvent) => void;
   /** The same control, with its publishes timed. */
   measure(control: NodeControl): NodeControl;
   /** Throws `InspectorError`. */
@@ -52,7 +53,7 @@ export async function loadInspector(wanted: {
   );
   const publishTimes = new PublishTimes();
   return {
-    inspect: watchTimers(systemClock),
+    ...(settings === undefined ? {} : { inspect: watchTimers(systemClock) }),
     measure: (control) => measureControl(control, systemClock, (seconds) => publishTimes.note(seconds)),
     serve: async (parts) => {
       const shared = { clock: systemClock, log: parts.log, publishTimes, node: inspectedNode(parts) };
@@ -83,13 +84,18 @@ function inspectedNode({
   operators,
   uptimeSeconds,
 }: InspectedParts): InspectedNode {
+  let turn: Promise<void> = Promise.resolve();
   return {
     fingerprint: endpoint.fingerprint,
     version: packageVersion(),
     hostname: hostname(),
     supervisor: system.supervisor,
     control,
-    answer: (bytes, actor) => operators.answer(bytes, actor),
+    // A page sends nine requests at once. One begins in each turn of the event loop, so that peers are served in between.
+    answer: (bytes, actor) => {
+      turn = turn.then(() => setImmediate());
+      return turn.then(() => operators.answer(bytes, actor));
+    },
     busySeconds: () => performance.eventLoopUtilization().active / 1_000,
     numbers: () => ({
       ...system.counters,
