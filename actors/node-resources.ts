@@ -2,26 +2,11 @@
 
 import type { PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
-import type { AppAsks } from './apps/app-asks.ts';
-import type { FileWatch } from './apps/file-watch.ts';
+import type { AppResources } from './apps/app-resources.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import type { LinkTable } from './links/link-table.ts';
 import type { PayloadShelf } from './payloads/payload-shelf.ts';
 import type { PayloadWork } from './payloads/payload-work.ts';
-
-export interface OperationOutcome {
-  readonly succeeded: boolean;
-  readonly exitCode: number | null;
-  readonly signal: string | null;
-  readonly detail: string | null;
-  readonly output: string;
-  readonly durationMs: number;
-  /** An operator cancelled the operation: the app is held. */
-  readonly isCancelled: boolean;
-}
-
-/** How operations ended, by number, until it is stored. Their output may hold values: it is in no event. */
-export type OperationOutcomes = Map<number, OperationOutcome>;
 
 /** What a change of secrets needs and no event may hold. */
 export interface SecretInput {
@@ -30,7 +15,7 @@ export interface SecretInput {
   readonly keys?: PreparedKeys | undefined;
 }
 
-export interface NodeResources {
+export interface NodeResources extends AppResources {
   readonly ports: GrovePorts;
   readonly work: PayloadWork;
   readonly links: LinkTable;
@@ -41,12 +26,10 @@ export interface NodeResources {
    * The patch lines as received, by the payload that was read from them, for forwarding without encoding them again.
    */
   readonly patches: WeakMap<object, { readonly base: string; readonly line: Uint8Array }>;
-  /** Operator requests about apps and results of operations, held here while their events travel between actors. */
-  readonly asks: AppAsks;
-  readonly outcomes: OperationOutcomes;
+
   /** By request. */
   readonly secretInputs: Map<string, SecretInput>;
-  readonly files: FileWatch;
+
   readonly counters: GroveCounters;
   readonly log: GroveLog;
 }

@@ -12,7 +12,9 @@ import {
   supervisorMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
-import { recordOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
+import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
+import { awaitLinkActor, probeChangeActor, recordVerdictActor } from './apps/probation-actor.ts';
+import { recordOperationActor } from './apps/record-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
@@ -55,7 +57,11 @@ function provideSupervisor() {
         actors: {
           stopLeftovers: actorWithParts(stopLeftoversActor),
           changeApp: actorWithParts(changeAppActor),
+          prepareOperation: actorWithParts(prepareOperationActor),
           runOperation: actorWithParts(runOperationActor),
+          probeChange: actorWithParts(probeChangeActor),
+          recordVerdict: actorWithParts(recordVerdictActor),
+          awaitLink: actorWithParts(awaitLinkActor),
           recordOperation: actorWithParts(recordOperationActor),
           removeApp: actorWithParts(removeAppActor),
         },

@@ -19,9 +19,9 @@ import {
   parseTimestamp,
 } from '../src/protocol/index.ts';
 import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '../src/protocol/types.ts';
-import type { AppAsks } from './apps/app-asks.ts';
+import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
-import { FileWatch } from './apps/file-watch.ts';
+
 import { unreadableSecrets } from './apps/grove-value.ts';
 import { reportNews } from './gossip/report-triggers.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
@@ -105,10 +105,10 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const events = createEventLog({ store: ports.store, clock: ports.clock, log });
   const desk = createRequestDesk();
-  const asks: AppAsks = new Map();
+  const apps = createAppResources(ports, log, links);
+  const { asks } = apps;
   const secretInputs = new Map<string, SecretInput>();
-  const files = new FileWatch({ ports, log });
-  const kept = { patches: new WeakMap(), asks, outcomes: new Map(), secretInputs, files };
+  const kept = { patches: new WeakMap(), secretInputs, ...apps };
   const input = supervisorInput(options, shelf, work);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
   const parts: NodeResources = { ports, work, links, shelf, lost, counters, log, ...kept };

@@ -55,6 +55,14 @@ interface GroveEventShapes {
   AppRegistered: { app: string; generation: number };
   /** The definition of an app changed; `fields` names the changed fields. */
   AppChanged: { app: string; fields: readonly string[] };
+  /** A change of an app has passed its probation. */
+  AppConfirmed: { app: string; generation: number };
+  /** A change of an app was undone; `step` is the one that failed. */
+  AppRolledBack: { app: string; params: readonly string[]; step: string; reason: string };
+  /** An operator holds an app; `until` is null for a hold without an end. */
+  AppHeld: { app: string; until: string | null; last_good: boolean };
+  /** The hold of an app has ended. */
+  AppResumed: { app: string };
   /** An app was removed. */
   AppDeregistered: { app: string };
   /** A param of an app has another value. */
@@ -116,6 +124,10 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.param-deferred',
   'AppRegistered',
   'AppChanged',
+  'AppConfirmed',
+  'AppRolledBack',
+  'AppHeld',
+  'AppResumed',
   'AppDeregistered',
   'ParamSet',
   'ParamUnset',

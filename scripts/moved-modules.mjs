@@ -10,7 +10,7 @@
  * @type {{ readonly [released: string]: string }}
  */
 export const movedModules = {
-  'actors/app-asks': 'actors/apps/app-asks',
+  'actors/app-asks': 'actors/apps/app-resources',
   'actors/app-reports': 'actors/apps/operator-events',
   'actors/app-survey': 'actors/apps/app-survey',
   'actors/app-values': 'actors/apps/app-values',
@@ -170,6 +170,8 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'actors/operation-actor': { 'actors/apps/record-actor': ['recordOperationActor'] },
+  'actors/parts': { 'actors/apps/app-resources': ['type OperationOutcome', 'type OperationOutcomes'] },
   'machines/index': {
     'actors/gossip/reports-actor': ['reportsActor as reportsMachine'],
     'actors/gossip/tree-actor': ['treeActor as treeMachine'],
@@ -210,6 +212,11 @@ const ordinaryPayloadExports = [
  * @type {{ readonly [released: string]: { readonly why: string, readonly exports?: readonly string[] } }}
  */
 export const gone = {
+  'actors/app-values': {
+    why: 'the port for changes of apps makes its own requests',
+    exports: ['renderRequest', 'runningRow', 'unitRequest'],
+  },
+  'actors/operation-actor': { why: 'the port for changes of apps names its own runs', exports: ['runIds'] },
   'machines/supervisor-join': {
     why: 'the join is a machine of its own',
     exports: [

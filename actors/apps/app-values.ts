@@ -1,17 +1,39 @@
 /** An app as the rules see it: its row and its values, those of secret params opened. */
 
+import type { AppCourse } from '../../machines/apps/app-events.ts';
 import type { AppDefinition, HookReason } from '../../src/apps/rules/app-types.ts';
-import { effectiveValues, type HeldApp, type HeldValue, type HookNews } from '../../src/apps/rules/index.ts';
+import {
+  type AppValues,
+  effectiveValues,
+  type HeldApp,
+  type HeldValue,
+  type HookNews,
+  missingValues,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
+import { assert } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
+import type { Needs } from '../node-resources.ts';
+
+export function storedApp({ store }: Pick<GrovePorts, 'store'>, app: string): AppRow {
+  const row = store.apps.app(app);
+  assert(row !== null, `the app ${app} is stored while it has a machine`);
+  return row;
+}
+
+/** What the app does next, by its stored state. Call it only while no operation runs. */
+export function courseOf({ ports, pace }: Needs<'pace', 'store'>, app: string): AppCourse | null {
+  const { definition, safety, held } = storedApp(ports, app);
+  return pace.settle(definition, safety, held !== null);
+}
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]
 /**
  * Reads an app with its secrets decrypted. A secret that cannot be decrypted is marked as unreadable; the other
  * params stay usable.
  */
-export function readApp({ ports }: { readonly ports: GrovePorts }, row: AppRow): HeldApp {
+export function readApp({ ports }: Needs<never, 'store' | 'secrets'>, row: AppRow): HeldApp {
   const { store, secrets } = ports;
   const { definition, installed, generation, toldGeneration, attempts, owed } = row;
   const app = definition.name;
@@ -70,9 +92,30 @@ export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'gen
   return `${revision}.${generation}`;
 }
 
+/** The values that the app last ran well with; null when there are none that its definition can use. */
+export function goodValues({ definition, values }: HeldApp, { hasGoodValues }: AppRow): AppValues | null {
+  const told = Object.fromEntries(
+    Object.entries(values).map(([name, { toldValue }]) => [name, { value: toldValue }]),
+  );
+  return hasGoodValues && missingValues(definition, told).length === 0
+    ? effectiveValues(definition, told)
+    : null;
+}
+
+// g[impl change.good-files-kept]
+/** Newer values were undone, or refused before they were in force, so drift is judged by the last good ones. */
+export function keepsGoodFiles({ safety, failedStep, held, hasGoodValues }: AppRow): boolean {
+  if (safety.trial !== null || safety.hold !== null || held !== null) return false;
+  return safety.undone !== null || (hasGoodValues && (failedStep === 'check' || failedStep === 'link'));
+}
+
+export function goodStampOf({ revision, toldGeneration }: AppRow): string {
+  return stampOf({ revision, generation: toldGeneration });
+}
+
 /** The values with secrets encrypted, ready for the store. */
 export function sealValues(
-  { ports }: { readonly ports: GrovePorts },
+  { ports }: Needs<never, 'secrets'>,
   definition: AppDefinition,
   values: readonly { readonly name: string; readonly value: string | null }[],
 ): Verdict<{ readonly name: string; readonly value: string | null }[], string> {

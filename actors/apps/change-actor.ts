@@ -6,21 +6,32 @@
 import { fromCallback } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { AppAsk } from '../../src/apps/rules/app-types.ts';
+import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
   type AppRequestChange,
   type HeldApp,
+  isJudged,
   mappingsMax,
   missingValues,
   planChange,
+  untoldChanges,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, NewOperation } from '../../src/ports/index.ts';
+import type { AppRow, NewOperation, SafetyChange } from '../../src/ports/index.ts';
 import { assert, formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { isSecret, lostSecret, readApp, sealValues } from './app-values.ts';
+import { type HoldStep, stepOfHold } from './app-hold.ts';
+import {
+  courseOf,
+  isSecret,
+  keepsGoodFiles,
+  lostSecret,
+  readApp,
+  sealValues,
+  storedApp,
+} from './app-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { cancelledDetail } from './operation-actor.ts';
 import { groveActor, operationStarted } from './operator-events.ts';
@@ -28,7 +39,12 @@ import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-ap
 
 type NoEvent = { type: string };
 
-export function changeAppActor(parts: NodeResources) {
+type ChangeNeeds = Needs<
+  'asks' | 'files' | 'pace' | 'log',
+  'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
+>;
+
+export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack }) => {
     const { apps } = parts.ports.store;
     const failed = (detail: string): ChangeDone => {
@@ -40,19 +56,34 @@ export function changeAppActor(parts: NodeResources) {
         ) ?? 0) + 1;
       return { type: 'change.failed', attempts, refusal: { code: 'internal', message: detail }, events: [] };
     };
-    sendBack(whenStoreFails<ChangeDone>(() => change(parts, input, failed), failed));
+    const done = whenStoreFails<ChangeDone>(() => change(parts, input, failed), failed);
+    const runs = done.type === 'change.made' && done.operation !== null;
+    sendBack(
+      whenStoreFails<ChangeDone>(
+        () => (runs ? done : { ...done, course: courseOf(parts, input.app) }),
+        () => done,
+      ),
+    );
   });
 }
 
 function change(
-  parts: NodeResources,
+  parts: ChangeNeeds,
   { app, request, installAgain }: ChangeInput,
   failed: (detail: string) => ChangeDone,
 ): ChangeDone {
-  const { apps } = parts.ports.store;
-  const row = apps.app(app);
-  assert(row !== null, `the app ${app} is stored while it has a machine`);
+  const { ports, pace } = parts;
+  const found = storedApp(ports, app);
   const kept = request === null ? undefined : parts.asks.get(request.requestId);
+  const holding = stepOfHold(found, kept, ports.clock.now());
+  if (!holding.ok) return { type: 'change.refused', refusal: holding.reason };
+  const hold = holding.value;
+  const row = { ...found, ...hold?.change };
+  const isUndoDue = row.safety.trial?.phase === 'undoing' && row.held === null;
+  const isMendDue = hold?.mends ?? (pace.of(app).isMendDue === true && keepsGoodFiles(row));
+  if ((isUndoDue || isMendDue) && (kept === undefined || hold !== null))
+    return undo(parts, row, hold, kept?.actor);
+
   const asked = kept === undefined ? null : changeOf(parts, kept.ask, row);
   if (asked !== null && !asked.ok) return { type: 'change.refused', refusal: asked.reason };
   const begun =
@@ -61,26 +92,121 @@ function change(
   const { held, waiting, redefinition } = begun.value;
   const planned = planChange(held, waiting, asked?.value ?? null, redefinition?.stored);
   if (!planned.ok) return { type: 'change.refused', refusal: planned.reason };
+  const subject = {
+    generation: planned.value.generation,
+    revision: row.revision + (redefinition === null ? 0 : 1),
+  };
+  const isInsisted =
+    kept?.ask.what === 'run' || kept?.ask.what === 'retry' || pace.of(app).isLinkBack === true;
+  const isOld = isJudged(row.safety, subject) && !isInsisted;
   // g[impl actuation.held]
   const isHeld =
+    row.safety.hold !== null ||
     kept?.ask.what === 'cancel' ||
     (row.held !== null && kept === undefined && planned.value.values.length === 0);
-  const plan = isHeld ? { ...planned.value, run: null } : planned.value;
+  const plan = isHeld || isOld ? { ...planned.value, run: null } : planned.value;
+  const waitMs =
+    plan.run === null || kept !== undefined ? 0 : pace.waitMs(held.definition, plan.values.length > 0);
+  if (waitMs > 0 && hold === null) return postpone(parts, app, plan, waitMs);
+
   const installs =
-    (installAgain && row.held === null) || kept?.ask.what === 'install' || isFailedInstall(row, kept?.ask);
+    (installAgain && row.held === null && !isHeld) ||
+    kept?.ask.what === 'install' ||
+    isFailedInstall(row, kept?.ask);
   const refusal = installs ? installProblem(held, plan) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
   const lost = installs ? lostSecret(held) : null;
   if (lost !== null) return unusable(parts, app, lost, failed);
   const actor = kept?.actor ?? causeOf(parts, app, plan, installAgain);
+  const safety = safetyAfter(row, plan, isOld, hold);
   return store(
     parts,
-    { row, held, plan, waiting, redefinition, actor, installs, kept: kept?.ask ?? null },
+    { row, held, plan, waiting, redefinition, actor, installs, kept: kept?.ask ?? null, safety, hold },
     failed,
   );
 }
 
-function asItIs(parts: NodeResources, row: AppRow): Verdict<BegunChange, Refusal> {
+/** An undone change is forgotten when something else is to run, and a trial when nothing is left to run. */
+function safetyAfter(
+  row: AppRow,
+  plan: AppPlan,
+  isOld: boolean,
+  hold: HoldStep | null,
+): SafetyChange | undefined {
+  const { safety } = row;
+  if (isOld || (safety.undone === null && (safety.trial === null || !plan.told))) return hold?.change;
+  return {
+    ...hold?.change,
+    safety: { ...safety, undone: null, trial: plan.told ? null : safety.trial },
+    failure: null,
+  };
+}
+
+function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitMs: number): ChangeDone {
+  const notes = pace.of(app);
+  const reason = `waiting: for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`;
+  const told = notes.isWaiting === true ? [] : values;
+  notes.isWaiting ||= values.length > 0;
+  const events = told.map(
+    ({ name }): GroveEvent => ({ type: 'grove.param-deferred', app, app_param: name, reason }),
+  );
+  return { type: 'change.postponed', waitMs, events };
+}
+
+// g[impl change.undo]
+/** Stores the operation that brings the last good values back. The app's own values stay, as the record of what was undone. */
+function undo(
+  parts: ChangeNeeds,
+  row: AppRow,
+  hold: HoldStep | null,
+  by: RequestActor | undefined,
+): ChangeDone {
+  const { store, clock, signer } = parts.ports;
+  const { definition, generation, attempts } = row;
+  const app = definition.name;
+  const actor = by ?? { kind: 'node', id: signer.fingerprint, display: 'this node' };
+  const changes = untoldChanges(readApp(parts, row)).map(({ name }) => ({ name, seq: null, sha256: null }));
+  const operation = {
+    kind: 'on_change',
+    reason: 'undo',
+    attempt: 1,
+    generation,
+    groveSeq: null,
+    changes,
+    actor,
+  } as const;
+  const id = store.apps.changeApp({
+    app,
+    at: formatTimestamp(clock.now()),
+    map: null,
+    values: [],
+    generation,
+    told: false,
+    progress: [],
+    operation,
+    ...(hold === null ? {} : { safety: hold.change }),
+    durable: true,
+  });
+  assert(id !== null, 'a stored operation has a number');
+  parts.pace.of(app).isMendDue = false;
+  return {
+    type: 'change.made',
+    operation: { id, kind: 'on_change', isUndo: true, isGuarded: isGuarded(definition) },
+    attempts: attempts + 1,
+    value: { schedule: 'accepted', generation },
+    events: [...(hold?.events ?? []), operationStarted(app, id, operation)],
+  };
+}
+
+function isJournalled(definition: AppDefinition): boolean {
+  return definition.render.length > (isGuarded(definition) ? 0 : 1);
+}
+
+function isGuarded({ check, confirm }: AppDefinition): boolean {
+  return check !== undefined || confirm !== undefined;
+}
+
+function asItIs(parts: ChangeNeeds, row: AppRow): Verdict<BegunChange, Refusal> {
   const { apps } = parts.ports.store;
   const waiting = pendingValues(parts, row.definition.name);
   const held = readApp(parts, row);
@@ -100,11 +226,13 @@ interface Decided extends BegunChange {
   readonly actor: RequestActor;
   readonly installs: boolean;
   readonly kept: AppAsk | null;
+  readonly safety: SafetyChange | undefined;
+  readonly hold: HoldStep | null;
 }
 
-function store(parts: NodeResources, decided: Decided, failed: (detail: string) => ChangeDone): ChangeDone {
+function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) => ChangeDone): ChangeDone {
   const { ports } = parts;
-  const { held, plan, actor, kept, redefinition } = decided;
+  const { row, held, plan, actor, kept, redefinition, safety, hold } = decided;
   const { definition } = held;
   const app = definition.name;
   const values = sealValues(parts, definition, plan.values);
@@ -122,24 +250,39 @@ function store(parts: NodeResources, decided: Decided, failed: (detail: string) 
     operation,
     ...(owed === undefined || owed === null ? {} : { owed }),
     ...(redefinition === null ? {} : { redefined: redefinition.redefined }),
-    durable: kept !== null,
+    ...(safety === undefined ? {} : { safety }),
+    // After a power cut, only a stored operation shows that files may have to be put back.
+    durable: kept !== null || safety !== undefined || (operation !== null && isJournalled(definition)),
   });
+  const notes = parts.pace.of(app);
+  if (notes.isLinkBack === true) notes.unknowns = (row.safety.undone?.unknowns ?? 0) + 1;
+  else if (plan.values.length > 0 || kept !== null) notes.unknowns = 0;
+  notes.isLinkBack = false;
+  parts.pace.taken(app);
+  if (hold !== null) parts.files.look(app);
   if (redefinition !== null) parts.files.changed(app);
   const started = operation === null || id === null ? [] : [operationStarted(app, id, operation)];
   return {
     type: 'change.made',
-    operation: operation === null || id === null ? null : { id, kind: operation.kind },
+    operation:
+      operation === null || id === null
+        ? null
+        : { id, kind: operation.kind, ...(isGuarded(definition) ? { isGuarded: true } : {}) },
     attempts: plan.told ? 0 : held.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
-    events: [...changeEvents(decided, operation !== null, actor), ...started],
+    events: [
+      ...(hold?.events ?? []),
+      ...changeEvents(decided, operation !== null || row.safety.hold !== null, actor),
+      ...started,
+    ],
   };
 }
 
 /** What an operator asked, with what the grove holds for it now. */
 function changeOf(
-  parts: NodeResources,
+  parts: ChangeNeeds,
   ask: AppAsk,
-  { definition, installed, lastError, held }: AppRow,
+  { definition, installed, lastError, held, safety }: AppRow,
 ): Verdict<AppRequestChange | null, Refusal> {
   const { ports } = parts;
   const app = definition.name;
@@ -154,7 +297,7 @@ function changeOf(
       );
     // Whoever waits to try again is held instead.
     case 'cancel':
-      if (lastError === null || held !== null)
+      if (lastError === null || held !== null || safety.undone !== null)
         return refuse(
           'requirements_invalid',
           `nothing runs for ${app}, and nothing waits to be tried again`,
@@ -204,7 +347,7 @@ function installProblem({ definition, installed, values }: HeldApp, plan: AppPla
   return { code: 'requirements_invalid', message, details: { app, missing } };
 }
 
-function operationOf({ ports }: NodeResources, decided: Decided): NewOperation | null {
+function operationOf({ ports }: ChangeNeeds, decided: Decided): NewOperation | null {
   const { held, plan, actor, installs, kept } = decided;
   if (installs) {
     return {
@@ -322,7 +465,7 @@ function answerOf(
 }
 
 /** Without a request: the grove, or whoever caused the run that is tried again. */
-function causeOf({ ports }: NodeResources, app: string, plan: AppPlan, installAgain: boolean): RequestActor {
+function causeOf({ ports }: ChangeNeeds, app: string, plan: AppPlan, installAgain: boolean): RequestActor {
   const { apps } = ports.store;
   const groveId = apps.groveId();
   const seq = Math.max(0, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
@@ -335,7 +478,7 @@ function causeOf({ ports }: NodeResources, app: string, plan: AppPlan, installAg
  * The key of secrets is unreadable or is another one than before. The change is retried until the right `apps.key` is back.
  */
 function unusable(
-  { ports }: NodeResources,
+  { ports }: ChangeNeeds,
   app: string,
   detail: string,
   failed: (detail: string) => ChangeDone,
@@ -346,7 +489,12 @@ function unusable(
 
 // g[impl apps.remove]
 /** Takes an app away, with its values, operations and mappings. */
-export function removeAppActor({ ports, asks }: NodeResources) {
+export function removeAppActor({
+  ports,
+  asks,
+  pace,
+  log,
+}: Needs<'asks' | 'pace' | 'log', 'store' | 'changes'>) {
   return fromCallback<NoEvent, RemoveInput>(({ input, sendBack }) => {
     const { app, request } = input;
     const by = asks.get(request.requestId)?.actor;
@@ -354,7 +502,18 @@ export function removeAppActor({ ports, asks }: NodeResources) {
     const done = whenStoreFails<RemoveDone>(
       () => {
         const mappings = ports.store.apps.mappingsOf(app);
+        const { definition } = storedApp(ports, app);
         ports.store.apps.removeApp(app);
+        pace.forget(app);
+        ports.changes.forget(
+          { id: 'forget', definition },
+          {
+            done: ({ failure }) => {
+              if (failure !== null)
+                log.warn('the journal of a removed app stays', { app, detail: failure.message });
+            },
+          },
+        );
         const unmapped = mappings.map(({ appParam, groveParam }): GroveEvent => {
           return {
             type: 'grove.mapping-removed',

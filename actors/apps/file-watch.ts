@@ -7,18 +7,18 @@ import { appDelays } from '../../machines/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
 import { effectiveValues, type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison, RunningTask } from '../../src/ports/index.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { readApp, stampOf } from './app-values.ts';
+import { goodStampOf, goodValues, keepsGoodFiles, readApp, stampOf } from './app-values.ts';
 
-interface FileWatchParts {
-  readonly ports: GrovePorts;
-  readonly log: GroveLog;
-}
+type FileWatchParts = Needs<'pace' | 'log', 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
 
 /** How the files of one app compare with its definition and values. */
 interface Findings {
-  readonly differs: { readonly text: string; readonly byOthers: boolean }[];
+  /** `mark` tells this difference from a later one; null for a difference that an upgrade does not excuse. */
+  readonly differs: { readonly text: string; readonly byOthers: boolean; readonly mark: string | null }[];
+  /** Changes when a template file does; null for a file that could not be compared. */
+  readonly templates: (string | null)[];
   /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
   readonly failed: string[];
 }
@@ -150,13 +150,14 @@ export class FileWatch {
     else this.#compare(begun);
   }
 
-  /** Returns null for an app that needs no comparison now: a running operation writes the files itself. */
+  /** Returns null for an app that needs no comparison now: it is held or on trial, or a running operation writes the files itself. */
   #begin(app: string) {
     const { store, actions } = this.#parts.ports;
     const row = store.apps.app(app);
     const [newest] = store.apps.operations(app, 1);
     if (row === null || !row.installed || !isCompared(row.definition) || newest?.state === 'running')
       return null;
+    if (row.safety.trial !== null || row.safety.hold !== null) return null;
     const shared = this.#shared ?? this.#findShared();
     this.#shared = shared;
     return {
@@ -179,36 +180,78 @@ export class FileWatch {
   #compare(look: Look): void {
     const { row, held, targets } = look;
     const definition = { ...row.definition, render: targets };
-    const values = effectiveValues(definition, held.values);
-    const request = { id: 'look', definition, values, stamp: stampOf(row), remembers: true };
+    const good = keepsGoodFiles(row) ? goodValues(held, row) : null;
+    const values = good ?? effectiveValues(definition, held.values);
+    const stamp = good === null ? stampOf(row) : goodStampOf(row);
+    const request = { id: 'look', definition, values, stamp, remembers: true };
     this.#comparing = this.#parts.ports.changes.compare(request, (comparison) => {
       this.#guarded(() => this.#conclude(look, findingsOf(comparison)), undefined);
       this.#next();
     });
   }
 
-  #conclude({ app, row, operation }: Look, { differs, failed }: Findings): void {
+  #conclude({ app, row, operation, held }: Look, found: Findings): void {
     const { store, clock } = this.#parts.ports;
     const isOnlyNoted = this.#noted.delete(app);
     const now = store.apps.app(app);
     const isAsBefore =
       now?.revision === row.revision &&
       now.generation === row.generation &&
+      now.safety.hold === null &&
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
-    if (!isAsBefore) return;
-    if (differs.length === 0 && failed.every((reason) => reason === '')) {
+    if (!isAsBefore || this.#retriesUndone(now, found)) return;
+    const keepsGood = keepsGoodFiles(now);
+    // Without last good values there is nothing to keep, and the template may be what was refused.
+    const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && goodValues(held, now) !== null;
+    const differs = keepsGood ? found.differs.filter(isKept) : found.differs;
+    const failed = keepsGood ? [] : found.failed;
+    const reasons = failed.filter((reason) => reason !== '');
+    const isInherited = this.#isInherited(now, [...differs.map(({ mark }) => mark), ...reasons]);
+    if (differs.length === 0 && reasons.length === 0) {
       if (failed.length === 0) store.apps.noteFiles(app, 'same', null);
       return;
     }
-    const texts = [...differs.map(({ text }) => text), ...failed.filter((reason) => reason !== '')];
-    store.apps.noteFiles(app, 'differs', texts.join('; '));
+    store.apps.noteFiles(app, 'differs', [...differs.map(({ text }) => text), ...reasons].join('; '));
+    const byOthers = differs.some((difference) => difference.byOthers);
+    const isForPeople = row.definition.on_drift === 'report' && byOthers;
     // An app with a failed operation waits for its back-off and then writes all of its files.
-    const isForPeople = row.definition.on_drift === 'report' && differs.some(({ byOthers }) => byOthers);
-    if (isForPeople || now.lastError !== null || now.held !== null || failed.includes('') || isOnlyNoted)
+    const isRetried = now.lastError !== null && !keepsGood;
+    if (isForPeople || isInherited || isRetried || now.held !== null || failed.includes('') || isOnlyNoted)
       return;
-    store.apps.owe(app, differs.some(({ byOthers }) => byOthers) ? 'drift' : 'template');
+    if (keepsGood) this.#parts.pace.of(app).isMendDue = true;
+    else store.apps.owe(app, byOthers ? 'drift' : 'template');
     this.#told.set(app, clock.monotonicMs());
     this.#differs?.(app);
+  }
+
+  // g[impl change.remembered]
+  /** A template file belongs to the definition: when it changes, an undone change is tried again. */
+  #retriesUndone({ definition: { name: app }, safety }: AppRow, found: Findings): boolean {
+    const { apps } = this.#parts.ports.store;
+    const { undone } = safety;
+    const templates = found.templates.join('\n');
+    if (undone === null || undone.templates === templates || found.templates.includes(null)) return false;
+    if (undone.templates === null) {
+      apps.changeSafety(app, { safety: { ...safety, undone: { ...undone, templates } } });
+      return false;
+    }
+    apps.changeSafety(app, { safety: { ...safety, undone: null }, failure: null });
+    apps.owe(app, 'template');
+    this.#differs?.(app);
+    return true;
+  }
+
+  // g[impl apps.upgrade]
+  /** Whether all differences are those that the first comparison after the upgrade found. */
+  #isInherited({ definition: { name: app }, inherited }: AppRow, found: readonly (string | null)[]): boolean {
+    if (inherited === null) return false;
+    const marks = found.flatMap((mark) => mark?.replaceAll('\n', ' ') ?? []);
+    const isAll = marks.length === found.length && marks.length > 0;
+    const isSame = isAll && marks.every((mark) => inherited.includes(mark));
+    if (isSame) return true;
+    const isFirst = isAll && inherited.length === 0;
+    this.#parts.ports.store.apps.noteInherited(app, isFirst ? marks : null);
+    return isFirst;
   }
 
   /** A store that cannot be read or written is nobody's end: files are looked at again. */
@@ -234,14 +277,24 @@ function isCompared(definition: AppDefinition): boolean {
 
 // g[impl apps.unit]
 function findingsOf({ files, unit }: Comparison): Findings {
-  const found: Findings = { differs: [], failed: [] };
+  const found: Findings = { differs: [], failed: [], templates: [] };
   for (const { target, isKnown, outcome } of files) {
+    found.templates.push(outcome.ok ? (outcome.result.file?.madeFrom ?? '') : null);
     // Without a value that its template needs, a file that was never written is no difference.
     if (!outcome.ok)
       found.failed.push(!isKnown && outcome.failure.kind === 'value' ? '' : outcome.failure.message);
-    else if (outcome.result.state === 'differs')
-      found.differs.push({ text: `${target} ${outcome.result.how}`, byOthers: outcome.result.byOthers });
+    else if (outcome.result.state === 'differs') {
+      const { how, byOthers, file } = outcome.result;
+      // A boot that comes with the upgrade may have emptied `/run`, and the service needs its file.
+      const isLost = isKnown && file?.seal === 'missing';
+      found.differs.push({
+        text: `${target} ${how}`,
+        byOthers,
+        mark: isLost ? null : JSON.stringify(file ?? target),
+      });
+    }
   }
-  if (unit?.standing === 'stopped') found.differs.push({ text: `${unit.name} does not run`, byOthers: true });
+  if (unit?.standing === 'stopped')
+    found.differs.push({ text: `${unit.name} does not run`, byOthers: true, mark: unit.name });
   return found;
 }

@@ -12,13 +12,13 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Param, Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { ownKeyOf } from '../payloads/secret-sealer.ts';
 
 // g[impl secret.for-apps]
 /** A param as the table has it, with the value that apps get. */
 export function groveValueOf<Row extends Param>(
-  { ports }: Pick<NodeResources, 'ports'>,
+  { ports }: Needs<never, 'store' | 'signer'>,
   row: Row,
 ): Row & GroveValue {
   if (!isParamKind(row.kind) || !isSecretKind(row.kind)) return row;
@@ -47,7 +47,7 @@ export function unreadableSecrets(
 
 /** The mappings of an app that wait for a value, with the values that it gets. */
 export function pendingValues(
-  parts: Pick<NodeResources, 'ports'>,
+  parts: Needs<never, 'store' | 'signer'>,
   app: string,
 ): readonly (PendingMapping & WaitingValue)[] {
   return parts.ports.store.apps.pendingOf(app).map((pending) => {

@@ -1,30 +1,38 @@
-/** Runs an operation of an app step by step (files, command, then signal or restart) and stores its result. */
+/** Runs an operation of an app through the port for changes: a change, an installation or an undo. */
 
 import { fromCallback } from 'xstate';
 import type {
   LeftoversGone,
   LeftoversInput,
   OperationCancel,
-  RecordDone,
+  PrepareDone,
   RunDone,
   RunInput,
 } from '../../machines/apps/app-context.ts';
-import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { ChangeOutcome, OperationRow, RunningTask } from '../../src/ports/index.ts';
-import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
-import type { NodeResources, OperationOutcome } from '../node-resources.ts';
+import { type AppFailure, beginTrial, isAbout, type LinkTarget } from '../../src/apps/rules/index.ts';
+import type {
+  AppRow,
+  ChangeHandler,
+  ChangeOutcome,
+  OperationRow,
+  RunningTask,
+} from '../../src/ports/index.ts';
+import { assert } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { lostSecret, newsOf, readApp, stampOf } from './app-values.ts';
-import { operationFinished } from './operator-events.ts';
+import type { OperationOutcome } from './app-resources.ts';
+import { goodStampOf, goodValues, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import { neighboursOf } from './link-probes.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
+type RunNeeds = Needs<
+  'outcomes' | 'pace' | 'probes' | 'log',
+  'store' | 'clock' | 'changes' | 'actions' | 'secrets'
+>;
 
 /** Operations that run at once on this node; more wait for their turn. */
 export const operationsAtOnceMax = 32;
-/** Largest part of an operation's output that is stored, taken from its end. */
-const outputCharactersMax = 4_096;
-const detailCharactersMax = 512;
 
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
@@ -33,59 +41,104 @@ export function taskId(operation: number): string {
   return `op-${operation}`;
 }
 
+/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and stores that a trial begins. */
+export function prepareOperationActor({
+  ports,
+  outcomes,
+  pace,
+  probes,
+}: Needs<'outcomes' | 'pace' | 'probes', 'store'>) {
+  return fromCallback<OperationCancel, RunInput>(
+    ({ input: { app, operation }, sendBack, receive, system }) => {
+      const row = storedApp(ports, app);
+      const { definition, safety } = row;
+      let isOver = false;
+      let cancelProbe = () => {};
+      const end = (outcome: OperationOutcome | null) => {
+        if (isOver) return;
+        isOver = true;
+        if (outcome !== null) outcomes.set(operation.id, outcome);
+        const done: PrepareDone =
+          outcome === null ? { type: 'operation.prepared' } : { type: 'operation.ended', succeeded: false };
+        sendBack(done);
+      };
+      const begin = (link: LinkTarget | null) =>
+        whenStoreFails(
+          () => {
+            const notes = pace.of(app);
+            ports.store.apps.changeSafety(app, {
+              safety: beginTrial(safety, row, link, notes.unknowns ?? 0),
+            });
+            notes.unknowns = 0;
+            end(null);
+          },
+          (message) => end(notRun({ step: 'render', message, exitCode: null })),
+        );
+      pace.takeTurn(definition, () => {
+        const { trial } = safety;
+        if (isOver) return;
+        if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
+        else if (!definition.confirm.link) begin(null);
+        // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
+        else if (trial?.phase === 'changing' && trial.link !== null && isAbout(trial, row)) begin(trial.link);
+        else {
+          // g[impl change.link-before]
+          cancelProbe = probes.findTarget(neighboursOf(system), trial?.link ?? null, (found) => {
+            if (found.ok) begin(found.value);
+            else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
+          });
+        }
+      });
+      receive(() => end(cancelled(operation)));
+      return () => {
+        isOver = true;
+        cancelProbe();
+      };
+    },
+  );
+}
+
 // g[impl actuation.bounded]
-export function runOperationActor(parts: NodeResources) {
-  const { outcomes } = parts;
+export function runOperationActor(needs: RunNeeds) {
   const slots = new Slots(operationsAtOnceMax);
-  return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive }) => {
+  return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive, system }) => {
     let task: RunningTask | null = null;
     let release = () => {};
+    let cancelProbe = () => {};
     const end = (outcome: OperationOutcome) => {
+      needs.outcomes.set(input.operation.id, outcome);
+      sendBack({ type: 'operation.ended', succeeded: outcome.failure === null } satisfies RunDone);
+    };
+    const ran = (outcome: OperationOutcome, { safety: { trial } }: AppRow) => {
       release();
-      outcomes.set(input.operation.id, outcome);
-      sendBack({ type: 'operation.ended', succeeded: outcome.succeeded } satisfies RunDone);
+      const direction =
+        trial?.phase === 'undoing' && input.operation.isUndo ? trial.cause.direction : undefined;
+      if (outcome.failure !== null || direction === undefined || trial?.link == null) return end(outcome);
+      // g[impl change.unknown]
+      cancelProbe = needs.probes.probeAny(neighboursOf(system), trial.link, direction, (passes) =>
+        end({ ...outcome, isLinkDown: !passes }),
+      );
     };
     release = slots.take(() => {
-      task = beginOperation(parts, input, end);
+      task = beginOperation(needs, input, ran);
     });
     // g[impl apps.cancel]
     receive(() => {
-      if (task === null) end({ ...notRun, detail: cancelledDetail, durationMs: 0, isCancelled: true });
+      if (task === null) end(cancelled(input.operation));
       else task.stop();
     });
     return () => {
       task?.cancel();
+      cancelProbe();
       release();
     };
   });
 }
 
-export function recordOperationActor(parts: NodeResources) {
-  const { outcomes } = parts;
-  return fromCallback<NoEvent, RunInput>(({ input, sendBack }) => {
-    const outcome = outcomes.get(input.operation.id);
-    assert(outcome !== undefined, 'an operation is recorded after it ended');
-    const done = whenStoreFails<RecordDone>(
-      () => ({
-        type: 'operation.recorded',
-        succeeded: outcome.succeeded,
-        ...(outcome.isCancelled && !outcome.succeeded ? { held: true } : {}),
-        events: record(parts, input, outcome),
-      }),
-      (detail) => ({ type: 'record.failed', detail }),
-    );
-    if (done.type === 'operation.recorded') outcomes.delete(input.operation.id);
-    else
-      parts.log.warn('how an operation ended could not be stored', { app: input.app, detail: done.detail });
-    sendBack(done);
-  });
-}
-
 /** Ends what a previous process of this node left running or half written. */
-export function stopLeftoversActor({ ports, log }: NodeResources) {
+export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'changes'>) {
   return fromCallback<NoEvent, LeftoversInput>(({ input: { app, leftovers }, sendBack }) => {
-    const definition = ports.store.apps.app(app)?.definition;
-    assert(definition !== undefined, `the app ${app} is stored while it has a machine`);
+    const { definition } = storedApp(ports, app);
     let left = leftovers.length;
     const done = ({ failure, remarks }: ChangeOutcome) => {
       for (const detail of failure === null ? remarks : [failure.message, ...remarks])
@@ -100,25 +153,31 @@ export function stopLeftoversActor({ ports, log }: NodeResources) {
   });
 }
 
-const notRun = { succeeded: false, exitCode: null, signal: null, output: '' } as const;
+function notRun(failure: AppFailure, isCancelled = false): OperationOutcome {
+  return {
+    failure,
+    isCancelled,
+    isTouched: false,
+    exitCode: null,
+    signal: null,
+    remarks: [],
+    output: '',
+    durationMs: 0,
+  };
+}
+
+function cancelled({ kind }: RunInput['operation']): OperationOutcome {
+  return notRun({ step: kind, message: cancelledDetail, exitCode: null }, true);
+}
 
 function beginOperation(
-  parts: NodeResources,
+  needs: RunNeeds,
   { app, operation }: RunInput,
-  ended: (outcome: OperationOutcome) => void,
+  ended: (outcome: OperationOutcome, row: AppRow) => void,
 ): RunningTask | null {
-  const { store, clock, changes, actions } = parts.ports;
+  const { store, clock, actions } = needs.ports;
   const startedMs = clock.monotonicMs();
-  const [newest, before] = store.apps.operations(app, 2);
-  const row = store.apps.app(app);
-  assert(newest?.id === operation.id && row !== null, 'an operation runs after it was stored');
-  const { definition } = row;
-  const held = readApp(parts, row);
-  const lost = lostSecret(held);
-  if (lost !== null) {
-    ended({ ...notRun, detail: shown(lost), durationMs: 0, isCancelled: false });
-    return null;
-  }
+  const row = storedApp(needs.ports, app);
   // Without this note, a unit that restarts the node itself would be restarted for ever.
   const noteRestart = () =>
     whenStoreFails<string | null>(
@@ -130,36 +189,31 @@ function beginOperation(
     );
   let step: 'command' | 'restart' | null = null;
   let isCancelled = false;
-  const task = changes.change(
-    {
-      ...newsOf(held, newest),
-      id: taskId(operation.id),
-      definition,
-      operation: newest.kind,
-      stamp: stampOf(row),
-      isAfterFailure: newest.attempt > 1 || (before !== undefined && before.state !== 'succeeded'),
+  const task = askPort(needs, row, operation.id, {
+    begins: (next) => {
+      step = next;
+      return next === 'restart' ? noteRestart() : null;
     },
-    {
-      begins: (next) => {
-        step = next;
-        return next === 'restart' ? noteRestart() : null;
-      },
-      done: ({ failure, remarks, output, exitCode, signal }) => {
-        step = null;
-        const problems = failure === null ? [] : [isCancelled ? cancelledDetail : failure.message];
-        const said = [...problems, ...remarks];
-        ended({
-          succeeded: failure === null,
+    done: ({ failure, ...outcome }) => {
+      step = null;
+      const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
+      // A check that passed says nothing about the step that failed after it.
+      const exitCode = outcome.exitCode === 0 ? null : outcome.exitCode;
+      ended(
+        {
+          ...outcome,
+          failure: failure === null ? null : { step: failure.step, message, exitCode },
           isCancelled: isCancelled && failure !== null,
-          exitCode,
-          signal,
-          detail: said.length === 0 ? null : shown(said.join('; ')),
-          output: output.slice(-outputCharactersMax),
           durationMs: Math.round(clock.monotonicMs() - startedMs),
-        });
-      },
+        },
+        row,
+      );
     },
-  );
+  });
+  if (typeof task === 'string') {
+    ended(notRun({ step: 'render', message: task, exitCode: null }), row);
+    return null;
+  }
   return {
     stop: () => {
       isCancelled = true;
@@ -168,61 +222,40 @@ function beginOperation(
     // g[impl actuation.own-restart]
     // The node stops during a command that asked for its restart, so the command counts as done.
     cancel: () => {
-      const command = (newest.kind === 'install' ? definition.install : definition.on_change)?.command ?? [];
+      const command = row.definition[operation.kind]?.command ?? [];
       const detail = step === 'command' && actions.restartsNode(command) ? noteRestart() : null;
-      if (detail !== null) parts.log.warn('a restart by an app could not be noted', { detail });
+      if (detail !== null) needs.log.warn('a restart by an app could not be noted', { detail });
       task.cancel();
     },
   };
 }
 
-// g[impl apps.recorded]
-function record(
-  { ports }: NodeResources,
-  { app, operation }: RunInput,
-  outcome: OperationOutcome,
-): GroveEvent[] {
-  const { store, clock } = ports;
-  const row = store.apps.operation(operation.id);
-  assert(row !== null, 'an operation that ran is stored');
-  const { succeeded, exitCode, signal, detail, output, durationMs, isCancelled } = outcome;
-  store.apps.finishOperation({
-    id: operation.id,
-    app,
-    state: succeeded ? 'succeeded' : 'failed',
-    at: formatTimestamp(clock.now()),
-    durationMs,
-    exitCode,
-    signal,
-    detail,
-    output: output === '' ? null : output,
-    ...(isCancelled ? { held: cancelledDetail } : {}),
+/** Returns the reason when a secret of the app cannot be read. */
+function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHandler): RunningTask | string {
+  const { definition, safety } = row;
+  const [newest, before] = ports.store.apps.operations(definition.name, 2);
+  assert(newest?.id === id, 'an operation runs after it was stored');
+  const held = readApp({ ports }, row);
+  const lost = lostSecret(held);
+  if (lost !== null) return lost;
+  const news = { ...newsOf(held, newest), id: taskId(id), definition };
+  if (newest.reason !== 'undo') {
+    const isAfterFailure = newest.attempt > 1 || hasFailed(before);
+    return ports.changes.change(
+      { ...news, operation: newest.kind, stamp: stampOf(row), isAfterFailure },
+      handler,
+    );
+  }
+  const changes = news.changes.map(({ name, old_value, new_value }) => {
+    return { name, old_value: new_value, new_value: old_value };
   });
-  // A successful operation has rendered every file of the app.
-  if (succeeded) store.apps.noteFiles(app, 'same', null);
-  const finished = operationFinished(row, {
-    outcome: succeeded ? 'succeeded' : 'failed',
-    exitCode,
-    signal,
-    durationMs,
-    detail,
-  });
-  return succeeded ? [finished, ...applied(ports.store.apps.mappingsOf(app), row)] : [finished];
+  const reason = safety.trial?.phase === 'undoing' ? 'undo' : 'drift';
+  return ports.changes.undo(
+    { ...news, reason, changes, values: goodValues(held, row), stamp: goodStampOf(row) },
+    handler,
+  );
 }
 
-/** Bound params the operation was about have the grove's value now, and the app knows. */
-function applied(
-  mappings: readonly { readonly appParam: string; readonly groveParam: string }[],
-  { app, changes, actor }: OperationRow,
-): GroveEvent[] {
-  return changes.flatMap(({ name, seq }): GroveEvent[] => {
-    const mapping = mappings.find(({ appParam }) => appParam === name);
-    if (mapping === undefined || seq === null) return [];
-    const { appParam: app_param, groveParam: grove_param } = mapping;
-    return [{ type: 'grove.param-applied', app, app_param, grove_param, source: 'grove', seq, actor }];
-  });
-}
-
-function shown(text: string): string {
-  return printable(text, detailCharactersMax);
+function hasFailed(operation: OperationRow | undefined): boolean {
+  return operation !== undefined && operation.state !== 'succeeded';
 }

@@ -1,7 +1,8 @@
 /** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
 // g[impl apps.events]
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { NewOperation, OperationRow } from '../../src/ports/index.ts';
+import type { AppSafety } from '../../src/apps/rules/index.ts';
+import type { AppRow, NewOperation, OperationRow } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 
 // g[impl actuation.actor]
@@ -49,4 +50,28 @@ export function operationFinished(row: OperationRow, ending: OperationEnding): G
     detail,
     actor,
   };
+}
+
+/** Bound params the operation was about have the grove's value now, and the app knows. */
+export function paramsApplied(
+  mappings: readonly { readonly appParam: string; readonly groveParam: string }[],
+  { app, changes, actor }: OperationRow,
+): GroveEvent[] {
+  return changes.flatMap(({ name, seq }): GroveEvent[] => {
+    const mapping = mappings.find(({ appParam }) => appParam === name);
+    if (mapping === undefined || seq === null) return [];
+    const { appParam: app_param, groveParam: grove_param } = mapping;
+    return [{ type: 'grove.param-applied', app, app_param, grove_param, source: 'grove', seq, actor }];
+  });
+}
+
+/** Empty unless the operation has ended an undo. */
+export function rolledBack(
+  { safety: { trial } }: AppRow,
+  after: AppSafety,
+  { app, changes, actor }: OperationRow,
+): GroveEvent[] {
+  if (trial?.phase !== 'undoing' || after.trial !== null) return [];
+  const { step, message: reason } = trial.cause;
+  return [{ type: 'AppRolledBack', app, params: changes.map(({ name }) => name), step, reason, actor }];
 }

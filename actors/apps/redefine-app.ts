@@ -13,9 +13,11 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { readApp } from './app-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
+
+type RedefineNeeds = Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>;
 
 /** The app as a change finds it. */
 export interface BegunChange {
@@ -26,7 +28,7 @@ export interface BegunChange {
 }
 
 export function redefineApp(
-  parts: Pick<NodeResources, 'ports'>,
+  parts: RedefineNeeds,
   row: AppRow,
   definition: AppDefinition,
 ): Verdict<BegunChange, Refusal> {
@@ -69,7 +71,7 @@ export function redefineApp(
 
 /** A new mapping takes the value of its grove param at once, or waits for a payload that sets the param. */
 function firstValue(
-  parts: Pick<NodeResources, 'ports'>,
+  parts: RedefineNeeds,
   app: string,
   { appParam, groveParam }: { readonly appParam: string; readonly groveParam: string },
 ): PendingMapping[] {
@@ -82,10 +84,7 @@ function firstValue(
 
 // g[impl apps.one-owner]
 /** Refuses a file that another app writes. Two apps of an older database that share a file keep it. */
-export function targetProblem(
-  { ports }: Pick<NodeResources, 'ports'>,
-  definition: AppDefinition,
-): Refusal | null {
+export function targetProblem({ ports }: RedefineNeeds, definition: AppDefinition): Refusal | null {
   const { store, actions } = ports;
   if (definition.render.length === 0) return null;
   const { name: app } = definition;
@@ -111,7 +110,7 @@ export function targetProblem(
   return { code: 'requirements_invalid', message, details: { app, target, owner } };
 }
 
-export function mappingsProblem({ ports }: Pick<NodeResources, 'ports'>, added: number): Refusal | null {
+export function mappingsProblem({ ports }: RedefineNeeds, added: number): Refusal | null {
   if (added <= 0 || ports.store.apps.mappingsCount() + added <= mappingsMax) return null;
   const message = `this node would have more than ${mappingsMax} mappings: run \`grove unmap\` for some first`;
   return { code: 'requirements_invalid', message, details: { mappings_max: mappingsMax } };

@@ -14,14 +14,14 @@ import type {
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays } from '../../machines/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
-import { appsMax } from '../../src/apps/rules/index.ts';
-import type { AppRow, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
+import { afterStart, appsMax } from '../../src/apps/rules/index.ts';
+import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
 import { formatTimestamp, printable } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { taskId } from './operation-actor.ts';
-import { operationFinished } from './operator-events.ts';
+import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
 
 type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
@@ -33,11 +33,31 @@ type Told = {
   readonly look?: string;
 };
 
-export function registryActor(parts: NodeResources) {
+type RegistryNeeds = Needs<
+  'asks' | 'files' | 'pace' | 'log',
+  'store' | 'clock' | 'signer' | 'secrets' | 'actions'
+>;
+
+/** Apps that are woken in one turn of the event loop, so that a payload for a thousand apps keeps no link waiting. */
+const wokenAtOnceMax = 16;
+
+export function registryActor(parts: RegistryNeeds) {
   return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack }) => {
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;
     let timer: unknown = null;
+
+    const unwoken = new Map<string, readonly WaitingParam[]>();
+    let wakeTimer: unknown = null;
+
+    // g[impl actuation.same-turn]
+    function wake(): void {
+      const apps = [...unwoken].slice(0, wokenAtOnceMax).map(([app, params]) => ({ app, params }));
+      for (const { app } of apps) unwoken.delete(app);
+      clock.clearTimeout(wakeTimer);
+      if (unwoken.size > 0) wakeTimer = clock.setTimeout(wake, 0);
+      tell({ type: 'pending.found', apps });
+    }
 
     function begin(): void {
       const failure = whenStoreFails<string | null>(
@@ -58,13 +78,17 @@ export function registryActor(parts: NodeResources) {
     receive((event) => {
       switch (event.type) {
         case 'pending.find':
-          tell({ type: 'pending.found', apps: byApp(parts.ports.store.apps.pending()) });
+          for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
+          wake();
           break;
         case 'app.look': {
           const row = parts.ports.store.apps.app(event.app);
           // The app's machine starts again and checks for changes that it missed.
           if (row !== null)
-            tell({ type: 'app.found', seed: { ...seedOf(row, []), work: row.held === null } });
+            tell({
+              type: 'app.found',
+              seed: { ...seedOf(row, []), work: row.held === null || hasCourse(row) },
+            });
           break;
         }
         case 'app.request': {
@@ -81,13 +105,14 @@ export function registryActor(parts: NodeResources) {
     begin();
     return () => {
       clock.clearTimeout(timer);
+      clock.clearTimeout(wakeTimer);
       parts.files.end();
     };
   });
 }
 
 // g[impl actuation.interrupted] g[impl actuation.catch-up] g[impl actuation.restart]
-function readRegistry({ ports }: NodeResources): { apps: AppSeed[]; events: GroveEvent[] } {
+function readRegistry({ ports }: RegistryNeeds): { apps: AppSeed[]; events: GroveEvent[] } {
   const { apps } = ports.store;
   // Most nodes have no apps: counting rows avoids the larger query.
   if (apps.appsCount() === 0) return { apps: [], events: [] };
@@ -97,6 +122,7 @@ function readRegistry({ ports }: NodeResources): { apps: AppSeed[]; events: Grov
   apps.forgetFilesSeen();
   const fresh = new Set(apps.pending().map(({ app }) => app));
   const untold = new Set(apps.untoldApps());
+  const undone = apps.apps().flatMap((row) => continueTrial(apps, row, ended));
   const seeds = apps.apps().map((row): AppSeed => {
     const name = row.definition.name;
     const seed = seedOf(
@@ -108,7 +134,7 @@ function readRegistry({ ports }: NodeResources): { apps: AppSeed[]; events: Grov
     return {
       ...seed,
       failed: isTriedAgain,
-      work: fresh.has(name) || (untold.has(name) && row.attempts === 0),
+      work: fresh.has(name) || (untold.has(name) && row.attempts === 0) || hasCourse(row),
     };
   });
   const events = ended.map((row) =>
@@ -117,7 +143,24 @@ function readRegistry({ ports }: NodeResources): { apps: AppSeed[]; events: Grov
       detail: null,
     }),
   );
-  return { apps: seeds, events };
+  return { apps: seeds, events: [...events, ...undone] };
+}
+
+/** The app's machine learns from its first change whether it is on probation, to be undone, rolled back or held. */
+function hasCourse({ safety }: AppRow): boolean {
+  return Object.values(safety).some((part) => part !== null);
+}
+
+// g[impl change.start] g[impl change.crash]
+function continueTrial(apps: AppStore, row: AppRow, ended: readonly OperationRow[]): GroveEvent[] {
+  const { trial } = row.safety;
+  if (trial === null) return [];
+  const app = row.definition.name;
+  const done = ended.find((operation) => operation.app === app && operation.state === 'succeeded');
+  const safety = afterStart(row.safety, done !== undefined);
+  const isUndone = trial.phase === 'undoing' && safety.trial === null;
+  apps.changeSafety(app, { safety, ...(isUndone ? { failure: trial.cause } : {}) });
+  return done === undefined ? [] : rolledBack(row, safety, done);
 }
 
 /** After the node has ended this many times during the same operation, the operation is considered the cause. */
@@ -125,12 +168,14 @@ const endingsMax = 3;
 
 // g[impl actuation.held]
 /** A newer value or definition is other work: it has its own tries. */
-function holdWhenDeadly(
-  apps: NodeResources['ports']['store']['apps'],
-  { app, kind, generation }: OperationRow,
-): void {
+function holdWhenDeadly(apps: AppStore, { app, kind, generation, reason }: OperationRow): void {
   const newest = apps.operations(app, endingsMax);
-  const isSameWork = newest.every((row) => row.state === 'interrupted' && row.generation === generation);
+  const isSameWork = newest.every(
+    (row) =>
+      row.state === 'interrupted' &&
+      row.generation === generation &&
+      (row.reason === 'undo') === (reason === 'undo'),
+  );
   if (newest.length < endingsMax || !isSameWork) return;
   const definition = apps.app(app)?.definition;
   const command = (kind === 'install' ? definition?.install : definition?.on_change)?.command.join(' ');
@@ -152,7 +197,7 @@ function seedOf(row: NewAppRow & Pick<AppRow, 'held'>, interrupted: readonly Ope
   };
 }
 
-function answer(parts: NodeResources, { requestId, app }: AppRequest): Told {
+function answer(parts: RegistryNeeds, { requestId, app }: AppRequest): Told {
   const kept = parts.asks.get(requestId);
   return whenStoreFails<Told>(
     () => {
@@ -167,7 +212,7 @@ function answer(parts: NodeResources, { requestId, app }: AppRequest): Told {
 
 // g[impl apps.create]
 function create(
-  parts: NodeResources,
+  parts: RegistryNeeds,
   { what, definition }: Extract<AppAsk, { readonly what: 'create' | 'apply' }>,
   actor: RequestActor,
 ): Told {
@@ -200,6 +245,8 @@ function create(
   store.apps.createApp(row);
   if (follows.length > 0) store.apps.markMissed();
   const work = store.apps.pendingOf(app).length > 0;
+  // Applying a definition is an operator's own command, which does not wait for the spread.
+  parts.pace.of(app).isAsked = work;
   const begun = { created: true, changed: [], schedule: work ? 'accepted' : 'not_scheduled' };
   const mapped = follows.map(([app_param, grove_param]): GroveEvent => {
     return { type: 'grove.mapping-created', app, app_param, grove_param, actor };
@@ -213,7 +260,7 @@ function create(
 }
 
 // g[impl mapping.unmap]
-function unmap({ ports }: NodeResources, app: string, appParam: string, actor: RequestActor): Told {
+function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: RequestActor): Told {
   const { apps } = ports.store;
   const mapping = apps.mappingsOf(app).find((known) => known.appParam === appParam);
   if (mapping === undefined || !apps.unmap(app, appParam)) {

@@ -22,6 +22,10 @@ export function reportNews(event: GroveEvent, context: SupervisorContext): ToRep
     case 'grove.param-deferred':
     case 'AppRegistered':
     case 'AppChanged':
+    case 'AppConfirmed':
+    case 'AppRolledBack':
+    case 'AppHeld':
+    case 'AppResumed':
     case 'AppDeregistered':
     case 'OperationFinished':
       return { type: 'facts.changed' };

@@ -7,12 +7,12 @@ import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
-import { closeCodes, formatTimestamp } from '../../src/protocol/index.ts';
+import { closeCodes, formatTimestamp, type ProbeMessage } from '../../src/protocol/index.ts';
 import type { HelloMessage, PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 
-type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches', 'clock'>;
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes', 'clock'>;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
@@ -61,6 +61,7 @@ export function wireActor(needs: WireNeeds) {
         const event = eventOf(bytes, needs, now);
         if (event === null) return;
         if (event.type === 'version') tell(withLeaderKey(event, link));
+        else if (event.type === 'probe') needs.probes.heard(link, event);
         else if (event.type !== 'reports') pass(event);
         else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
       },
@@ -119,7 +120,11 @@ function isLoss({ by, code }: LinkClosed): boolean {
 }
 
 /** Turns a line into an event; null for lines that need no action. */
-function eventOf(line: Uint8Array, needs: WireNeeds, now: () => string): WireToPeer | ReportsMessage | null {
+function eventOf(
+  line: Uint8Array,
+  needs: WireNeeds,
+  now: () => string,
+): WireToPeer | ReportsMessage | ProbeMessage | null {
   const { work, counters } = needs;
   const message = work.parseMessage(line);
   if (!message.ok) {

@@ -3,8 +3,8 @@
  * changed params wakes the apps with waiting mappings. Slow apps do not delay others.
  */
 import { setup } from 'xstate';
+import { toSupervisor } from '../actor-of-node.ts';
 import { appDelays } from '../delays.ts';
-import { parentOf } from '../parent-of.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type {
   ActuatorToRegistry,
@@ -64,7 +64,7 @@ export const actuatorMachine = base
         if (event.type === 'app.settled')
           enqueue.assign({ asked: context.asked.filter(({ requestId }) => requestId !== event.requestId) });
         else if (event.type !== 'app.happened') return;
-        enqueue.sendTo(parentOf, event satisfies ActuatorToSupervisor);
+        enqueue.sendTo(toSupervisor, event satisfies ActuatorToSupervisor);
       }),
       passToRegistry: base.enqueueActions(({ event, enqueue }) => {
         if (event.type === 'app.request') enqueue.sendTo('registry', event);
@@ -76,7 +76,7 @@ export const actuatorMachine = base
         enqueue.sendTo(appActorId(app), event);
       }),
       refuseUnknown: base.enqueueActions(({ event, enqueue }) => {
-        if (event.type === 'app.request') enqueue.sendTo(parentOf, settledAsUnknown(event));
+        if (event.type === 'app.request') enqueue.sendTo(toSupervisor, settledAsUnknown(event));
       }),
       // g[impl apps.read-first]
       // Refuses requests until the stored apps are read. A new operation would otherwise be mistaken for one that a
@@ -85,7 +85,7 @@ export const actuatorMachine = base
         if (event.type !== 'app.request') return;
         const message =
           'the apps of this node could not be read yet and are tried again: try again in a moment';
-        enqueue.sendTo(parentOf, {
+        enqueue.sendTo(toSupervisor, {
           type: 'app.settled',
           requestId: event.requestId,
           verdict: { ok: false, reason: { code: 'operation_in_progress', message } },
@@ -94,7 +94,7 @@ export const actuatorMachine = base
       refuseBroken: base.enqueueActions(({ event, enqueue }) => {
         if (event.type !== 'app.request') return;
         const message = `what looks after ${event.app} failed and is started again: try again in a moment`;
-        enqueue.sendTo(parentOf, {
+        enqueue.sendTo(toSupervisor, {
           type: 'app.settled',
           requestId: event.requestId,
           verdict: { ok: false, reason: { code: 'operation_in_progress', message } },
@@ -129,7 +129,7 @@ export const actuatorMachine = base
           asked: context.asked.filter(({ app }) => app !== event.app),
         });
         // Answers the requests that arrived while the app was being removed.
-        for (const request of left) enqueue.sendTo(parentOf, settledAsUnknown(request));
+        for (const request of left) enqueue.sendTo(toSupervisor, settledAsUnknown(request));
       }),
       // g[impl actuation.isolated]
       restartLater: base.enqueueActions(({ context, event, enqueue }) => {
@@ -142,7 +142,7 @@ export const actuatorMachine = base
           asked: context.asked.filter((request) => request.app !== app),
         });
         for (const { requestId } of context.asked.filter((request) => request.app === app))
-          enqueue.sendTo(parentOf, settledAsLost(requestId, app));
+          enqueue.sendTo(toSupervisor, settledAsLost(requestId, app));
         enqueue.raise({ type: 'app.restart', app }, { delay: 'appRestart' });
       }),
       lookAgain: base.enqueueActions(({ event, enqueue }) => {

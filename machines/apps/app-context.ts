@@ -4,7 +4,14 @@
  */
 import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GroveEvent } from '../grove-events.ts';
-import type { ActuatorToApp, AppOperation, AppRequest, AppSeed, AppToActuator } from './app-events.ts';
+import type {
+  ActuatorToApp,
+  AppCourse,
+  AppOperation,
+  AppRequest,
+  AppSeed,
+  AppToActuator,
+} from './app-events.ts';
 
 export interface AppContext {
   readonly app: string;
@@ -20,6 +27,11 @@ export interface AppContext {
   /** The operator's request that is being carried out. */
   readonly request: AppRequest | null;
   readonly operation: AppOperation | null;
+  readonly course: AppCourse | null;
+  /** A change waits this long for its rest or its share of the spread; null when none waits. */
+  readonly waitMs: number | null;
+  /** Of the probation, until it is stored. */
+  readonly verdict: ProbationVerdict | null;
   readonly leftovers: readonly string[];
   /** The newest payload number seen for each param that follows a grove param. */
   readonly heard: { readonly [appParam: string]: number };
@@ -34,8 +46,10 @@ export interface ChangeInput {
   readonly request: AppRequest | null;
   readonly installAgain: boolean;
 }
-export type ChangeDone =
-  /** The change is stored. `operation` has to run next, unless it is null. */
+/** `course` is absent when it is as before. */
+export type ChangeDone = {
+  readonly course?: AppCourse | null;
+} /** The change is stored. `operation` has to run next, unless it is null. */ & (
   | {
       readonly type: 'change.made';
       readonly operation: AppOperation | null;
@@ -44,6 +58,8 @@ export type ChangeDone =
       readonly value: { readonly [key: string]: Json };
       readonly events: readonly GroveEvent[];
     }
+  /** Nothing is stored: the values stay with their mappings, where newer ones replace them. */
+  | { readonly type: 'change.postponed'; readonly waitMs: number; readonly events: readonly GroveEvent[] }
   | { readonly type: 'change.refused'; readonly refusal: Refusal }
   /** Not stored; worth another try. */
   | {
@@ -51,29 +67,58 @@ export type ChangeDone =
       readonly attempts: number;
       readonly refusal: Refusal;
       readonly events: readonly GroveEvent[];
-    };
+    }
+);
 
 export type RunInput = { readonly app: string; readonly operation: AppOperation };
 /** Sent to the running operation when an operator cancels it. */
 export type OperationCancel = { readonly type: 'operation.cancel' };
 /** The operation has ended; the store has yet to save its result. */
 export type RunDone = { readonly type: 'operation.ended'; readonly succeeded: boolean };
+/** The operation may run, or has ended without running. */
+export type PrepareDone = { readonly type: 'operation.prepared' } | RunDone;
 export type RecordDone =
   | {
       readonly type: 'operation.recorded';
       readonly succeeded: boolean;
       /** The operation failed and is not retried without an operator or a newer value. */
       readonly held?: boolean;
+      readonly course?: AppCourse | null;
       readonly events: readonly GroveEvent[];
     }
   | { readonly type: 'record.failed'; readonly detail: string };
+
+export type ProbeInput = { readonly app: string };
+/** All probes have passed for long enough. */
+export type ProbationPassed = { readonly type: 'probation.passed' };
+/** The link probe passes again, so a change with an unknown verdict is tried again. */
+export type LinkBack = { readonly type: 'link.back' };
+export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
+export type VerdictInput = { readonly app: string; readonly verdict: ProbationVerdict };
+export type VerdictDone =
+  | {
+      readonly type: 'verdict.recorded';
+      readonly isGood: boolean;
+      readonly course: AppCourse | null;
+      readonly events: readonly GroveEvent[];
+    }
+  | Extract<RecordDone, { type: 'record.failed' }>;
 
 export type RemoveInput = { readonly app: string; readonly request: AppRequest };
 export type RemoveDone =
   | { readonly type: 'app.removed'; readonly events: readonly GroveEvent[] }
   | { readonly type: 'remove.failed'; readonly refusal: Refusal };
 
-export type AppMachineEvent = ActuatorToApp | LeftoversGone | ChangeDone | RunDone | RecordDone | RemoveDone;
+export type AppMachineEvent =
+  | ActuatorToApp
+  | LeftoversGone
+  | ChangeDone
+  | PrepareDone
+  | RecordDone
+  | ProbationPassed
+  | LinkBack
+  | VerdictDone
+  | RemoveDone;
 
 export interface AppStep {
   readonly changes: Partial<AppContext>;
@@ -91,6 +136,9 @@ export function initialAppContext(seed: AppSeed): AppContext {
     failed,
     request: null,
     operation: null,
+    course: null,
+    waitMs: null,
+    verdict: null,
     leftovers,
     heard: {},
   };

@@ -13,6 +13,8 @@ export type AppAskKind =
   | 'run'
   | 'retry'
   | 'cancel'
+  | 'hold'
+  | 'resume'
   | 'set'
   | 'unset'
   | 'map'
@@ -22,7 +24,20 @@ export type AppAskKind =
 export interface AppOperation {
   readonly id: number;
   readonly kind: 'install' | 'on_change';
+  /** It brings the last good values or files back. */
+  readonly isUndo?: boolean;
+  /** The app has `check` or `confirm`, so the operation is prepared before it runs. */
+  readonly isGuarded?: boolean;
 }
+
+/** What an app with a trial, an undone change or a hold does while nothing runs for it. Times count from now. */
+export type AppCourse =
+  | { readonly kind: 'probation'; readonly withinMs: number }
+  /** The verdict is bad, and the undo has yet to run. */
+  | { readonly kind: 'undo' }
+  | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
+  /** `forMs` null: until an operator ends it. */
+  | { readonly kind: 'held'; readonly forMs: number | null };
 
 /** The state of an app when its machine starts. */
 export interface AppSeed {
@@ -36,7 +51,7 @@ export interface AppSeed {
   readonly installAgain: boolean;
   /** The last operation failed or was cut short, and is retried after its back-off. */
   readonly failed: boolean;
-  /** Ids of runs that a killed process of this node may have left behind. */
+  /** Ids of tasks that a killed process of this node may have left behind. */
   readonly leftovers: readonly string[];
 }
 

@@ -1,12 +1,12 @@
 /**
- * One app of this node: not installed, installing, idle, operating, or waiting for a retry. Changes by operators and
- * by the grove take the same path, one at a time. During an operation a request of an operator is refused, and a
- * change of the grove waits.
+ * One app of this node: a change waits, runs, is on probation, and is confirmed or undone. Changes by operators and
+ * by the grove take the same path through `changing`, one at a time. During an operation a request of an operator is
+ * refused, and a change of the grove waits.
  */
 import { setup } from 'xstate';
+import { actorOfNode, actuatorName } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
 import { appDelays, retryDelay } from '../delays.ts';
-import { parentOf } from '../parent-of.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import {
   type AppContext,
@@ -16,8 +16,10 @@ import {
   initialAppContext,
   type LeftoversInput,
   type OperationCancel,
+  type ProbeInput,
   type RemoveInput,
   type RunInput,
+  type VerdictInput,
 } from './app-context.ts';
 import type { AppOperation, AppRequest, AppSeed } from './app-events.ts';
 import * as steps from './app-steps.ts';
@@ -31,14 +33,28 @@ const base = setup({
   actors: {
     stopLeftovers: unprovidedActor<LeftoversInput>('stopLeftovers'),
     changeApp: unprovidedActor<ChangeInput>('changeApp'),
+    prepareOperation: unprovidedActor<RunInput, OperationCancel>('prepareOperation'),
     runOperation: unprovidedActor<RunInput, OperationCancel>('runOperation'),
     recordOperation: unprovidedActor<RunInput>('recordOperation'),
+    probeChange: unprovidedActor<ProbeInput>('probeChange'),
+    recordVerdict: unprovidedActor<VerdictInput>('recordVerdict'),
+    awaitLink: unprovidedActor<ProbeInput>('awaitLink'),
     removeApp: unprovidedActor<RemoveInput>('removeApp'),
   },
   guards: {
     hasLeftovers: ({ context }) => context.leftovers.length > 0,
     // What failed has its pause first, also an installation that was cut short.
-    hasWork: ({ context: { work, installAgain, failed } }) => work || (installAgain && !failed),
+    hasWork: ({ context: { work, waitMs, installAgain, course, failed } }) =>
+      work || waitMs !== null || ((installAgain || course?.kind === 'undo') && !failed),
+    isOnProbation: ({ context }) => context.course?.kind === 'probation',
+    isRolledBack: ({ context }) => context.course?.kind === 'rolled-back',
+    isInDoubt: ({ context: { course } }) => course?.kind === 'rolled-back' && course.isInDoubt,
+    isHeld: ({ context }) => context.course?.kind === 'held',
+    isHeldForAWhile: ({ context: { course } }) => course?.kind === 'held' && course.forMs !== null,
+    isPostponed: ({ context }) => context.waitMs !== null,
+    isGuarded: ({ context }) => context.operation?.isGuarded === true,
+    staysOnProbation: ({ event }) => event.type === 'change.postponed' && event.course?.kind === 'probation',
+    undoes: ({ event }) => event.type === 'change.made' && event.operation?.isUndo === true,
     hasFailed: ({ context }) => context.failed,
     isNotInstalled: ({ context }) => !context.installed,
     removes: ({ event }) => event.type === 'app.request' && event.what === 'remove',
@@ -50,6 +66,9 @@ const base = setup({
     storeRetry: appDelays.storeRetry,
     // g[impl actuation.retry]
     operationRetry: ({ context }) => retryDelay(context.attempts),
+    restAndSpread: ({ context }) => context.waitMs ?? 0,
+    within: ({ context: { course } }) => (course?.kind === 'probation' ? course.withinMs : 0),
+    holdFor: ({ context: { course } }) => (course?.kind === 'held' ? (course.forMs ?? 0) : 0),
   },
 });
 
@@ -60,7 +79,7 @@ function on<Type extends AppMachineEvent['type']>(
   return base.enqueueActions(({ context, event, enqueue }) => {
     const { changes, effects } = decide(context, expectType(event, type));
     if (hasChanges(changes)) enqueue.assign(changes);
-    for (const effect of effects) enqueue.sendTo(parentOf, effect);
+    for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
   });
 }
 
@@ -78,24 +97,31 @@ const busy = {
   'app.work': { actions: 'deferWork' },
 } as const;
 
+const cancellable = {
+  'app.request': [{ guard: 'cancels', actions: ['cancelOperation', 'acceptCancel'] }, busy['app.request']],
+} as const;
+
 /** An operation from its start until its result is stored. */
 const operation = {
-  initial: 'running',
+  initial: 'beginning',
   on: busy,
   states: {
+    beginning: { always: [{ guard: 'isGuarded', target: 'preparing' }, { target: 'running' }] },
+    preparing: {
+      invoke: {
+        src: 'prepareOperation',
+        id: 'operation',
+        input: ({ context }: { context: AppContext }) => runInput(context),
+      },
+      on: { ...cancellable, 'operation.prepared': 'running', 'operation.ended': 'recording' },
+    },
     running: {
       invoke: {
         src: 'runOperation',
         id: 'operation',
         input: ({ context }: { context: AppContext }) => runInput(context),
       },
-      on: {
-        'app.request': [
-          { guard: 'cancels', actions: ['cancelOperation', 'acceptCancel'] },
-          busy['app.request'],
-        ],
-        'operation.ended': 'recording',
-      },
+      on: { ...cancellable, 'operation.ended': 'recording' },
     },
     recording: {
       invoke: { src: 'recordOperation', input: ({ context }: { context: AppContext }) => runInput(context) },
@@ -119,6 +145,11 @@ export const appMachine = base
       deferWork: on('app.work', steps.deferWork),
       beginChange: base.assign(() => steps.beginChange().changes),
       noteChanged: on('change.made', steps.noteChanged),
+      notePostponed: on('change.postponed', steps.notePostponed),
+      judgeGood: base.assign({ verdict: 'good' }),
+      judgeBad: base.assign({ verdict: 'bad' }),
+      judgeCancelled: base.assign({ verdict: 'cancelled' }),
+      noteVerdict: on('verdict.recorded', steps.noteVerdict),
       noteRefused: on('change.refused', steps.noteRefused),
       noteChangeFailed: on('change.failed', steps.noteChangeFailed),
       noteRecorded: on('operation.recorded', steps.noteRecorded),
@@ -145,7 +176,10 @@ export const appMachine = base
       resting: {
         always: [
           { guard: 'hasWork', target: 'changing' },
+          { guard: 'isOnProbation', target: 'probation' },
           { guard: 'hasFailed', target: 'retrying' },
+          { guard: 'isHeld', target: 'held' },
+          { guard: 'isRolledBack', target: 'rolledBack' },
           { guard: 'isNotInstalled', target: 'notInstalled' },
           { target: 'idle' },
         ],
@@ -153,6 +187,73 @@ export const appMachine = base
       notInstalled: { on: free },
       idle: { on: free },
       retrying: { on: free, after: { operationRetry: 'changing' } },
+      // g[impl change.rest] g[impl change.spread]
+      waiting: { on: free, after: { restAndSpread: 'changing' } },
+      // g[impl change.probation]
+      probation: {
+        invoke: { src: 'probeChange', input: ({ context: { app } }) => ({ app }) },
+        on: {
+          ...free,
+          'app.request': [
+            {
+              guard: 'cancels',
+              target: 'judging',
+              actions: ['acceptCancel', 'judgeCancelled'],
+            },
+            ...free['app.request'],
+          ],
+          'probation.passed': { target: 'judging', actions: 'judgeGood' },
+        },
+        after: { within: { target: 'judging', actions: 'judgeBad' } },
+        initial: 'beginning',
+        states: {
+          beginning: { always: [{ guard: 'isPostponed', target: 'newerValuesWait' }, { target: 'probing' }] },
+          probing: {},
+          newerValuesWait: { after: { restAndSpread: '#app.changing' } },
+        },
+      },
+      judging: {
+        initial: 'recording',
+        on: busy,
+        states: {
+          recording: {
+            invoke: {
+              src: 'recordVerdict',
+              input: ({ context: { app, verdict } }) => ({ app, verdict: verdict ?? 'bad' }),
+            },
+            on: {
+              'verdict.recorded': { target: '#app.resting', actions: 'noteVerdict' },
+              'record.failed': 'unrecorded',
+            },
+          },
+          unrecorded: { after: { storeRetry: 'recording' } },
+        },
+      },
+      rolledBack: {
+        on: free,
+        initial: 'beginning',
+        states: {
+          beginning: { always: [{ guard: 'isInDoubt', target: 'inDoubt' }, { target: 'remembered' }] },
+          remembered: {},
+          // g[impl change.unknown]
+          inDoubt: {
+            invoke: { src: 'awaitLink', input: ({ context: { app } }) => ({ app }) },
+            on: { 'link.back': '#app.changing' },
+          },
+        },
+      },
+      // g[impl apps.hold]
+      held: {
+        on: free,
+        initial: 'beginning',
+        states: {
+          beginning: {
+            always: [{ guard: 'isHeldForAWhile', target: 'forAWhile' }, { target: 'untilResumed' }],
+          },
+          untilResumed: {},
+          forAWhile: { after: { holdFor: '#app.changing' } },
+        },
+      },
       changing: {
         entry: 'beginChange',
         invoke: {
@@ -163,8 +264,13 @@ export const appMachine = base
           ...busy,
           'change.made': [
             { guard: 'installs', target: 'installing', actions: 'noteChanged' },
+            { guard: 'undoes', target: 'undoing', actions: 'noteChanged' },
             { guard: 'operates', target: 'operating', actions: 'noteChanged' },
             { target: 'resting', actions: 'noteChanged' },
+          ],
+          'change.postponed': [
+            { guard: 'staysOnProbation', target: 'probation', actions: 'notePostponed' },
+            { target: 'waiting', actions: 'notePostponed' },
           ],
           'change.refused': { target: 'resting', actions: 'noteRefused' },
           'change.failed': { target: 'resting', actions: 'noteChangeFailed' },
@@ -172,6 +278,7 @@ export const appMachine = base
       },
       installing: operation,
       operating: operation,
+      undoing: operation,
       removing: {
         invoke: {
           src: 'removeApp',

@@ -9,6 +9,7 @@ import {
   type RecordDone,
   type RemoveDone,
   settled,
+  type VerdictDone,
 } from './app-context.ts';
 import type { AppRequest, AppWork } from './app-events.ts';
 
@@ -57,12 +58,17 @@ export function beginChange(): AppStep {
 }
 
 export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'change.made'>): AppStep {
-  const { operation, attempts, value, events } = done;
+  const { operation, attempts, value, events, course = null } = done;
   const answer = request === null ? [] : [settled(request.requestId, { ok: true, value })];
   return {
-    changes: { request: null, operation, attempts, installAgain: false, failed: false },
+    changes: { request: null, operation, attempts, installAgain: false, failed: false, course, waitMs: null },
     effects: [...happened(events), ...answer],
   };
+}
+
+export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change.postponed'>): AppStep {
+  const { waitMs, events, course = null } = done;
+  return { changes: { waitMs, course, failed: false }, effects: happened(events) };
 }
 
 /**
@@ -70,39 +76,49 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
  * cannot run.
  */
 export function noteRefused(
-  { request, installAgain }: AppContext,
+  { request, installAgain, course: before }: AppContext,
   done: Of<ChangeDone, 'change.refused'>,
 ): AppStep {
-  if (request === null) return { changes: { installAgain: false }, effects: [] };
+  const { course = before } = done;
+  if (request === null) return { changes: { installAgain: false, course, waitMs: null }, effects: [] };
   const answer = settled(request.requestId, { ok: false, reason: done.refusal });
-  return { changes: { request: null, installAgain }, effects: [answer] };
+  return { changes: { request: null, installAgain, course }, effects: [answer] };
 }
 
 // g[impl actuation.full-disk]
 /** A disk that takes nothing counts no tries either: they are counted here, so that the pauses grow. */
 export function noteChangeFailed(
-  { request, attempts: before }: AppContext,
+  { request, attempts: before, course: known }: AppContext,
   done: Of<ChangeDone, 'change.failed'>,
 ): AppStep {
-  const { refusal, events } = done;
+  const { refusal, events, course = known } = done;
   const attempts = Math.max(done.attempts, before + 1);
   const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return {
-    changes: { request: null, attempts, failed: true },
+    changes: { request: null, attempts, failed: true, course, waitMs: null },
     effects: [...happened(events), ...answer],
   };
 }
 
 export function noteRecorded(
-  { operation, installed }: AppContext,
-  { succeeded, held = false, events }: Of<RecordDone, 'operation.recorded'>,
+  { operation, attempts }: AppContext,
+  { succeeded, held = false, course = null, events }: Of<RecordDone, 'operation.recorded'>,
 ): AppStep {
-  const installs = operation?.kind === 'install';
-  const changes: Partial<AppContext> = succeeded
-    ? { operation: null, attempts: 0, failed: false, installed: true }
-    : // An installation is begun again by an operator only.
-      { operation: null, failed: !installs && !held, installed };
-  return { changes, effects: happened(events) };
+  const over = { operation: null, course, failed: false };
+  const effects = happened(events);
+  // An undo takes no values: those that came meanwhile are looked at next.
+  if (operation?.isUndo === true) return { changes: { ...over, work: true }, effects };
+  if (succeeded)
+    return { changes: { ...over, attempts: course === null ? 0 : attempts, installed: true }, effects };
+  // An installation is begun again by an operator only, and an undo does not wait.
+  return { changes: { ...over, failed: operation?.kind !== 'install' && !held && course === null }, effects };
+}
+
+export function noteVerdict(
+  { attempts }: AppContext,
+  { isGood, course, events }: Of<VerdictDone, 'verdict.recorded'>,
+): AppStep {
+  return { changes: { verdict: null, course, attempts: isGood ? 0 : attempts }, effects: happened(events) };
 }
 
 export function noteRemoved(

@@ -42,8 +42,6 @@ export const appStateFields = [
   'difference',
   'operations',
   'hold',
-  'probation',
-  'rolled_back',
 ] as const;
 export const paramStateFields = ['value', 'is_set', 'grove_param'] as const;
 

@@ -2,8 +2,20 @@
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import type { Json, ParamKind, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 
-/** `retrying`: the last operation failed and will be retried. `held`: retries are paused until an operator asks. */
-export type AppState = 'not-installed' | 'installing' | 'idle' | 'operating' | 'retrying' | 'held';
+/**
+ * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
+ * the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again.
+ */
+export type AppState =
+  | 'not-installed'
+  | 'installing'
+  | 'idle'
+  | 'operating'
+  | 'retrying'
+  | 'held'
+  | 'probation'
+  | 'undoing'
+  | 'rolled-back';
 
 export interface AppSummary {
   readonly app: string;
@@ -64,6 +76,8 @@ export interface AppView {
   readonly last_error: string | null;
   /** The files that differ from their expected content, as of the last comparison; null when none does. */
   readonly difference: string | null;
+  /** Only while an operator holds the app. `until` is null for a hold without an end. */
+  readonly hold?: { readonly until: string | null };
   /** Newest first. */
   readonly operations: readonly OperationView[];
 }
@@ -101,7 +115,7 @@ export interface OverwrittenView {
   readonly bytes: number;
 }
 
-export type MappingState = 'in-sync' | 'pending' | 'applying' | 'failed' | 'incompatible';
+export type MappingState = 'in-sync' | 'pending' | 'applying' | 'failed' | 'incompatible' | 'rolled-back';
 
 export interface MappingView {
   readonly app: string;

@@ -80,6 +80,7 @@ export type ProblemCode =
   | 'store-unreadable'
   | 'app-failing'
   | 'app-held'
+  | 'app-rolled-back'
   | 'file-differs'
   | 'file-shared'
   | 'definition-refused'

@@ -3,8 +3,8 @@
  * and a call that throws a `StoreError` changed nothing. Secret values are encrypted by the caller, and the store
  * cannot tell them from others.
  */
-import type { AppDefinition, OwedReason } from '../apps/rules/app-types.ts';
-import type { AppPlan } from '../apps/rules/index.ts';
+import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
+import type { AppFailure, AppPlan, AppSafety } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
 
 export interface AppRow {
@@ -29,12 +29,47 @@ export interface AppRow {
   readonly filesState: FilesState;
   /** Which files differ, and how. */
   readonly difference: string | null;
+  /** The step that `lastError` is about; null when that is unknown. */
+  readonly failedStep: AppStepName | null;
+  /** An operation has succeeded and was confirmed, so the told values are the last good ones. */
+  readonly hasGoodValues: boolean;
+  readonly safety: AppSafety;
+  /** The differences that its files had at the upgrade, which are not repaired; empty before the first comparison. */
+  readonly inherited: readonly string[] | null;
+}
+
+/** A step of a trial or a hold. What is absent stays as it is. */
+export interface SafetyChange {
+  readonly safety: AppSafety;
+  readonly failure?: AppFailure | null;
+  /** See `AppRow.held`. */
+  readonly held?: string | null;
+  /** The values of this generation are the last good ones from now on. */
+  readonly told?: number;
+}
+
+/** An app as reports speak of it. */
+export interface AppSafetyRow {
+  readonly app: string;
+  /** Null again when other values wait or are tried. `params` are names of grove params. */
+  readonly undone: {
+    readonly step: AppStepName;
+    readonly params: readonly string[];
+    readonly reason: string;
+  } | null;
+  readonly isHeldByOperator: boolean;
+  readonly isOnProbation: boolean;
+  /** The longest time from a new value to its verdict, without the commands: `rest`, `spread` and `within`. */
+  readonly takesMs: number;
 }
 
 export type FilesState = 'unseen' | 'same' | 'differs';
 
 /** The row of a new app. */
-export type NewAppRow = Omit<AppRow, 'revision' | 'owed' | 'held' | 'filesState' | 'difference'>;
+export type NewAppRow = Pick<
+  AppRow,
+  'definition' | 'installed' | 'generation' | 'toldGeneration' | 'attempts' | 'lastError' | 'createdAt'
+>;
 
 /** A file of an app as the node last wrote or verified it, or a unit of the app that was seen running. */
 export interface AppFileRow {
@@ -127,6 +162,7 @@ export interface AppChange extends Omit<AppPlan, 'values' | 'run'> {
   /** Absent: the stored reason stays. A successful operation clears it. */
   readonly owed?: OwedReason;
   readonly redefined?: AppRedefinition;
+  readonly safety?: SafetyChange;
   /** Flush the change to the disk, because an operator is told that it is done. */
   readonly durable: boolean;
 }
@@ -154,6 +190,9 @@ export interface OperationEnd {
   readonly output: string | null;
   /** Why the operation is not retried without an operator; absent when it is. */
   readonly held?: string;
+  readonly step?: AppStepName;
+  /** Takes the place of all that the ending would do to the app, and makes the write durable. */
+  readonly safety?: SafetyChange;
 }
 
 export interface AppStore {
@@ -171,6 +210,13 @@ export interface AppStore {
   changeApp(change: AppChange): number | null;
   /** The app's values count as told, or its error is kept. Survives a killed process. Nothing happens to an operation that does not run. */
   finishOperation(end: OperationEnd): void;
+  /** Durable. */
+  changeSafety(app: string, change: SafetyChange): void;
+  /** Apps that are held, on trial or undone, or whose changes take time, ascending by name. */
+  safety(): readonly AppSafetyRow[];
+  noteInherited(app: string, differences: readonly string[] | null): void;
+  /** The kind of operation that runs now, by app. */
+  running(): ReadonlyMap<string, OperationKind>;
   /** Records a failure from before the command could start. */
   noteFailure(app: string, detail: string): void;
   /** The unit of a running operation is restarted from now on. Survives a killed process. */
@@ -189,19 +235,23 @@ export interface AppStore {
 
   /**
    * Marks operations that were running when the previous process ended as interrupted. One that was restarting a
-   * unit counts as succeeded, because the unit may have been the node's own. Returns these operations.
+   * unit counts as succeeded, because the unit may have been the node's own; a trial or an undo is left for the caller
+   * to continue. Returns these operations.
    */
   interruptOperations(at: string): readonly OperationRow[];
   operation(id: number): OperationRow | null;
   /** Newest first; `operationsPerAppMax` are kept. */
   operations(app: string, limit: number): readonly OperationRow[];
-  /** Apps whose last operation failed, ascending by name. */
+  /** Apps whose last operation failed or was undone, ascending by name, unless newer values only wait for their time. */
   failingApps(): readonly {
     readonly app: string;
     readonly installed: boolean;
     readonly held: boolean;
     readonly attempts: number;
     readonly lastError: string;
+    readonly step: AppStepName | null;
+    readonly exitCode: number | null;
+    readonly isUndone: boolean;
   }[];
   /** Names of installed apps that were not told of their newest values, ascending. */
   untoldApps(): readonly string[];

@@ -80,6 +80,14 @@ export interface LinkTransport {
   listen(accept: (link: Link) => void): () => void;
   /** Dials one address, or the addresses that a name stands for now, and pins the fingerprint. Exactly one handler method is called, once, unless cancelled first. */
   dial(target: { readonly address: string; readonly fingerprint: string }, handler: DialHandler): () => void;
+  /**
+   * Whether a new connection from a new source port reaches this node at this address. It has a temporary key and no
+   * stream, so it is no link. `done` is called once, within five seconds. Absent: the transport cannot tell.
+   */
+  probe?(
+    target: { readonly address: string; readonly fingerprint: string },
+    done: (isReached: boolean) => void,
+  ): void;
   /** Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. */
   setTrust(judge: (fingerprint: string) => TrustVerdict): void;
 }

@@ -1,4 +1,5 @@
 /** `app_operations`: the newest operations of each app, with their results. */
+import { type AppSafety, noSafety } from '../apps/rules/index.ts';
 import type {
   AppStore,
   NewOperation,
@@ -8,7 +9,8 @@ import type {
   OperationState,
 } from '../ports/app-store.ts';
 import type { RequestActor } from '../protocol/types.ts';
-import type { Writer } from './database.ts';
+import { safetyWriter, toldWriter } from './app-safety.ts';
+import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { boundedLimit, operationsPerAppMax } from './limits.ts';
 
@@ -38,10 +40,14 @@ type OperationMethods =
   | 'interruptOperations'
   | 'noteRestart'
   | 'operation'
-  | 'operations';
+  | 'operations'
+  | 'running';
 
 // g[impl apps.history]
-export function operationsTable(connection: Writer): Pick<AppStore, OperationMethods> {
+export function operationsTable({
+  durable,
+  relaxed: connection,
+}: Connections): Pick<AppStore, OperationMethods> {
   const one = connection.prepare<OperationColumns>('SELECT * FROM app_operations WHERE id = ?');
   const newest = connection.prepare<OperationColumns>(
     'SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC LIMIT ?',
@@ -55,21 +61,37 @@ export function operationsTable(connection: Writer): Pick<AppStore, OperationMet
   );
   const noteRestart = connection.prepare('UPDATE app_operations SET restart_begun = 1 WHERE id = ?');
   const read = (columns: OperationColumns) => toOperation(columns, connection.path);
-  const { finishOperation } = finishing(connection);
+  const safetyOf = connection.prepare<{ readonly json: string | null }>(
+    'SELECT safety_json AS json FROM apps WHERE name = ?',
+  );
+  const finishDurably = finishing(durable);
+  const finishRelaxed = finishing(connection);
 
   // g[impl actuation.own-restart]
   /**
    * A command that restarts the node's own unit ends the node. Counting the restart as done prevents an endless
    * series of restarts.
    */
-  function countRestartAsDone({ id, app }: OperationRow, at: string): void {
+  function countRestartAsDone({ id, app, reason }: OperationRow, at: string): void {
     const none = { exitCode: null, signal: null, output: null, durationMs: null };
     const detail = 'the node ended while the unit was restarted';
-    finishOperation({ id, app, state: 'succeeded', at, detail, ...none });
+    const json = safetyOf.get(app)?.json ?? null;
+    const safety = json === null ? noSafety : parseJson<AppSafety>(json, connection.path);
+    const isUnconfirmed = safety.trial !== null || reason === 'undo';
+    finishRelaxed({
+      id,
+      app,
+      state: 'succeeded',
+      at,
+      detail,
+      ...none,
+      ...(isUnconfirmed ? { safety: { safety } } : {}),
+    });
   }
 
   return {
-    finishOperation,
+    finishOperation: (end) => (end.safety === undefined ? finishRelaxed(end) : finishDurably(end)),
+    running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
     noteRestart: (id) => {
       noteRestart.run(id);
     },
@@ -88,35 +110,29 @@ export function operationsTable(connection: Writer): Pick<AppStore, OperationMet
   };
 }
 
-function finishing(connection: Writer): Pick<AppStore, 'finishOperation'> {
-  const finish = connection.prepare(
+function finishing(connection: Writer): AppStore['finishOperation'] {
+  const finish = connection.prepare<{ readonly generation: number }>(
     `UPDATE app_operations SET state = @state, finished_at = @at, duration_ms = @durationMs, exit_code = @exitCode,
-       signal = @signal, detail = @detail, output = @output WHERE id = @id AND app_name = @app AND state = 'running'`,
+       signal = @signal, detail = @detail, output = @output WHERE id = @id AND app_name = @app AND state = 'running'
+     RETURNING generation`,
   );
-  // Values cannot change during an operation, so the app's current values are those that the command received.
-  const succeed = connection.prepare(
-    `UPDATE apps SET installed = 1, attempts = 0, last_error = NULL, owed = NULL, held = NULL, told_generation =
-       (SELECT generation FROM app_operations WHERE id = @id) WHERE name = @app`,
+  const fail = connection.prepare(
+    `UPDATE apps SET last_error = @detail, held = @held, failed_step = @step, failed_exit_code = nullif(@exitCode, 0)
+     WHERE name = @app`,
   );
-  const tellValues = connection.prepare(
-    `UPDATE app_params SET told_value = value WHERE app_name = @app AND generation <=
-       (SELECT generation FROM app_operations WHERE id = @id)`,
-  );
-  const fail = connection.prepare('UPDATE apps SET last_error = @detail, held = @held WHERE name = @app');
+  const tell = toldWriter(connection);
+  const writeSafety = safetyWriter(connection);
 
-  return {
-    finishOperation: (end) => {
-      connection.write(() => {
-        const { id, app, state, detail, held = null, ...how } = end;
-        if (finish.run({ id, app, state, detail, ...how }) === 0) return;
-        if (state === 'succeeded') {
-          succeed.run({ id, app });
-          tellValues.run({ id, app });
-        } else {
-          fail.run({ app, detail: detail ?? 'failed', held });
-        }
-      });
-    },
+  return (end) => {
+    connection.write(() => {
+      const { id, app, state, detail, held = null, step = null, safety, ...how } = end;
+      const finished = finish.get({ id, app, state, detail, ...how });
+      if (finished === undefined) return;
+      if (safety !== undefined) writeSafety(app, safety);
+      // Values cannot change during an operation, so the app's current values are those that the command received.
+      else if (state === 'succeeded') tell(app, finished.generation);
+      else fail.run({ app, detail: detail ?? 'failed', held, step, exitCode: how.exitCode });
+    });
   };
 }
 

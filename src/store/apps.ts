@@ -1,7 +1,7 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
 
-import type { AppDefinition, OwedReason } from '../apps/rules/app-types.ts';
-import { appsMax } from '../apps/rules/index.ts';
+import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
+import { type AppSafety, appsMax, noSafety } from '../apps/rules/index.ts';
 import type {
   AppChange,
   AppFileRow,
@@ -13,6 +13,7 @@ import type {
 } from '../ports/app-store.ts';
 import { assert } from '../protocol/index.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
+import { safetyTable, safetyWriter } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { type MappingsTable, progressWriter } from './mappings.ts';
@@ -30,6 +31,10 @@ interface AppColumns {
   readonly held: string | null;
   readonly files_state: FilesState;
   readonly difference: string | null;
+  readonly failed_step: AppStepName | null;
+  readonly has_good_values: number;
+  readonly safety_json: string | null;
+  readonly inherited: string | null;
 }
 
 type AppReads =
@@ -55,7 +60,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
   const hold = relaxed.prepare('UPDATE apps SET held = @why, last_error = @why WHERE name = @app');
   const owe = relaxed.prepare('UPDATE apps SET owed = @reason WHERE name = @app');
   const noteFailure = relaxed.prepare(
-    'UPDATE apps SET attempts = attempts + 1, last_error = ? WHERE name = ?',
+    'UPDATE apps SET attempts = attempts + 1, last_error = ?, failed_step = NULL, failed_exit_code = NULL WHERE name = ?',
   );
   const writeProgress = progressWriter(durable);
   const follow = ({ definition }: NewAppRow) => {
@@ -70,7 +75,8 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
 
   return {
     ...readApps(durable),
-    ...operationsTable(relaxed),
+    ...operationsTable(connections),
+    ...safetyTable(connections),
     ...mappingReads,
     ...filesTable(relaxed),
     createApp: (row) => {
@@ -101,7 +107,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
 
 function readApps(connection: Writer): Pick<AppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
-    revision, owed, held, files_state, difference`;
+    revision, owed, held, files_state, difference, failed_step, has_good_values, safety_json, inherited`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
@@ -125,15 +131,21 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
     readonly isHeld: number;
     readonly attempts: number;
     readonly lastError: string;
+    readonly step: AppStepName | null;
+    readonly exitCode: number | null;
+    readonly isUndone: number;
   }>(
-    `SELECT name AS app, installed, held IS NOT NULL AS isHeld, attempts, last_error AS lastError FROM apps WHERE last_error IS NOT NULL
+    `SELECT name AS app, installed, held IS NOT NULL AS isHeld, attempts, last_error AS lastError, failed_step AS step,
+       failed_exit_code AS exitCode, safety_json ->> 'undone' IS NOT NULL AS isUndone
+     FROM apps WHERE last_error IS NOT NULL AND (failed_step IS NULL OR held IS NOT NULL OR NOT EXISTS (
+       SELECT 1 FROM grove_mapping_progress WHERE app_name = apps.name AND pending_seq IS NOT NULL))
      ORDER BY name`,
   );
 
   return {
     failingApps: () =>
-      failing.all().map(({ isHeld, installed, ...row }) => {
-        return { ...row, installed: installed === 1, held: isHeld === 1 };
+      failing.all().map(({ isHeld, installed, isUndone, ...row }) => {
+        return { ...row, installed: installed === 1, held: isHeld === 1, isUndone: isUndone === 1 };
       }),
     apps: () => all.all().map((row) => toApp(row, connection.path)),
     app: (name) => {
@@ -167,6 +179,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
   const redefine = redefinitionWriter(connection);
   const writeProgress = progressWriter(connection);
   const begin = operationWriter(connection);
+  const writeSafety = safetyWriter(connection);
 
   return (change) =>
     connection.write(() => {
@@ -176,6 +189,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
       for (const { name, value } of values) setValue.run({ app, name, value, generation });
       const known = raise.run({ app, generation, begun: operation === null ? 0 : 1, owed });
       assert(known === 1, `the app ${app} is there when it changes`);
+      if (change.safety !== undefined) writeSafety(app, change.safety);
       if (told) {
         tell.run(app);
         tellValues.run(app);
@@ -187,7 +201,8 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 /** Part of a change's transaction: another definition, and what goes with it. */
 function redefinitionWriter(connection: Writer): (change: AppChange) => void {
   const define = connection.prepare(
-    `UPDATE apps SET definition_json = @definitionJson, installed = @installed, revision = revision + 1
+    `UPDATE apps SET definition_json = @definitionJson, installed = @installed, revision = revision + 1,
+       inherited = NULL
      WHERE name = @app`,
   );
   const drop = connection.prepare('DELETE FROM app_params WHERE app_name = ? AND name = ?');
@@ -266,5 +281,10 @@ function toApp(columns: AppColumns, path: string): AppRow {
     held: columns.held,
     filesState: columns.files_state,
     difference: columns.difference,
+    failedStep: columns.last_error === null ? null : columns.failed_step,
+    hasGoodValues: columns.has_good_values === 1,
+    safety: columns.safety_json === null ? noSafety : parseJson<AppSafety>(columns.safety_json, path),
+    inherited:
+      columns.inherited === null ? null : columns.inherited.split('\n').filter((line) => line !== ''),
   };
 }

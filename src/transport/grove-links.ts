@@ -6,6 +6,7 @@ import type { DialFailure, Link, LinkTransport, TrustVerdict } from '../ports/tr
 import { closeCodes } from '../protocol/index.ts';
 import { dialableAddresses } from './dialable-addresses.ts';
 import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
+import { probeFingerprint } from './probe.ts';
 import { systemTimers, type TransportTimers } from './timers.ts';
 import type { Connection, Endpoint, Stream } from './types.ts';
 
@@ -86,6 +87,13 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
           failed: (failure) => handler.failed(failure),
         },
       ),
+    probe: ({ address, fingerprint }, done) => {
+      probeFingerprint(address, groveAlpn).then(
+        (found) => done(found.ok && found.value === fingerprint),
+        // No socket could be opened, so no new connection can be made.
+        () => done(false),
+      );
+    },
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;

@@ -23,8 +23,8 @@ function rendered(app: string, set: { readonly [name: string]: string }): unknow
 }
 
 describe('an example of docs/apps.md', () => {
-  it('the documentation has four valid definitions', () => {
-    expect(examples.map((text) => parseDefinitionFile(text).ok)).toEqual([true, true, true, true]);
+  it('the documentation has five valid definitions', () => {
+    expect(examples.map((text) => parseDefinitionFile(text).ok)).toEqual([true, true, true, true, true]);
   });
 
   it('writes the nginx configuration, whatever the banner', () => {

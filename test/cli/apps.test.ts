@@ -210,3 +210,22 @@ describe('a command of apps', () => {
     );
   });
 });
+
+describe('apps hold', () => {
+  it('asks for the hold with its time, and says how it ends', async () => {
+    expect(await text('apps', 'hold', 'web', '--last-good', '--for', '6h')).toBe(
+      'web goes back to its last good values\nweb is held for 6h, or until `apps resume web`\n',
+    );
+    await text('apps', 'resume', 'web');
+    expect(asked()).toEqual([
+      { app: 'web', what: 'hold', lastGood: true, forMs: 21_600_000 },
+      { app: 'web', what: 'resume' },
+    ]);
+  });
+
+  it.each(['6', '0', '400d'])('refuses --for %s before it asks the node', async (time) => {
+    const { exitCode, stderr } = await run(['apps', 'hold', 'web', '--for', time]);
+    expect([exitCode, asked()]).toEqual([2, []]);
+    expect(stderr).toContain('give a time with its unit');
+  });
+});

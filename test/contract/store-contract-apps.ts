@@ -41,6 +41,10 @@ export function rowOf(name: string, change: Partial<AppRow> = {}): AppRow {
     held: null,
     filesState: 'unseen',
     difference: null,
+    failedStep: null,
+    hasGoodValues: false,
+    safety: { trial: null, undone: null, hold: null },
+    inherited: null,
     ...change,
   };
 }
@@ -167,7 +171,16 @@ export function operations(store: () => GroveStore): void {
       lastError: 'exited with 3',
     });
     expect(store().apps.failingApps()).toEqual([
-      { app: 'web', installed: true, held: false, attempts: 1, lastError: 'exited with 3' },
+      {
+        app: 'web',
+        installed: true,
+        held: false,
+        attempts: 1,
+        lastError: 'exited with 3',
+        step: null,
+        exitCode: 3,
+        isUndone: false,
+      },
     ]);
     expect(store().apps.untoldApps()).toEqual(['web']);
   });

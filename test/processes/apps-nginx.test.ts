@@ -55,6 +55,8 @@ it('nginx, as documented, answers as the leader says, and keeps to that while a 
     return problems.map(({ message }) => message).find((message) => message.includes('nginx-site')) ?? null;
   }, 'the problem');
   expect(problem).toMatch(/exit|ended/);
+  // Between two tries the last good file is in place, so nginx would survive a start.
+  await expect.poll(() => readFileSync(nginx.site, 'utf8')).toContain(two);
   await nginx.answers({ body: 'two', banner: 'kia "ora"; #' });
 
   await publish(leader.watch, member.watch, 'banner', null);

@@ -4,6 +4,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { GrovePorts } from '../../actors/index.ts';
+import { noSafety } from '../../src/apps/rules/index.ts';
 import type { Played } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
@@ -84,19 +85,44 @@ describe('an app of a simulated node', () => {
   });
 });
 
+// g[verify change.crash]
+it('after a kill or a power cut at any step of a change or an undo, an app has confirmed or last good values', () => {
+  const run = played('apps-undo-at-every-step', {});
+  expect(run.violations).toEqual([]);
+  for (const node of ['n1', 'n2']) {
+    const story = run.world.trace.records.filter((record) => record.node === node);
+    const diesIn = (round: number) =>
+      story.some(
+        ({ event, at }) => event === 'crashed' && Math.floor((at - firstRoundAt(run)) / 5_000) === round,
+      );
+    // The last round of the good and of the wrong values reaches no further step, so every step was tried.
+    expect([0, 10, 20, 42, 72, 79].map(diesIn)).toEqual([true, true, false, true, true, false]);
+  }
+});
+
+function firstRoundAt({ world }: Played): number {
+  return world.trace.records.find(({ event }) => event === 'crashed')?.at ?? 0;
+}
+
 describe('what goes wrong with apps is found', () => {
+  it('when a node forgets at its start that a change was on trial', () => {
+    const run = played('apps-undo-at-every-step', {
+      ports: (ports) => {
+        for (const { app } of ports.store.apps.safety())
+          ports.store.apps.changeSafety(app, { safety: noSafety });
+        return ports;
+      },
+    });
+    expect(found(run)).toContain('files-are-good');
+  });
+
   it('when what a killed node left running is not stopped', () => {
     const run = played('crash-apps-at-every-step', {
       seed: 3,
-      ports: (ports) => ({
-        ...ports,
-        runner: {
-          run: (...given) => ports.runner.run(...given),
-          close: (done) => ports.runner.close(done),
-          stop: (id) => ports.runner.stop(id),
-          stopLeftover: (_id, done) => void ports.clock.setTimeout(() => done(0), 1),
-        },
-      }),
+      ports: (ports) => {
+        ports.runner.stopLeftover = (_id, done) => void ports.clock.setTimeout(() => done(0), 1);
+        return ports;
+      },
     });
     expect(found(run)).toContain('one-command-an-app');
   });
@@ -124,19 +150,15 @@ describe('what goes wrong with apps is found', () => {
   it('a command that runs with old values while the store records new ones fails the check', () => {
     let before: Uint8Array | null = null;
     const run = played('apps-follow', {
-      ports: (ports) => ({
-        ...ports,
-        runner: {
-          stopLeftover: (...given) => ports.runner.stopLeftover(...given),
-          close: (done) => ports.runner.close(done),
-          stop: (id) => ports.runner.stop(id),
-          run: (one, handler) => {
-            const stdin = before ?? one.stdin;
-            before = one.stdin;
-            return ports.runner.run({ ...one, stdin }, handler);
-          },
-        },
-      }),
+      ports: (ports) => {
+        const start = ports.runner.run.bind(ports.runner);
+        ports.runner.run = (one, handler) => {
+          const stdin = before ?? one.stdin;
+          before = one.stdin;
+          return start({ ...one, stdin }, handler);
+        };
+        return ports;
+      },
     });
     expect(run.violations.map(({ detail }) => detail).join()).toMatch(/saw other values/);
   });

@@ -129,6 +129,19 @@ export class MemoryTransport implements LinkTransport {
     };
   }
 
+  /** Which new connections a stateful firewall of this node drops. Open links pass. */
+  readonly drops = { outbound: false, inbound: false };
+
+  probe(
+    target: { readonly address: string; readonly fingerprint: string },
+    done: (isReached: boolean) => void,
+  ): void {
+    this.#network.later(() => {
+      const host = this.#network.find(this, target);
+      done(host instanceof MemoryTransport && !this.drops.outbound && !host.drops.inbound);
+    }, 2);
+  }
+
   setTrust(judge: (fingerprint: string) => TrustVerdict): void {
     this.#judge = judge;
     for (const link of [...this.links]) this.#refuse(link);

@@ -24,6 +24,7 @@ export const userCharactersMax = 32;
 // Safe changes.
 /** The longest `rest`, `spread` and probation: a timer holds 24 days at most. */
 export const changeWaitMsMax = 7 * 24 * 60 * 60_000;
+export const holdMsMax = 366 * 24 * 60 * 60_000;
 /** systemd gives a unit up after five starts in ten seconds. */
 export const restAfterRestartMs = 3_000;
 /** Without `within`, a probation may last this much longer than `for`. */

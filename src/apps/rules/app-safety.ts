@@ -17,7 +17,7 @@ export function appValueProblem(
   return new RegExp(`^(?:${pattern})$`).test(value) ? null : `does not match the pattern ${pattern}`;
 }
 
-export function restMs({ rest_ms, restart }: AppDefinition): number {
+export function restMs({ rest_ms, restart }: Pick<AppDefinition, 'rest_ms' | 'restart'>): number {
   return rest_ms ?? (restart === null ? 0 : restAfterRestartMs);
 }
 

@@ -135,7 +135,9 @@ export type AppValues = { readonly [name: string]: string | null };
 export type AppAsk =
   /** `apply` creates the app, or changes it if it exists. */
   | { readonly what: 'create' | 'apply'; readonly definition: AppDefinition }
-  | { readonly what: 'remove' | 'install' | 'run' | 'retry' | 'cancel' }
+  | { readonly what: 'remove' | 'install' | 'run' | 'retry' | 'cancel' | 'resume' }
+  /** `forMs` null: until `resume`. */
+  | { readonly what: 'hold'; readonly lastGood: boolean; readonly forMs: number | null }
   | { readonly what: 'set'; readonly name: string; readonly value: string }
   | { readonly what: 'unset'; readonly name: string }
   | { readonly what: 'map'; readonly appParam: string; readonly groveParam: string }

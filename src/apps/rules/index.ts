@@ -3,6 +3,7 @@
 export * from './app-limits.ts';
 export * from './app-plan.ts';
 export * from './app-safety.ts';
+export * from './app-trial.ts';
 export type * from './app-types.ts';
 export * from './definition-change.ts';
 export * from './hide-secrets.ts';

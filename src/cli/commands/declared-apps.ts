@@ -2,6 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
@@ -47,7 +48,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run((context: CommandContext, name: string) => ask(context, 'run', name)));
   apps
     .command('retry')
-    .description('try again what failed, without waiting for its time')
+    .description('try again what failed or was undone, without waiting for its time')
     .argument('<name>')
     .addHelpText('after', example('seedling-ctl apps retry web'))
     .action(run((context: CommandContext, name: string) => ask(context, 'retry', name)));
@@ -59,6 +60,23 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .argument('<name>')
     .addHelpText('after', example('seedling-ctl apps cancel web'))
     .action(run(cancelApp));
+  apps
+    .command('hold')
+    .description('change nothing of an app and repair none of its files, until apps resume')
+    .argument('<name>')
+    .option('--last-good', 'first undo a change that is on probation or has failed')
+    .option('--for <time>', 'end the hold after this time, such as 30m or 6h')
+    .addHelpText(
+      'after',
+      example('seedling-ctl apps hold web', 'seedling-ctl apps hold web --last-good --for 6h'),
+    )
+    .action(run(holdApp));
+  apps
+    .command('resume')
+    .description('end the hold of an app: it takes the newest values, and its files are repaired')
+    .argument('<name>')
+    .addHelpText('after', example('seedling-ctl apps resume web'))
+    .action(run(resumeApp));
   apps
     .command('logs')
     .description('what the commands of an app printed, the newest last')
@@ -213,6 +231,35 @@ async function ask({ request, output }: CommandContext, what: 'run' | 'retry', n
 async function cancelApp({ request, output }: CommandContext, name: string): Promise<void> {
   output.result(await request('/apps/cancel', { app: name }));
   output.line(`ending what runs for ${safe(name)}: \`apps retry ${safe(name)}\` begins it again`);
+}
+
+async function holdApp(
+  { request, output }: CommandContext,
+  name: string,
+  { lastGood = false, for: time }: { readonly lastGood?: boolean; readonly for?: string },
+): Promise<void> {
+  const forMs = time === undefined ? null : parseDuration(time);
+  if (time !== undefined && (forMs === null || forMs === 0 || forMs > holdMsMax))
+    throw usageError(
+      `--for ${safe(time)}: give a time with its unit, such as 30m or 6h, of at most ${durationText(holdMsMax)}`,
+    );
+  const answer = await request('/apps/hold', { app: name, last_good: lastGood, for_ms: forMs });
+  output.result(answer);
+  if (output.json) return;
+  const app = safe(name);
+  if (read(scheduleAnswer, answer).schedule === 'accepted')
+    output.line(`${app} goes back to its last good values`);
+  else if (lastGood) output.line(`${app} has no last good values, and stays as it is`);
+  const until = forMs === null ? 'until' : `for ${durationText(forMs)}, or until`;
+  output.line(`${app} is held ${until} \`apps resume ${app}\``);
+}
+
+async function resumeApp({ request, output }: CommandContext, name: string): Promise<void> {
+  const answer = await request('/apps/resume', { app: name });
+  output.result(answer);
+  if (output.json) return;
+  const runs = read(scheduleAnswer, answer).schedule === 'accepted' ? '; applying what waited' : '';
+  output.line(`${safe(name)} is not held${runs}`);
 }
 
 async function logs({ request, output }: CommandContext, name: string): Promise<void> {

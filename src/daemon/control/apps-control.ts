@@ -14,7 +14,15 @@ import type {
   MappingView,
   OperationView,
 } from '../../operator/index.ts';
-import type { AppRow, Clock, FilesState, GroveStore, MappingRow, OperationRow } from '../../ports/index.ts';
+import type {
+  AppRow,
+  Clock,
+  FilesState,
+  GroveStore,
+  MappingRow,
+  OperationKind,
+  OperationRow,
+} from '../../ports/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 
@@ -37,6 +45,8 @@ const patienceMs: { readonly [What in AppAsk['what']]?: number } = {
   map: 5_000,
   unmap: 5_000,
   remove: 5_000,
+  hold: 15_000,
+  resume: 15_000,
 };
 const pauseMs = 200;
 
@@ -89,7 +99,10 @@ export function createAppsControl({ system, store, clock, kept }: AppsControlPar
     list: () => {
       const bound = new Map<string, number>();
       for (const { app } of apps.mappings()) bound.set(app, (bound.get(app) ?? 0) + 1);
-      return apps.apps().map((row) => summaryOf(store, row, bound.get(row.definition.name) ?? 0));
+      const running = apps.running();
+      return apps
+        .apps()
+        .map((row) => summaryOf(row, running.get(row.definition.name), bound.get(row.definition.name) ?? 0));
     },
     show: (app) => {
       const row = apps.app(app);
@@ -136,12 +149,11 @@ function summaryOfAsk(app: string, ask: AppAsk): string {
   }
 }
 
-function summaryOf({ apps }: GroveStore, row: AppRow, bound_count: number): AppSummary {
+function summaryOf(row: AppRow, running: OperationKind | undefined, bound_count: number): AppSummary {
   const { definition, generation, lastError } = row;
-  const [newest] = apps.operations(definition.name, 1);
   return {
     app: definition.name,
-    state: stateOf(row, newest),
+    state: stateOf(row, running),
     generation,
     params_count: definition.params.length,
     bound_count,
@@ -149,9 +161,16 @@ function summaryOf({ apps }: GroveStore, row: AppRow, bound_count: number): AppS
   };
 }
 
-function stateOf({ installed, lastError, held }: AppRow, newest: OperationRow | undefined): AppState {
-  if (newest?.state === 'running') return newest.kind === 'install' ? 'installing' : 'operating';
-  if (held !== null) return 'held';
+function stateOf(
+  { installed, lastError, held, safety }: AppRow,
+  running: OperationKind | undefined,
+): AppState {
+  const phase = safety.trial?.phase;
+  if (phase === 'undoing' && held === null) return 'undoing';
+  if (running !== undefined) return running === 'install' ? 'installing' : 'operating';
+  if (held !== null || safety.hold !== null) return 'held';
+  if (phase === 'probation') return 'probation';
+  if (safety.undone !== null) return 'rolled-back';
   if (!installed) return 'not-installed';
   return lastError === null ? 'idle' : 'retrying';
 }
@@ -174,12 +193,13 @@ function viewOf({ apps }: GroveStore, row: AppRow): AppView {
         grove_param: bound.get(param.name) ?? null,
       };
     }),
-    state: stateOf(row, operations[0]),
+    state: stateOf(row, operations[0]?.state === 'running' ? operations[0].kind : undefined),
     generation,
     created_at: createdAt,
     failures: attempts,
     last_error: lastError,
     difference,
+    ...(row.safety.hold === null ? {} : { hold: row.safety.hold }),
     operations: operations.map(operationView),
   };
 }
@@ -208,10 +228,11 @@ function operationView(row: OperationRow): OperationView {
 
 function mappingsOf({ apps }: GroveStore): readonly MappingView[] {
   const known = new Map<string, AppStanding | null>();
+  const running = apps.running();
   return apps.mappings().map((mapping) => {
     let standing = known.get(mapping.app);
     if (standing === undefined) {
-      standing = standingOf(apps, mapping.app);
+      standing = standingOf(apps, mapping.app, running.has(mapping.app));
       known.set(mapping.app, standing);
     }
     return { ...namesOf(mapping), ...mappingState(mapping, standing) };
@@ -220,7 +241,10 @@ function mappingsOf({ apps }: GroveStore): readonly MappingView[] {
 
 interface AppStanding {
   readonly toldGeneration: number;
+  /** An operation runs, or a change is on trial. */
   readonly runs: boolean;
+  readonly isUndone?: boolean;
+  readonly isHeld?: boolean;
   readonly isInstalled: boolean;
   readonly lastError: string | null;
   /** Result of the last comparison of the app's files; `same` for an app without files. */
@@ -231,12 +255,14 @@ interface AppStanding {
   readonly generations: ReadonlyMap<string, number>;
 }
 
-function standingOf(apps: GroveStore['apps'], app: string): AppStanding | null {
+function standingOf(apps: GroveStore['apps'], app: string, runs: boolean): AppStanding | null {
   const row = apps.app(app);
   if (row === null) return null;
   return {
     toldGeneration: row.toldGeneration,
-    runs: apps.operations(app, 1)[0]?.state === 'running',
+    runs: runs || (row.safety.trial !== null && row.held === null && row.safety.hold === null),
+    isUndone: row.safety.undone !== null,
+    isHeld: row.safety.hold !== null,
     isInstalled: row.installed,
     lastError: row.lastError,
     filesState: row.definition.render.length === 0 && row.filesState === 'unseen' ? 'same' : row.filesState,
@@ -266,7 +292,10 @@ export function mappingState(
   // An app that is not installed receives every value with its installation.
   if (!standing.isInstalled) return { state: 'in-sync', last_error: null };
   if (isTold && !standing.isOwed) return filesOf(standing);
+  if (standing.isUndone === true) return { state: 'rolled-back', last_error: lastError };
   if (standing.runs) return { state: 'applying', last_error: lastError };
+  if (standing.isHeld === true)
+    return { state: 'pending', last_error: `${app} is held: \`apps resume ${app}\` ends that` };
   return { state: lastError === null ? 'pending' : 'failed', last_error: lastError };
 }
 

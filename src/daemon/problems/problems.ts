@@ -115,18 +115,24 @@ const appProblemsMax = 10;
 
 // g[impl actuation.problems]
 function appProblems({ store: { apps }, system }: ControlSources): readonly Problem[] {
-  const failing = apps.failingApps().map(({ app, installed, held, attempts, lastError }): Problem => {
-    if (held) {
-      const message = `${app} is not tried again by itself: ${lastError}. Mend it, then run \`apps retry ${app}\``;
-      return { code: 'app-held', message };
-    }
-    if (!installed) {
-      const message = `${app} could not be installed: ${lastError}. Mend it, then run \`apps install ${app}\``;
-      return { code: 'install-failed', message };
-    }
-    const message = `${app} is not told of its newest values, attempt ${attempts}: ${lastError}. It is tried again; see \`apps show ${app}\``;
-    return { code: 'app-failing', message };
-  });
+  const failing = apps
+    .failingApps()
+    .map(({ app, installed, held, attempts, lastError, isUndone }): Problem => {
+      if (isUndone) {
+        const message = `${app} undid a change: ${lastError}. It has its last good values: set another value, or run \`apps retry ${app}\``;
+        return { code: 'app-rolled-back', message };
+      }
+      if (held) {
+        const message = `${app} is not tried again by itself: ${lastError}. Mend it, then run \`apps retry ${app}\``;
+        return { code: 'app-held', message };
+      }
+      if (!installed) {
+        const message = `${app} could not be installed: ${lastError}. Mend it, then run \`apps install ${app}\``;
+        return { code: 'install-failed', message };
+      }
+      const message = `${app} is not told of its newest values, attempt ${attempts}: ${lastError}. It is tried again; see \`apps show ${app}\``;
+      return { code: 'app-failing', message };
+    });
   const misfits = apps.misfits().map(({ app, appParam, misfit }): Problem => {
     // The text of a misfit ends with its own advice when the value is a secret that this node cannot read.
     const isSecret = misfit?.includes(' is a secret ') ?? false;
@@ -135,7 +141,13 @@ function appProblems({ store: { apps }, system }: ControlSources): readonly Prob
     return { code: 'mapping-incompatible', message };
   });
   const rows = apps.appsCount() === 0 ? [] : apps.apps();
-  return [failing, misfits, differing(rows), shared(rows, system)].flatMap((some) =>
+  const holds = rows.flatMap(({ definition: { name }, safety: { hold } }): Problem[] => {
+    if (hold === null) return [];
+    const until = hold.until === null ? '' : ` until ${hold.until}`;
+    const message = `${name} is held by an operator${until}: it takes no value and no file is repaired. \`apps resume ${name}\` ends that`;
+    return [{ code: 'app-held', message }];
+  });
+  return [failing, holds, misfits, differing(rows), shared(rows, system)].flatMap((some) =>
     some.slice(0, appProblemsMax),
   );
 }

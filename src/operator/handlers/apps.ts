@@ -8,6 +8,7 @@ import {
   unreadVariables,
 } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
+import { holdMsMax } from '../../apps/rules/index.ts';
 import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
@@ -60,10 +61,21 @@ export const appsMethods: readonly Method[] = [
       return text.ok ? { ok: true, value: { text: text.value } } : text;
     },
   ),
-  ...(['run', 'retry', 'cancel'] as const).map((what) =>
+  ...(['run', 'retry', 'cancel', 'resume'] as const).map((what) =>
     defineMethod(`/apps/${what}`, appParams, async (call, { app }) =>
       only(await ask(call, app, { what }), scheduled),
     ),
+  ),
+  defineMethod(
+    '/apps/hold',
+    () =>
+      z.strictObject({
+        app: paramNameSchema,
+        last_good: z.boolean().default(false),
+        for_ms: z.int().positive().max(holdMsMax).nullable().default(null),
+      }),
+    async (call, { app, last_good: lastGood, for_ms: forMs }) =>
+      only(await ask(call, app, { what: 'hold', lastGood, forMs }), scheduled),
   ),
   defineMethod('/apps/list', noParams, (call) => ({ ok: true, value: json(call.control.apps.list()) })),
   defineMethod('/apps/show', appParams, (call, { app }) => {

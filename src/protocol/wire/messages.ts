@@ -1,5 +1,5 @@
 /**
- * The five messages between nodes, as one JSON object a line. Reading gives a verdict and never throws;
+ * The messages between nodes, as one JSON object a line. Reading gives a verdict and never throws;
  * writing throws on a message that no peer would accept, since it would be our own mistake.
  */
 
@@ -49,6 +49,7 @@ import type {
   Writable,
 } from '../types.ts';
 import { parseAbortReason } from './abort-reasons.ts';
+import { type ProbeMessage, readProbe } from './probe-message.ts';
 
 /** A message of a type nobody told us about: counted and otherwise ignored. Its name is printable. */
 export interface UnknownMessage {
@@ -62,7 +63,10 @@ export interface MalformedLine {
   readonly detail: string;
 }
 
-export type MessageVerdict = Verdict<GroveMessage | PatchMessage | UnknownMessage, MalformedLine>;
+export type MessageVerdict = Verdict<
+  GroveMessage | PatchMessage | ProbeMessage | UnknownMessage,
+  MalformedLine
+>;
 
 type JsonObject = { readonly [key: string]: Json };
 type Read<Message> = Verdict<Message, MalformedLine>;
@@ -106,6 +110,12 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
       return readReports(value);
     case 'abort':
       return readAbort(value);
+    case 'probe': {
+      const probe = readProbe(value);
+      return probe === null
+        ? refuse('field', 'the probe message is not as it must be')
+        : { ok: true, value: probe };
+    }
     default:
       // g[impl message.unknown]
       return { ok: true, value: { type: 'unknown', name: printable(value.type, peerTextCharactersMax) } };

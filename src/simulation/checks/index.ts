@@ -6,6 +6,7 @@ import { boundParamsFollow } from './bound-params-follow.ts';
 import { claimsAreStored } from './claims-are-stored.ts';
 import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
+import { filesAreGood } from './files-are-good.ts';
 import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
@@ -33,6 +34,7 @@ export function standardChecks(): readonly Check[] {
     endedTokensStayEnded(),
     boundParamsFollow(),
     oneCommandAnApp(),
+    filesAreGood(),
     claimsAreStored(),
     reportsAreGenuine(),
     requestsAreAnswered(),

@@ -9,7 +9,9 @@ export function oneCommandAnApp(): Check {
   };
 }
 
-function firstCrowd({ programs: { running } }: SimulatedNode): string | null {
+function firstCrowd({ programs }: SimulatedNode): string | null {
+  // A probe changes nothing, so one that a killed node left behind may end by itself.
+  const running = programs.running.filter(({ isJudge }) => isJudge !== true);
   if (running.length < 2) return null;
   const crowded = running.find(({ app, id }) =>
     running.some((other) => other.app === app && other.id !== id),

@@ -128,9 +128,16 @@ export type TokenDeed =
 export type AppDeed =
   /**
    * An app with these params and an `on_change` command. `installs`: it also has an `install` command, which runs
-   * first.
+   * first. `confirms`: it writes `greeting` into two files, its check fails for a value that begins with `refused`, and its
+   * probe for one that begins with `wrong`.
    */
-  | (OfApp<'create-app'> & { readonly params: readonly string[]; readonly installs?: boolean })
+  | (OfApp<'create-app'> & {
+      readonly params: readonly string[];
+      readonly installs?: boolean;
+      readonly confirms?: boolean;
+    })
+  /** The node is killed or loses power after so many steps of changes and undos, and starts again half a second later. */
+  | (OfApp<'crash-in-change'> & { readonly after: number; readonly power: boolean })
   | OfApp<'install-app' | 'remove-app'>
   /** From now on the param follows this param of the grove. */
   | (OfApp<'map'> & { readonly param: string; readonly to: string })

@@ -1,7 +1,10 @@
 /** Applies the actions of a plan that concern apps: operator requests, and the behaviour of commands. */
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
+import type { HookRun } from '../../ports/index.ts';
+import { payloadPoints } from '../world/simulated-disk.ts';
 import type { HookManner } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { World } from '../world/world.ts';
 import type { AppDeed } from './action.ts';
 
 /** After this a command is stopped. */
@@ -9,15 +12,76 @@ const commandMsMax = 60_000;
 /** Longer than any time limit. */
 const foreverMs = 366 * 24 * 3_600_000;
 
-export function carryOutOnApp(node: SimulatedNode, deed: AppDeed): void {
+/** A machine that died in a change is back after this time. */
+const downMs = 500;
+
+export function carryOutOnApp(node: SimulatedNode, deed: AppDeed, world: World): void {
   if (deed.do === 'commands') node.manners.set(deed.app, mannerOf(deed));
-  else node.askApp(deed.app, askOf(deed));
+  else if (deed.do === 'crash-in-change') crashInChange(node, deed, world);
+  else {
+    if (deed.do === 'create-app' && deed.confirms === true) node.manners.set(deed.app, judgeByValue);
+    node.askApp(deed.app, askOf(deed));
+  }
 }
 
-function askOf(deed: Exclude<AppDeed, { do: 'commands' }>): AppAsk {
+/** Both hold the app's `greeting`. */
+export function guardedFilesOf(app: string): readonly string[] {
+  return [`/etc/${app}/one.conf`, `/etc/${app}/two.conf`];
+}
+
+export function isWrongValue(value: string): boolean {
+  return value.startsWith('wrong') || value.startsWith('refused');
+}
+
+function judgeByValue({ environment: { OPERATION, PARAM_GREETING = '' } }: HookRun): HookManner {
+  const fails =
+    OPERATION === 'check'
+      ? PARAM_GREETING.startsWith('refused')
+      : OPERATION === 'confirm' && isWrongValue(PARAM_GREETING);
+  return { exitCode: fails ? 1 : 0 };
+}
+
+/** Of a row of probes only the first counts as a step. */
+function crashInChange(
+  node: SimulatedNode,
+  { after, power }: Extract<AppDeed, { do: 'crash-in-change' }>,
+  { time }: World,
+): void {
+  let passed = 0;
+  let last = '';
+  node.diesAt = (point) => {
+    if (payloadPoints.some((other) => other === point) || (point === 'probing' && last === point))
+      return false;
+    last = point;
+    passed += 1;
+    if (passed <= after) return false;
+    if (power) time.schedule(0, node.number, () => node.losePower());
+    time.schedule(downMs, node.number, () => node.start());
+    return true;
+  };
+}
+
+function guarded(definition: AppDefinition): AppDefinition {
+  const check = { command: ['/bin/check'], timeout_ms: commandMsMax, working_directory: null };
+  return {
+    ...definition,
+    render: guardedFilesOf(definition.name).map((target) => ({
+      target,
+      template: '{{greeting}}',
+      template_file: null,
+      mode: null,
+    })),
+    check,
+    confirm: { command: check, link: false, for_ms: 200, within_ms: 500 },
+  };
+}
+
+function askOf(deed: Exclude<AppDeed, { do: 'commands' | 'crash-in-change' }>): AppAsk {
   switch (deed.do) {
-    case 'create-app':
-      return { what: 'create', definition: definitionOf(deed.app, deed.params, deed.installs ?? false) };
+    case 'create-app': {
+      const definition = definitionOf(deed.app, deed.params, deed.installs ?? false);
+      return { what: 'create', definition: deed.confirms === true ? guarded(definition) : definition };
+    }
     case 'install-app':
       return { what: 'install' };
     case 'remove-app':

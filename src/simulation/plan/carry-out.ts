@@ -149,7 +149,7 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       node.strictTimestampWindow = action.on;
       return;
     default:
-      carryOutOnApp(node, action);
+      carryOutOnApp(node, action, world);
   }
 }
 

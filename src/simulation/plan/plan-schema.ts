@@ -95,7 +95,12 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('restore'), node, recovers: z.boolean().optional() }),
   action({ do: z.literal('lie'), node, how: z.enum(lies) }),
   action({ do: z.literal('strict-window'), node, on: z.boolean() }),
-  ofApp('create-app', { params: z.array(name).max(paramsMax), installs: z.boolean().optional() }),
+  ofApp('create-app', {
+    params: z.array(name).max(paramsMax),
+    installs: z.boolean().optional(),
+    confirms: z.boolean().optional(),
+  }),
+  ofApp('crash-in-change', { after: z.int().min(0).max(actionsMax), power: z.boolean() }),
   ofApp('install-app', {}),
   ofApp('remove-app', {}),
   ofApp('map', { param: name, to: name }),

@@ -54,7 +54,10 @@ const quietAfterPublishesMs = 2_000;
 
 export function play(options: PlayOptions): Played {
   const checks = options.checks ?? standardChecks();
-  const losePower = options.plan.flatMap((action) => (action.do === 'power-cut' ? action.nodes : []));
+  const losePower = options.plan.flatMap((action) => {
+    if (action.do === 'crash-in-change' && action.power) return [action.node];
+    return action.do === 'power-cut' ? action.nodes : [];
+  });
   const world = new World({ ...options, checks, losePower });
   options.prepare?.(world);
   const asleep = new Set(options.asleep ?? []);

@@ -142,3 +142,41 @@ export const memberAway: Scenario = {
     };
   },
 };
+
+/** More steps than each kind of change has: a good one, one that the check refuses, and one that is undone. */
+const stepsOf = { good: 21, refused: 21, wrong: 38 } as const;
+
+export const undoAtEveryStep: Scenario = {
+  name: 'apps-undo-at-every-step',
+  about:
+    'Members are killed or lose power at every step of a good change, of a refused one, and of a wrong one with its undo.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (_random, nodes) => {
+    const rounds = Object.entries(stepsOf).flatMap(([kind, steps]) =>
+      Array.from({ length: steps }, (_, after) => ({ value: `${kind} ${after}`, after })),
+    );
+    const roundMs = 5 * second;
+    const dying = (time: number, after: number) =>
+      followers(nodes).flatMap((node) =>
+        at(time, { do: 'crash-in-change', node, app, after, power: node % 2 === 0 }),
+      );
+    const endMs = 10 * second + rounds.length * roundMs;
+    return {
+      plan: [
+        ...publishes(0, 1, second, 'the first'),
+        ...followers(nodes).flatMap((node) => [
+          ...at(5 * second, { do: 'create-app', node, app, params: ['greeting'], confirms: true }),
+          ...at(6 * second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
+        ]),
+        ...rounds.flatMap(({ value, after }, round) => [
+          ...dying(10 * second + round * roundMs, after),
+          ...at(10 * second + round * roundMs, { do: 'publish', value }),
+        ]),
+        // No change has this many steps, so nobody dies any more.
+        ...dying(endMs, 1_000),
+        ...publishes(endMs, 1, second, 'the last'),
+      ],
+    };
+  },
+};

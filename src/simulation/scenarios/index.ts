@@ -1,5 +1,12 @@
 /** The library of scenarios, by name. */
-import { appsFollow, failingCommands, mapTooEarly, memberAway, slowCommands } from './apps.ts';
+import {
+  appsFollow,
+  failingCommands,
+  mapTooEarly,
+  memberAway,
+  slowCommands,
+  undoAtEveryStep,
+} from './apps.ts';
 import { restoredAlone, restoredMeetsPeers } from './backups.ts';
 import { clocksOff, leaderClockAhead, leaderClockBehind } from './clocks.ts';
 import { coldStart } from './cold-start.ts';
@@ -72,6 +79,7 @@ export const scenarios: readonly Scenario[] = [
   slowCommands,
   failingCommands,
   memberAway,
+  undoAtEveryStep,
   fullDisks,
   slowDisks,
   ...leaderChanges,

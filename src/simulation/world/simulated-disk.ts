@@ -115,7 +115,13 @@ function appsOf(
     removeApp: writing(apps.removeApp),
     changeApp: (change) =>
       between('before-change', (change.durable ? writing : relaxed)(apps.changeApp), 'after-change')(change),
-    finishOperation: between('before-record', relaxed(apps.finishOperation), 'after-record'),
+    finishOperation: (end) =>
+      between(
+        'before-record',
+        (end.safety === undefined ? relaxed : writing)(apps.finishOperation),
+        'after-record',
+      )(end),
+    changeSafety: between('before-record', writing(apps.changeSafety), 'after-record'),
     noteFailure: relaxed(apps.noteFailure),
     noteRestart: relaxed(apps.noteRestart),
     saveFile: relaxed(apps.saveFile),

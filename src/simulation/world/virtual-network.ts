@@ -155,6 +155,15 @@ export class VirtualNetwork {
     });
   }
 
+  probe(from: VirtualTransport, target: Dial['target'], done: (isReached: boolean) => void): void {
+    const host = this.#hosts.get(target.address);
+    const isReached =
+      host?.fingerprint === target.fingerprint &&
+      !this.#isCut(from.node, host.node) &&
+      !this.#isCut(host.node, from.node);
+    from.later(isReached ? 2 * this.#latency() : handshakeTimeoutMs, () => done(isReached));
+  }
+
   #connect(dialler: VirtualTransport, host: VirtualTransport, latencyMs: number): VirtualLink {
     const near = new VirtualLink(this, { host: dialler, peer: host }, { direction: 'outbound', latencyMs });
     const far = new VirtualLink(this, { host, peer: dialler }, { direction: 'inbound', latencyMs });
@@ -298,6 +307,10 @@ export class VirtualTransport implements LinkTransport {
     return () => {
       dial.isCancelled = true;
     };
+  }
+
+  probe(target: Dial['target'], done: (isReached: boolean) => void): void {
+    this.#network.probe(this, target, done);
   }
 
   setTrust(judge: (fingerprint: string) => TrustVerdict): void {

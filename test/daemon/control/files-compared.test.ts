@@ -3,12 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { AppPace } from '../../../actors/apps/app-pace.ts';
 import { FileWatch } from '../../../actors/apps/file-watch.ts';
 import { createAppChanges } from '../../../src/apps/changes/index.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../../src/apps/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { openStore } from '../../../src/store/index.ts';
 import { appOf, paramOf } from '../../actors/apps/app-fixture.ts';
+import { signerOf } from '../../actors/test-grove.ts';
 
 const names = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'];
 const appsCount = 200;
@@ -56,7 +58,7 @@ it('the files of two hundred apps are read once, and only looked at when they ar
   async function look(): Promise<number> {
     store.apps.forgetFilesSeen();
     reads = 0;
-    const watch = new FileWatch({ ports: ports as never, log });
+    const watch = new FileWatch({ ports, log, pace: new AppPace({ ...ports, signer: signerOf(1) }) });
     watch.begin((app) => expect.unreachable(app));
     await expect.poll(() => store.apps.apps().every(({ filesState }) => filesState === 'same')).toBe(true);
     watch.end();

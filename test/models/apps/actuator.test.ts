@@ -3,4 +3,5 @@
 import { checkModel } from '../check-model.ts';
 import { actuatorModel } from './actuator-model.ts';
 
+// g[verify apps.read-first] g[verify actuation.isolated] g[verify actuation.touched-only]
 checkModel(actuatorModel);

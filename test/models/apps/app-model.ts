@@ -1,9 +1,9 @@
 /** One app in each possible state at start, with everything that operators, the grove and its commands can do. */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
-import type { AppAskKind, AppOperation, AppSeed } from '../../../machines/apps/app-events.ts';
+import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
+import type { AppAskKind, AppCourse, AppOperation, AppSeed } from '../../../machines/apps/app-events.ts';
 import { appMachine } from '../../../machines/apps/app-machine.ts';
 import { deferWork, noteChangeFailed, noteRecorded } from '../../../machines/apps/app-steps.ts';
-import { parentOf } from '../../../machines/parent-of.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
 import { lives } from '../surroundings.ts';
@@ -24,19 +24,27 @@ function possible(label: string, event: AppEvent): Possible<AppMachine> {
 const aside: { readonly [side: string]: RegExp } = {
   'in a grove': /^asks to (install|remove)$/,
   'by operators': /^(motto at 2|greeting)/,
+  'with confirm': /^(motto at 2|greeting|cannot be stored)/,
 };
 
 function alphabet(moment: Moment<AppMachine, AppMemory>): readonly Possible<AppMachine>[] {
   const { start, reach } = moment;
-  const side = start.name.endsWith('in a grove') ? 'in a grove' : 'by operators';
-  return all(moment).filter(({ label }) => reach === 'walk' || !aside[side]?.test(label));
+  const side = Object.keys(aside).find((name) => start.name.endsWith(name)) ?? 'by operators';
+  return [...all(moment), ...(side === 'with confirm' ? safeAnswers(moment) : [])].filter(
+    ({ label }) => reach === 'walk' || !aside[side]?.test(label),
+  );
 }
 
 function all({ memory, surroundings, reach }: Moment<AppMachine, AppMemory>) {
   const isWalk = reach === 'walk';
   const asks: readonly AppAskKind[] = isWalk
     ? ['set', 'unset', 'map', 'install', 'remove', 'cancel']
-    : ['set', 'install', 'remove', ...(lives(surroundings, 'runOperation') ? (['cancel'] as const) : [])];
+    : [
+        'set',
+        'install',
+        'remove',
+        ...(['preparing', 'running', 'probing'].includes(memory.doing) ? (['cancel'] as const) : []),
+      ];
   // A request that is refused must not have the id of the one that waits.
   const requestId = memory.request?.requestId === 'r' ? 's' : 'r';
   const requests = asks.map((what) =>
@@ -115,6 +123,88 @@ function answers(
   ];
 }
 
+const probation = { kind: 'probation', withinMs: 60_000 } as const;
+const courses: { readonly [label: string]: AppCourse } = {
+  'on probation': probation,
+  'to be undone': { kind: 'undo' },
+  'rolled back': { kind: 'rolled-back', isInDoubt: false },
+  'in doubt': { kind: 'rolled-back', isInDoubt: true },
+  held: { kind: 'held', forMs: null },
+  'held for an hour': { kind: 'held', forMs: 3_600_000 },
+};
+
+/** The further answers for an app with `check`, `confirm`, `rest` or a hold. */
+function safeAnswers({ memory }: Moment<AppMachine, AppMemory>): readonly Possible<AppMachine>[] {
+  const { doing: now, installed, request, succeeded, verdict, operation } = memory;
+  const events = [told];
+  const named = (...labels: string[]) => Object.entries(courses).filter(([label]) => labels.includes(label));
+  switch (now) {
+    case 'changing': {
+      const guarded = operations(memory).map((one) =>
+        made(`made, ${one.kind} is to be prepared`, { ...one, isGuarded: true }, 1),
+      );
+      if (!installed) return guarded;
+      const undo = { id: 9, kind: 'on_change', isUndo: true } as const;
+      const postponed = [null, probation].map((course) =>
+        possible(`postponed ${course?.kind ?? ''}`, {
+          type: 'change.postponed',
+          waitMs: 3_000,
+          course,
+          events,
+        }),
+      );
+      return [
+        ...guarded,
+        ...[true, false].map((isGuarded) =>
+          made(`made, an undo is to run ${isGuarded}`, { ...undo, isGuarded }, 1),
+        ),
+        ...(request === null ? postponed : []),
+        ...Object.entries(courses).map(([label, course]) =>
+          possible(`made, ${label}`, {
+            type: 'change.made',
+            operation: null,
+            attempts: 1,
+            value: {},
+            events,
+            course,
+          }),
+        ),
+      ];
+    }
+    case 'preparing':
+      return [
+        possible('prepared', { type: 'operation.prepared' }),
+        possible('cannot be prepared', { type: 'operation.ended', succeeded: false }),
+      ];
+    case 'recording': {
+      const labels = operation?.isUndo
+        ? ['rolled back', 'held']
+        : [succeeded ? 'on probation' : 'to be undone'];
+      return named(...(installed ? labels : [])).map(([label, course]) =>
+        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, course, events }),
+      );
+    }
+    case 'probing':
+      return [possible('probes have passed', { type: 'probation.passed' })];
+    case 'judging': {
+      const isGood = verdict === 'good';
+      return [
+        possible('judged', {
+          type: 'verdict.recorded',
+          isGood,
+          course: isGood ? null : { kind: 'undo' },
+          events,
+        }),
+        possible('cannot be judged', { type: 'record.failed', detail: 'no room' }),
+      ];
+    }
+    case 'awaiting the link':
+      return [possible('the link is back', { type: 'link.back' })];
+    default:
+      return [];
+  }
+}
+
 /** `on_change` runs only for an installed app, and `install` only on request. */
 function operations({ installed, installAgain, request }: AppMemory): readonly AppOperation[] {
   if (installed) return [{ id: 7, kind: 'on_change' }];
@@ -143,6 +233,21 @@ const doing: { readonly [state: string]: AppMemory['doing'] } = {
   idle: 'nothing',
   retrying: 'nothing',
   changing: 'changing',
+  waiting: 'nothing',
+  'held.untilResumed': 'nothing',
+  'held.forAWhile': 'nothing',
+  'rolledBack.remembered': 'nothing',
+  'rolledBack.inDoubt': 'awaiting the link',
+  'probation.probing': 'probing',
+  'probation.newerValuesWait': 'probing',
+  'judging.recording': 'judging',
+  'judging.unrecorded': 'to be judged',
+  'undoing.preparing': 'preparing',
+  'undoing.running': 'running',
+  'undoing.recording': 'recording',
+  'undoing.unrecorded': 'to be recorded',
+  'operating.preparing': 'preparing',
+  'installing.preparing': 'preparing',
   'installing.running': 'running',
   'installing.recording': 'recording',
   'installing.unrecorded': 'to be recorded',
@@ -166,7 +271,7 @@ export const appModel: Model<AppMachine, AppMemory> = {
   starts: [
     {
       name: 'killed while it ran',
-      input: { ...seed, attempts: 1, work: true, leftovers: ['op-7', 'op-7-restart'] },
+      input: { ...seed, attempts: 1, work: true, leftovers: ['op-7'] },
     },
     {
       name: 'killed while it was installed',
@@ -182,6 +287,7 @@ export const appModel: Model<AppMachine, AppMemory> = {
     { name: 'not installed and in a grove', input: { ...seed, installed: false } },
     { name: 'installed and in a grove', input: seed },
     { name: 'with an operator', input: seed },
+    { name: 'not installed and with confirm', input: { ...seed, installed: false } },
   ],
   alphabet,
   view: ({ context, value }) => ({
@@ -194,6 +300,9 @@ export const appModel: Model<AppMachine, AppMemory> = {
     request: context.request,
     operation: context.operation,
     heard: context.heard,
+    course: context.course,
+    waitMs: context.waitMs,
+    verdict: context.verdict,
   }),
   matters: ({ value }) => value,
   oracle: {
@@ -223,7 +332,7 @@ export const appModel: Model<AppMachine, AppMemory> = {
             if (event.type !== 'app.work') return;
             const { changes, effects } = deferWork({ ...context, heard: {} }, event);
             enqueue.assign({ work: true, heard: { ...context.heard, ...changes.heard } });
-            for (const effect of effects) enqueue.sendTo(parentOf, effect);
+            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
           }),
         },
       }),
@@ -254,8 +363,8 @@ export const appModel: Model<AppMachine, AppMemory> = {
     {
       mistake: 'a newer value waits for the older one',
       machine: redefined(appMachine, (root) => {
-        const [work, failed, ...others] = state(root, 'resting').always as readonly object[];
-        state(root, 'resting').always = [failed, work, ...others];
+        const [work, probing, failed, ...others] = state(root, 'resting').always as readonly object[];
+        state(root, 'resting').always = [failed, work, probing, ...others];
       }),
       complaint: /at work, should be changeApp/,
     },
@@ -302,7 +411,7 @@ export const appModel: Model<AppMachine, AppMemory> = {
             if (event.type !== 'change.failed') return;
             const { changes, effects } = noteChangeFailed(context, event);
             enqueue.assign({ ...changes, attempts: event.attempts });
-            for (const effect of effects) enqueue.sendTo(parentOf, effect);
+            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
           }),
         },
       }),
@@ -319,6 +428,28 @@ export const appModel: Model<AppMachine, AppMemory> = {
         },
       }),
       complaint: /should/,
+    },
+    {
+      mistake: 'a probation whose probes never pass has no end',
+      machine: redefined(appMachine, (root) => {
+        state(root, 'probation').after = {};
+      }),
+      complaint: /does not wait for within/,
+    },
+    {
+      mistake: 'a bad change is not undone',
+      machine: appMachine.provide({
+        guards: {
+          hasWork: ({ context: { work, waitMs, installAgain, failed } }) =>
+            work || waitMs !== null || (installAgain && !failed),
+        },
+      }),
+      complaint: /at work, should be changeApp/,
+    },
+    {
+      mistake: 'a hold for some hours stays for ever',
+      machine: appMachine.provide({ guards: { isHeldForAWhile: () => false } }),
+      complaint: /does not wait for holdFor/,
     },
     {
       mistake: 'an app that could not be removed is gone',

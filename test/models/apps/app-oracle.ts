@@ -1,9 +1,16 @@
 /**
  * What the machine of an app may do, from the rules `apps.*` and `actuation.*`: one thing at a time; who asks meanwhile is
- * refused, the grove waits; what failed is tried again; what ended is stored; every request has one answer.
+ * refused, the grove waits; what failed is tried again; what ended is stored; every request has one answer. And from `change.*`:
+ * a probation ends in a stored verdict or with newer values, a bad verdict is undone at once, and every wait has its timer.
  */
-import type { AppMachineEvent } from '../../../machines/apps/app-context.ts';
-import type { AppOperation, AppRequest, AppSeed, WaitingParam } from '../../../machines/apps/app-events.ts';
+import type { AppMachineEvent, ProbationVerdict } from '../../../machines/apps/app-context.ts';
+import type {
+  AppCourse,
+  AppOperation,
+  AppRequest,
+  AppSeed,
+  WaitingParam,
+} from '../../../machines/apps/app-events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
 
@@ -11,7 +18,12 @@ type Doing =
   | 'nothing'
   | 'stopping leftovers'
   | 'changing'
+  | 'preparing'
   | 'running'
+  | 'probing'
+  | 'judging'
+  | 'to be judged'
+  | 'awaiting the link'
   | 'recording'
   | 'to be recorded'
   | 'removing'
@@ -35,6 +47,9 @@ export interface AppMemory {
   /** The newest number seen for each changed param. */
   readonly heard: { readonly [param: string]: number };
   readonly leftovers: readonly string[];
+  readonly course: AppCourse | null;
+  readonly waitMs: number | null;
+  readonly verdict: ProbationVerdict | null;
 }
 
 type AppHappening = Happening<AppMachineEvent>;
@@ -50,7 +65,11 @@ const busy = 'operation_in_progress';
 const doers: { readonly [doing in Doing]?: string } = {
   'stopping leftovers': 'stopLeftovers',
   changing: 'changeApp',
+  preparing: 'prepareOperation',
   running: 'runOperation',
+  probing: 'probeChange',
+  judging: 'recordVerdict',
+  'awaiting the link': 'awaitLink',
   recording: 'recordOperation',
   removing: 'removeApp',
 };
@@ -69,6 +88,9 @@ export function beginApp(seed: AppSeed, { rows, after }: Omit<Happening<never>, 
     succeeded: false,
     heard: {},
     leftovers,
+    course: null,
+    waitMs: null,
+    verdict: null,
   };
   const memory = first.doing === 'nothing' ? rest(first) : first;
   judgeSaid(rows, []);
@@ -86,16 +108,23 @@ export function judgeApp(before: AppMemory, { event, rows, after }: AppHappening
 
 /** Events that arrive during other work and do not interrupt it. */
 function isAside({ doing }: AppMemory, { type }: AppMachineEvent): boolean {
-  return doing !== 'nothing' && (type === 'app.request' || type === 'app.work');
+  return !isFree(doing) && (type === 'app.request' || type === 'app.work');
+}
+
+/** Probes are no work that a request or a newer value would have to wait for. */
+function isFree(doing: Doing): boolean {
+  return doing === 'nothing' || doing === 'probing' || doing === 'awaiting the link';
 }
 
 function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
-  const free = memory.doing === 'nothing';
+  const free = isFree(memory.doing);
   switch (event.type) {
     case 'app.request': {
       // A cancelled operation receives a stop signal and reports its end later.
-      if (memory.doing === 'running' && event.what === 'cancel')
+      if (['preparing', 'running'].includes(memory.doing) && event.what === 'cancel')
         return { memory, said: [`answers ${event.requestId} ok`] };
+      if (memory.doing === 'probing' && event.what === 'cancel')
+        return { memory: judge(memory, 'cancelled'), said: [`answers ${event.requestId} ok`] };
       if (!free) return { memory, said: [`answers ${event.requestId} ${busy}`] };
       const asked = { ...memory, request: event };
       return { memory: event.what === 'remove' ? { ...asked, doing: 'removing' } : change(asked), said: [] };
@@ -108,6 +137,29 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
     }
     case 'leftovers.gone':
       return { memory: rest(memory), said: [] };
+    case 'change.postponed': {
+      const { waitMs, course = null, events } = event;
+      const doing = course?.kind === 'probation' ? 'probing' : 'nothing';
+      return {
+        memory: { ...memory, doing, waitMs, course, failed: false },
+        said: events.map(({ type }) => type),
+      };
+    }
+    case 'operation.prepared':
+      return { memory: { ...memory, doing: 'running' }, said: [] };
+    case 'probation.passed':
+      return { memory: judge(memory, 'good'), said: [] };
+    case 'verdict.recorded': {
+      const judged = {
+        ...memory,
+        verdict: null,
+        course: event.course,
+        tries: event.isGood ? 0 : memory.tries,
+      };
+      return { memory: rest(judged), said: event.events.map(({ type }) => type) };
+    }
+    case 'link.back':
+      return { memory: change(memory), said: [] };
     case 'change.made':
     case 'change.refused':
     case 'change.failed':
@@ -115,9 +167,15 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
     case 'operation.ended':
       return { memory: { ...memory, doing: 'recording', succeeded: event.succeeded }, said: [] };
     case 'operation.recorded':
-      return { memory: recorded(memory, event.held ?? false), said: event.events.map(({ type }) => type) };
+      return {
+        memory: recorded({ ...memory, course: event.course ?? null }, event.held ?? false),
+        said: event.events.map(({ type }) => type),
+      };
     case 'record.failed':
-      return { memory: { ...memory, doing: 'to be recorded' }, said: [] };
+      return {
+        memory: { ...memory, doing: memory.doing === 'judging' ? 'to be judged' : 'to be recorded' },
+        said: [],
+      };
     case 'app.removed': {
       const told = event.events.map(({ type }) => type);
       return { memory: { ...memory, doing: 'gone' }, said: [...told, 'gone', ...answer(memory, 'ok')] };
@@ -128,34 +186,59 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
         said: answer(memory, event.refusal.code),
       };
     default:
-      // A wait is over.
-      return {
-        memory: memory.doing === 'to be recorded' ? { ...memory, doing: 'recording' } : change(memory),
-        said: [],
-      };
+      return { memory: waited(memory, (event as { type: string }).type), said: [] };
   }
+}
+
+function waited(memory: AppMemory, timer: string): AppMemory {
+  if (memory.doing === 'to be recorded') return { ...memory, doing: 'recording' };
+  if (memory.doing === 'to be judged') return { ...memory, doing: 'judging' };
+  return timer.startsWith('xstate.after.within.') ? judge(memory, 'bad') : change(memory);
+}
+
+function judge(memory: AppMemory, verdict: ProbationVerdict): AppMemory {
+  return { ...memory, doing: 'judging', verdict };
 }
 
 type Changed = Extract<AppMachineEvent, { type: 'change.made' | 'change.refused' | 'change.failed' }>;
 
 function changed(memory: AppMemory, event: Changed): Outcome {
-  const over = { ...memory, request: null };
+  const over = {
+    ...memory,
+    request: null,
+    course: event.course === undefined ? memory.course : event.course,
+  };
   switch (event.type) {
     case 'change.made': {
       const { operation, attempts: tries } = event;
-      const next = { ...over, operation, tries, failed: false, installAgain: false };
+      const next = {
+        ...over,
+        operation,
+        tries,
+        failed: false,
+        installAgain: false,
+        waitMs: null,
+        course: event.course ?? null,
+      };
       const said = [...event.events.map(({ type }) => type), ...answer(memory, 'ok')];
-      return { memory: operation === null ? rest(next) : { ...next, doing: 'running' }, said };
+      return {
+        memory:
+          operation === null ? rest(next) : { ...next, doing: operation.isGuarded ? 'preparing' : 'running' },
+        said,
+      };
     }
     case 'change.refused': {
       // A refused request does not cancel work that was due anyway.
       const installAgain = memory.installAgain && memory.request !== null;
-      return { memory: rest({ ...over, installAgain }), said: answer(memory, event.refusal.code) };
+      return {
+        memory: rest({ ...over, installAgain, waitMs: memory.request === null ? null : memory.waitMs }),
+        said: answer(memory, event.refusal.code),
+      };
     }
     case 'change.failed': {
       const tries = Math.max(event.attempts, memory.tries + 1);
       const said = [...event.events.map(({ type }) => type), ...answer(memory, event.refusal.code)];
-      return { memory: rest({ ...over, tries, failed: true }), said };
+      return { memory: rest({ ...over, tries, failed: true, waitMs: null }), said };
     }
   }
 }
@@ -164,14 +247,21 @@ function changed(memory: AppMemory, event: Changed): Outcome {
 function recorded(memory: AppMemory, held: boolean): AppMemory {
   const isInstall = memory.operation?.kind === 'install';
   const over = { ...memory, operation: null };
-  if (memory.succeeded) return rest({ ...over, installed: true, failed: false, tries: 0 });
-  return rest({ ...over, failed: !isInstall && !held });
+  const isSettled = memory.course === null;
+  if (memory.operation?.isUndo) return change({ ...over, failed: false });
+  if (memory.succeeded)
+    return rest({ ...over, installed: true, failed: false, tries: isSettled ? 0 : memory.tries });
+  return rest({ ...over, failed: !isInstall && !held && isSettled });
 }
 
 /** Waiting changes are handled before any back-off; failed operations wait for theirs. */
 function rest(memory: AppMemory): AppMemory {
-  const isDue = memory.waits || (memory.installAgain && !memory.failed);
-  return isDue ? change(memory) : { ...memory, doing: 'nothing' };
+  const { waits, waitMs, installAgain, course, failed } = memory;
+  if (waits || waitMs !== null || (!failed && (installAgain || course?.kind === 'undo')))
+    return change(memory);
+  if (course?.kind === 'probation') return { ...memory, doing: 'probing' };
+  const isInDoubt = !failed && course?.kind === 'rolled-back' && course.isInDoubt;
+  return { ...memory, doing: isInDoubt ? 'awaiting the link' : 'nothing' };
 }
 
 /** One change takes over every waiting param. */
@@ -228,10 +318,15 @@ function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], af
   const inputs = rows.flatMap((row) => ('spawn' in row ? [JSON.stringify(row.input)] : []));
   const due = begins && doer !== undefined ? [JSON.stringify(inputOf(memory))] : [];
   demand(inputs.join() === due.join(), `begins ${inputs}, should begin ${due}`);
-  const { failed, installAgain, tries } = memory;
-  const again = doing === 'nothing' && (failed || installAgain);
+  const { failed, installAgain, tries, course, waitMs } = memory;
+  const isIdle = doing === 'nothing' && waitMs === null;
+  const again = isIdle && (failed || installAgain);
+  const moment = { begins, rows, after };
+  judgeWait('restAndSpread', isFree(doing) ? waitMs : null, moment);
+  judgeWait('within', doing === 'probing' && course?.kind === 'probation' ? course.withinMs : null, moment);
+  judgeWait('holdFor', isIdle && !again && course?.kind === 'held' ? course.forMs : null, moment);
   judgeWait('operationRetry', again ? waitAfter(tries) : null, { begins, rows, after });
-  judgeWait('storeRetry', doing === 'to be recorded' ? 10_000 : null, { begins, rows, after });
+  judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
 }
 
 function judgeWait(
@@ -252,7 +347,7 @@ function waitAfter(tries: number): number {
   return Math.min(seconds, 300) * 1_000;
 }
 
-function inputOf({ doing, request, installAgain, operation, leftovers }: AppMemory): unknown {
+function inputOf({ doing, request, installAgain, operation, leftovers, verdict }: AppMemory): unknown {
   const app = 'web';
   switch (doing) {
     case 'stopping leftovers':
@@ -261,6 +356,11 @@ function inputOf({ doing, request, installAgain, operation, leftovers }: AppMemo
       return { app, request, installAgain };
     case 'removing':
       return { app, request };
+    case 'probing':
+    case 'awaiting the link':
+      return { app };
+    case 'judging':
+      return { app, verdict };
     default:
       return { app, operation };
   }

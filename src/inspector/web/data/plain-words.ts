@@ -90,6 +90,14 @@ function appWords(type: string, text: (name: string) => string): string | null {
       return `The app ${text('app')} was created`;
     case 'AppChanged':
       return `The app ${text('app')} has another definition`;
+    case 'AppConfirmed':
+      return `${text('app')}: the change was confirmed`;
+    case 'AppRolledBack':
+      return `${text('app')}: the change was undone: ${text('reason')}`;
+    case 'AppHeld':
+      return `The app ${text('app')} is held`;
+    case 'AppResumed':
+      return `The app ${text('app')} is no longer held`;
     case 'AppDeregistered':
       return `The app ${text('app')} was removed`;
     case 'ParamSet':

@@ -12,7 +12,10 @@ const states: { readonly [state: string]: { readonly word: string; readonly tone
   idle: { word: 'ready', tone: 'good' },
   operating: { word: 'runs a command', tone: 'busy' },
   retrying: { word: 'failed, tries again', tone: 'bad' },
-  held: { word: 'failed, waits for you', tone: 'bad' },
+  held: { word: 'held, waits for you', tone: 'bad' },
+  probation: { word: 'on probation', tone: 'busy' },
+  undoing: { word: 'undoes a change', tone: 'busy' },
+  'rolled-back': { word: 'undid a change', tone: 'bad' },
 };
 
 export function appState(app: App): { readonly word: string; readonly tone: string } {

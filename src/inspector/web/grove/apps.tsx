@@ -72,7 +72,7 @@ function AppItem({ app }: { readonly app: App }) {
   );
 }
 
-const stuck: ReadonlySet<unknown> = new Set(['retrying', 'held']);
+const stuck: ReadonlySet<unknown> = new Set(['retrying', 'held', 'rolled-back']);
 
 function AppActions({ app }: { readonly app: App }) {
   const name = appName(app);

@@ -9,6 +9,7 @@ const words: { readonly [state: string]: { readonly word: string; readonly tone:
   pending: { word: 'waits', tone: 'busy' },
   applying: { word: 'is being applied', tone: 'busy' },
   failed: { word: 'failed', tone: 'bad' },
+  'rolled-back': { word: 'was undone', tone: 'bad' },
   incompatible: { word: 'value does not fit', tone: 'bad' },
 };
 

@@ -23,6 +23,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'store-unreadable': 'The database cannot be read',
   'app-failing': 'An app does not know its newest values',
   'app-held': 'An app is not tried again',
+  'app-rolled-back': 'An app undid a change',
   'file-differs': 'A file is not as its app says',
   'file-shared': 'Two apps write one file',
   'definition-refused': 'An app could not be taken from its file',

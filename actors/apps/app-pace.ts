@@ -1,0 +1,161 @@
+/**
+ * When the apps of a node may change: after their rest and their share of the spread, and some of them one at a time.
+ * Nothing here is stored, so after a start every wait and every probation has its whole time again.
+ */
+import type { AppCourse } from '../../machines/apps/app-events.ts';
+import {
+  type AppDefinition,
+  type AppFailure,
+  type AppSafety,
+  confirmSlackMsDefault,
+  restMs,
+  spreadShareMs,
+} from '../../src/apps/rules/index.ts';
+import { parseTimestamp } from '../../src/protocol/index.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import { Slots } from './slots.ts';
+
+/** Times are monotonic milliseconds. */
+export interface ProbationNotes {
+  readonly endsMs: number;
+  passingSinceMs: number | null;
+  /** Of the last probe that failed. */
+  failure: AppFailure | null;
+  probes: number;
+}
+
+export interface AppNotes {
+  /** When the last run ended. */
+  ranMs?: number;
+  spreadEndsMs?: number | undefined;
+  /** The values that wait were reported as deferred. */
+  isWaiting?: boolean;
+  /** An operator's command caused the next change, so it does not wait. */
+  isAsked?: boolean;
+  /** The last good files have drifted while newer values are refused or undone. */
+  isMendDue?: boolean;
+  /** The link probe passes again after an unknown verdict. */
+  isLinkBack?: boolean;
+  /** For the next trial: its earlier tries with an unknown verdict. */
+  unknowns?: number;
+  probation?: ProbationNotes | undefined;
+  /** What the last failing probe printed, for the record of the undo. */
+  probeOutput?: string | undefined;
+}
+
+export class AppPace {
+  readonly #ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>;
+  readonly #notes = new Map<string, AppNotes>();
+  readonly #turn = new Slots(1);
+  /** By app: how to give up the turn that it has or waits for. */
+  readonly #turns = new Map<string, { isOwn: boolean; granted: () => void; release: () => void }>();
+
+  constructor(ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>) {
+    this.#ports = ports;
+  }
+
+  of(app: string): AppNotes {
+    const notes = this.#notes.get(app) ?? {};
+    this.#notes.set(app, notes);
+    return notes;
+  }
+
+  forget(app: string): void {
+    this.#notes.delete(app);
+    this.endTurn(app);
+  }
+
+  // g[impl change.rest] g[impl change.spread]
+  /** How long a change that no operator asked for still has to wait. Newer values do not prolong the spread. */
+  waitMs(definition: AppDefinition, isOfGrove: boolean): number {
+    const { clock, signer } = this.#ports;
+    const notes = this.of(definition.name);
+    if (notes.isAsked === true) return 0;
+    const now = clock.monotonicMs();
+    if (isOfGrove) notes.spreadEndsMs ??= now + spreadShareMs(definition, signer.fingerprint);
+    const rest = restMs(definition);
+    if (rest > 0) notes.ranMs ??= now - this.#sinceLastRunMs(definition.name);
+    const restEndsMs = rest > 0 ? (notes.ranMs ?? now) + rest : now;
+    return Math.max(0, Math.ceil(Math.max(restEndsMs, notes.spreadEndsMs ?? now) - now));
+  }
+
+  /** The values that waited are taken. */
+  taken(app: string): void {
+    Object.assign(this.of(app), {
+      spreadEndsMs: undefined,
+      isWaiting: false,
+      isAsked: false,
+    } satisfies AppNotes);
+  }
+
+  /** An undo cannot rest before it runs, so the next change rests for both. */
+  ran(definition: AppDefinition, isUndo: boolean): void {
+    this.of(definition.name).ranMs = this.#ports.clock.monotonicMs() + (isUndo ? restMs(definition) : 0);
+  }
+
+  // g[impl change.one-at-a-time]
+  /** Calls `granted` when the app may change, possibly at once. It keeps the turn until its course says otherwise. */
+  takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
+    const known = this.#turns.get(name);
+    if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
+    else if (known !== undefined) known.granted = granted;
+    else {
+      const turn = { isOwn: false, granted, release: () => {} };
+      this.#turns.set(name, turn);
+      turn.release = this.#turn.take(() => {
+        turn.isOwn = true;
+        turn.granted();
+      });
+      // The app may have given the turn up within `granted`.
+      if (this.#turns.get(name) !== turn) turn.release();
+    }
+  }
+
+  endTurn(app: string): void {
+    const turn = this.#turns.get(app);
+    this.#turns.delete(app);
+    turn?.release();
+  }
+
+  /** What an app does while nothing runs for it. Begins or ends its probation's clock and its turn to match. */
+  settle(definition: AppDefinition, { trial, undone, hold }: AppSafety, isStuck: boolean): AppCourse | null {
+    const { clock } = this.#ports;
+    const notes = this.of(definition.name);
+    if (trial?.phase === 'probation' && hold === null) {
+      const withinMs = definition.confirm?.within_ms ?? confirmSlackMsDefault;
+      notes.probation ??= {
+        endsMs: clock.monotonicMs() + withinMs,
+        passingSinceMs: null,
+        failure: null,
+        probes: 0,
+      };
+      this.takeTurn(definition, () => {});
+      return {
+        kind: 'probation',
+        withinMs: Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs())),
+      };
+    }
+    notes.probation = undefined;
+    if (trial?.phase === 'undoing' && !isStuck) return { kind: 'undo' };
+    this.endTurn(definition.name);
+    if (hold !== null) return { kind: 'held', forMs: holdLeftMs(hold, clock.now()) };
+    if (isStuck) return { kind: 'held', forMs: null };
+    return undone === null ? null : { kind: 'rolled-back', isInDoubt: undone.isInDoubt };
+  }
+
+  /** By the wall clock, which is all that the process before has left. */
+  #sinceLastRunMs(app: string): number {
+    const { store, clock } = this.#ports;
+    const [last] = store.apps.operations(app, 1);
+    const atMs = last === undefined ? null : parseTimestamp(last.finishedAt ?? last.startedAt);
+    return atMs === null ? Number.POSITIVE_INFINITY : Math.max(0, clock.now() - atMs);
+  }
+}
+
+/** The wall clock may be set meanwhile, so a long hold is looked at again after this time. */
+const holdLookMs = 60 * 60_000;
+
+/** Null for a hold without an end; 0 when it is over. */
+export function holdLeftMs({ until }: NonNullable<AppSafety['hold']>, nowMs: number): number | null {
+  return until === null ? null : Math.min(holdLookMs, Math.max(0, (parseTimestamp(until) ?? 0) - nowMs));
+}

@@ -1,0 +1,54 @@
+/** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
+import type { AppAsk, AppFailure } from '../../src/apps/rules/index.ts';
+import type { RequestActor } from '../../src/protocol/types.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { LinkTable } from '../links/link-table.ts';
+import { AppPace } from './app-pace.ts';
+import { FileWatch } from './file-watch.ts';
+import { LinkProbes } from './link-probes.ts';
+
+export interface KeptAsk {
+  readonly ask: AppAsk;
+  readonly actor: RequestActor;
+}
+
+/** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
+export type AppAsks = Map<string, KeptAsk>;
+
+export interface OperationOutcome {
+  /** Null: it succeeded. */
+  readonly failure: AppFailure | null;
+  /** A file was left changed, or a command was begun. */
+  readonly isTouched: boolean;
+  readonly exitCode: number | null;
+  readonly signal: string | null;
+  readonly remarks: readonly string[];
+  readonly output: string;
+  readonly durationMs: number;
+  /** An operator cancelled the operation. */
+  readonly isCancelled: boolean;
+  /** The link probe that caused an undo fails after it too. */
+  readonly isLinkDown?: boolean;
+}
+
+/** How operations ended, by number, until it is stored. */
+export type OperationOutcomes = Map<number, OperationOutcome>;
+
+export interface AppResources {
+  readonly asks: AppAsks;
+  readonly outcomes: OperationOutcomes;
+  readonly files: FileWatch;
+  readonly pace: AppPace;
+  readonly probes: LinkProbes;
+}
+
+export function createAppResources(ports: GrovePorts, log: GroveLog, links: LinkTable): AppResources {
+  const pace = new AppPace(ports);
+  return {
+    asks: new Map(),
+    outcomes: new Map(),
+    files: new FileWatch({ ports, log, pace }),
+    pace,
+    probes: new LinkProbes(ports, links),
+  };
+}

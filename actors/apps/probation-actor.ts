@@ -1,0 +1,159 @@
+/** Judges a change of an app: probes it during its probation, stores the verdict, and waits for a link after an unknown one. */
+
+import { fromCallback } from 'xstate';
+import type {
+  LinkBack,
+  ProbationPassed,
+  ProbeInput,
+  VerdictDone,
+  VerdictInput,
+} from '../../machines/apps/app-context.ts';
+import { type AppFailure, beginUndo, durationText, effectiveValues } from '../../src/apps/rules/index.ts';
+import type { AppRow } from '../../src/ports/index.ts';
+import { assert } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { courseOf, readApp, storedApp } from './app-values.ts';
+import { neighboursOf } from './link-probes.ts';
+import { cancelledDetail } from './operation-actor.ts';
+import { paramsApplied } from './operator-events.ts';
+
+type NoEvent = { type: string };
+
+/** The pause between two probes is a twentieth of `within`, inside these bounds. */
+const probePauseMsMin = 100;
+const probePauseMsMax = 5_000;
+const linkLookMs = 5_000;
+
+// g[impl change.probation]
+export function probeChangeActor({
+  ports,
+  pace,
+  probes,
+}: Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>) {
+  const { clock } = ports;
+  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, system }) => {
+    const row = storedApp(ports, app);
+    const { definition } = row;
+    const { for_ms: forMs = 0, within_ms: withinMs = 0, link: probesLink = false } = definition.confirm ?? {};
+    const link = probesLink ? (row.safety.trial?.link ?? null) : null;
+    const values = effectiveValues(definition, readApp({ ports }, row).values);
+    const operation = ports.store.apps.operations(app, 1)[0]?.id ?? 0;
+    const { probation } = pace.of(app);
+    assert(probation !== undefined, 'a probation has its clock');
+    let timer: unknown = null;
+    let cancelCommand = () => {};
+    let cancelLink = () => {};
+
+    const probed = (failure: AppFailure | null) => {
+      const now = clock.monotonicMs();
+      probation.failure = failure ?? probation.failure;
+      probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? now) : null;
+      const leftMs = probation.passingSinceMs === null ? withinMs : probation.passingSinceMs + forMs - now;
+      const pauseMs = Math.min(probePauseMsMax, Math.max(probePauseMsMin, withinMs / 20));
+      if (failure === null && leftMs <= 0) sendBack({ type: 'probation.passed' } satisfies ProbationPassed);
+      else timer = clock.setTimeout(probe, Math.ceil(Math.min(pauseMs, failure === null ? leftMs : pauseMs)));
+    };
+    const probe = () => {
+      probation.probes += 1;
+      const id = `probe-${operation}-${probation.probes}`;
+      cancelCommand = ports.changes.confirm(
+        { id, definition, values, step: 'probe' },
+        {
+          done: ({ failure, exitCode, output }) => {
+            if (failure !== null) {
+              pace.of(app).probeOutput = output;
+              probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
+            } else if (link === null) probed(null);
+            else {
+              // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
+              probation.failure ??= probes.unanswered(link);
+              cancelLink = probes.probe(neighboursOf(system), link, probed);
+            }
+          },
+        },
+      ).cancel;
+    };
+    probe();
+    return () => {
+      clock.clearTimeout(timer);
+      cancelCommand();
+      cancelLink();
+    };
+  });
+}
+
+// g[impl change.verdict]
+export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store' | 'changes' | 'secrets'>) {
+  const { ports, pace, files, log } = needs;
+  const { apps } = ports.store;
+  return fromCallback<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack }) => {
+    const row = storedApp(ports, app);
+    const { definition, safety } = row;
+    const { trial } = safety;
+    assert(trial !== null, 'a verdict is about a trial');
+    const fail = (detail: string): VerdictDone => {
+      log.warn('the verdict on a change could not be stored', { app, detail });
+      return { type: 'record.failed', detail };
+    };
+    const bad = (): VerdictDone => {
+      const cause =
+        verdict === 'cancelled' ? cancelledCause : (pace.of(app).probation?.failure ?? lateCause(row));
+      apps.changeSafety(app, { safety: beginUndo(safety, trial, cause) });
+      return { type: 'verdict.recorded', isGood: false, course: courseOf(needs, app), events: [] };
+    };
+    const good = (): VerdictDone => {
+      apps.changeSafety(app, { safety: { ...safety, trial: null }, told: trial.generation });
+      pace.of(app).probeOutput = undefined;
+      files.look(app);
+      const [operation] = apps.operations(app, 1);
+      const applied = operation === undefined ? [] : paramsApplied(apps.mappingsOf(app), operation);
+      const events = [{ type: 'AppConfirmed', app, generation: trial.generation } as const, ...applied];
+      return { type: 'verdict.recorded', isGood: true, course: courseOf(needs, app), events };
+    };
+    if (verdict !== 'good') return sendBack(whenStoreFails(bad, fail));
+    // The journal first: after a crash in between, the probation begins again, and an undo renders the last good values.
+    const values = effectiveValues(definition, readApp({ ports }, row).values);
+    return ports.changes.confirm(
+      { id: 'accept', definition, values, step: 'accept' },
+      {
+        done: ({ failure }) =>
+          sendBack(failure === null ? whenStoreFails(good, fail) : fail(failure.message)),
+      },
+    ).cancel;
+  });
+}
+
+const cancelledCause: AppFailure = { step: 'confirm', message: cancelledDetail, exitCode: null };
+
+function lateCause({ definition }: AppRow): AppFailure {
+  const within = durationText(definition.confirm?.within_ms ?? 0);
+  return {
+    step: 'confirm',
+    message: `the health check failed: it had not passed within ${within}`,
+    exitCode: null,
+  };
+}
+
+// g[impl change.unknown]
+export function awaitLinkActor({ ports, pace, probes }: Needs<'pace' | 'probes', 'store' | 'clock'>) {
+  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, system }) => {
+    const { undone } = storedApp(ports, app).safety;
+    assert(undone?.link != null, 'an unknown verdict is about a link');
+    const { link, cause } = undone;
+    let cancel = () => {};
+    const look = () => {
+      cancel = probes.probeAny(neighboursOf(system), link, cause.direction ?? 'outbound', (passes) => {
+        if (passes) {
+          pace.of(app).isLinkBack = true;
+          sendBack({ type: 'link.back' } satisfies LinkBack);
+        } else timer = ports.clock.setTimeout(look, linkLookMs);
+      });
+    };
+    let timer = ports.clock.setTimeout(look, linkLookMs);
+    return () => {
+      ports.clock.clearTimeout(timer);
+      cancel();
+    };
+  });
+}

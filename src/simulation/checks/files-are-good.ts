@@ -1,0 +1,29 @@
+/**
+ * Checks that an app with `confirm` which has no change on trial is whole: all its files and its last command have the
+ * same value, and that value was not refused or undone. It holds while the node is dead too.
+ */
+import { guardedFilesOf, isWrongValue } from '../plan/app-deeds.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check } from '../world/world.ts';
+
+export function filesAreGood(): Check {
+  return {
+    name: 'files-are-good',
+    afterStep: (_world, node) => (node.hasApps ? firstBadFile(node) : null),
+  };
+}
+
+function firstBadFile({ store: { apps }, files, programs }: SimulatedNode): string | null {
+  for (const [app, told] of programs.told) {
+    const texts = guardedFilesOf(app).map((path) => files.text(path));
+    const [text = null] = texts;
+    const isWhole = texts.every((other) => other === text);
+    // A command never sees a mix, whatever the node has stored.
+    if (!isWhole && programs.running.some((program) => program.app === app && program.isJudge !== true))
+      return `a command of ${app} runs with the files ${texts.join(' and ')}`;
+    const isGood = isWhole && (text === null || (!isWrongValue(text) && told?.greeting === text));
+    if (isGood || apps.app(app)?.safety.trial !== null) continue;
+    return `${app} has no change on trial, the files ${texts.join(' and ')}, and its command had ${told?.greeting}`;
+  }
+  return null;
+}
