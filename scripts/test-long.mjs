@@ -47,6 +47,12 @@ const steps = [
     env: { KILL_ROUNDS: '60', APPS_KILL_ROUNDS: '60' },
   },
   {
+    title: 'passwords and values through every template helper',
+    script: vitest,
+    options: ['run', 'test/daemon/secrets-hidden', 'test/apps/template-readers'],
+    env: { SECRET_RUNS: '25', TEMPLATE_VALUES: '5000' },
+  },
+  {
     title: 'walks through the models of the machines',
     script: vitest,
     options: ['run', 'test/models', '-t', 'walks by chance'],

@@ -19,7 +19,7 @@ const signs = fc.string({
 const password = fc.tuple(signs, signs).map(([first, second]) => `Kereru${first}Totara${second}Rimu`);
 const words = /Kereru|Totara|Rimu/;
 const tags = ['{{word}}', '{{{word}}}', ...helperNames.map((helper) => `{{word | ${helper}}}`)];
-const runs = { seed: Number(process.env.SECRET_SEED ?? 1), numRuns: Number(process.env.SECRET_RUNS ?? 12) };
+const runs = { seed: Number(process.env.SECRET_SEED ?? 1), numRuns: Number(process.env.SECRET_RUNS ?? 6) };
 
 // i[verify app.secret-forms] i[verify app.earlier-secrets]
 it('no answer, event, log line or stored byte has a password in any form that a template writes', async () => {
