@@ -184,12 +184,13 @@ export class LinkProbes {
     };
   }
 
-  /** Asks peers for a new connection to this node, first those that have dialled it before. One success is enough. */
+  /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
   #ask(near: Neighbours, done: (isReached: boolean) => void): Cancel {
     const { clock } = this.#ports;
-    const isInbound = (link: Link) => Number(link.direction === 'inbound');
+    const weightOf = ({ fingerprint, direction }: Link) =>
+      fingerprint === near?.standing?.leaderFingerprint ? 2 : Number(direction === 'inbound');
     const peers = this.#open(near)
-      .toSorted((left, right) => isInbound(right) - isInbound(left))
+      .toSorted((left, right) => weightOf(right) - weightOf(left))
       .slice(0, peersAskedMax);
     const waiting = new Set(peers.map(({ id }) => id));
     this.#requests += 1;

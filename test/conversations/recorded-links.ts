@@ -94,7 +94,8 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
     case 'unknown':
       return `unknown ${message.name}`;
     case 'reports':
-      return 'reports';
+    case 'probe':
+      return message.type;
   }
 }
 

@@ -101,7 +101,9 @@ it('after a kill or a power cut at any step of a change or an undo, an app has c
 });
 
 function firstRoundAt({ world }: Played): number {
-  return world.trace.records.find(({ event }) => event === 'crashed')?.at ?? 0;
+  const at = world.trace.records.find(({ event }) => event === 'crashed')?.at ?? 0;
+  // The first death follows its publish by the latency of a link, which varies.
+  return at - 1_000;
 }
 
 describe('what goes wrong with apps is found', () => {
