@@ -1,6 +1,7 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
-export { reportedApps } from './apps/app-summary.ts';
+export { missingFollows, reportedApps } from './apps/app-summary.ts';
+export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export { relayStateOf } from './gossip/reports-actor.ts';
 export { treeStateOf } from './gossip/tree-actor.ts';
 export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';

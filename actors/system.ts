@@ -10,20 +10,16 @@ import { reportsName, sendFrom, supervisorName, withSender } from '../machines/i
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
-import type { GroveStore, PeerRow, ReportRow } from '../src/ports/index.ts';
-import {
-  ByFingerprint,
-  formatTimestamp,
-  isLater,
-  type KnownReport,
-  parseTimestamp,
-} from '../src/protocol/index.ts';
+import type { GroveStore, PeerRow } from '../src/ports/index.ts';
+import { formatTimestamp, isLater, parseTimestamp } from '../src/protocol/index.ts';
 import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '../src/protocol/types.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 
 import { unreadableSecrets } from './apps/grove-value.ts';
 import { reportNews } from './gossip/report-triggers.ts';
+import { Reporter } from './gossip/reporter.ts';
+import { storedReports } from './gossip/signed-reports.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { createLinkTable } from './links/link-table.ts';
 import type { NodeResources, SecretInput } from './node-resources.ts';
@@ -42,6 +38,8 @@ import { providedSupervisor } from './provide.ts';
 export interface GroveSystemOptions {
   readonly ports: GrovePorts;
   readonly log: GroveLog;
+  /** The version of the program, for reports. Default: `unknown`. */
+  readonly program?: string;
   /** The node listens on loopback, or on nothing else. */
   readonly listensOnLoopback: boolean;
   readonly strictTimestampWindow?: boolean;
@@ -73,6 +71,7 @@ export interface GroveSystem {
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
   readonly events: EventLog;
   readonly shelf: PayloadShelf;
+  readonly reporter: Reporter;
   readonly counters: Readonly<GroveCounters>;
   /** @deprecated Has no effect: observing a node never changes it. */
   follow(): void;
@@ -109,9 +108,16 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const { asks } = apps;
   const secretInputs = new Map<string, SecretInput>();
   const kept = { patches: new WeakMap(), secretInputs, ...apps };
-  const input = supervisorInput(options, shelf, work);
+  const reporter: Reporter = new Reporter({
+    ports,
+    shelf,
+    program: options.program ?? 'unknown',
+    supervisor: () => supervisor.getSnapshot().context,
+  });
+  const input = supervisorInput(options, { shelf, work, reporter });
+  reporter.beginWith(input.standing);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
-  const parts: NodeResources = { ports, work, links, shelf, lost, counters, log, ...kept };
+  const parts: NodeResources = { ports, work, links, shelf, reporter, lost, counters, log, ...kept };
 
   const supervisor = createActor(options.supervisor ?? providedSupervisor, {
     id: supervisorName,
@@ -124,8 +130,10 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   supervisor.on('*', (event) => {
     if (event.type === 'request.settled') return desk.settle(event);
     if (event.type === 'node.failed') return options.failed?.(event.detail);
+    const { context } = supervisor.getSnapshot();
+    if (event.type === 'grove.payload-applied') reporter.follow(context.standing, event.params_changed);
     events.append(event);
-    const trigger = reportNews(event, supervisor.getSnapshot().context);
+    const trigger = reportNews(event, context);
     if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
   supervisor.subscribe({ error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`) });
@@ -166,6 +174,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     supervisor,
     events,
     shelf,
+    reporter,
     counters,
     follow: () => {},
     survey: createAppSurvey(ports),
@@ -222,8 +231,7 @@ function lostVersion(store: GroveStore, shelf: PayloadShelf, held: Version): Ver
 /** What the machines know at the start: the store's memory, and a seed. */
 function supervisorInput(
   options: GroveSystemOptions,
-  shelf: PayloadShelf,
-  work: PayloadWork,
+  { shelf, work, reporter }: Pick<NodeResources, 'shelf' | 'work' | 'reporter'>,
 ): SupervisorInput {
   const { store, random, signer, clock, transport } = options.ports;
   const at = formatTimestamp(clock.now());
@@ -244,7 +252,7 @@ function supervisorInput(
     revoked: isRevoked,
     wasInterrupted: store.wasInterrupted,
     book: store.peers().flatMap(knownRow),
-    reports: ByFingerprint.of(store.reports().map(knownReport)),
+    reports: storedReports(options.ports, reporter),
     refused: store.refused(at).map(({ hash, until }) => ({ hash, untilMs: parseTimestamp(until) ?? 0 })),
     ownAddresses: transport.addresses(),
     listensOnLoopback: options.listensOnLoopback,
@@ -259,13 +267,6 @@ function supervisorInput(
 /** A row with a label alone has no address, so the dial loop does not need it. */
 function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
   return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];
-}
-
-function knownReport({ fingerprint, report, heardAt, since }: ReportRow): [string, KnownReport] {
-  return [
-    fingerprint,
-    { report, heardMs: parseTimestamp(heardAt) ?? 0, sinceMs: parseTimestamp(since) ?? 0 },
-  ];
 }
 
 /**

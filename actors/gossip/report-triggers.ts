@@ -16,6 +16,7 @@ export function reportNews(event: GroveEvent, context: SupervisorContext): ToRep
     case 'grove.store-recovered':
       return { type: 'store.recovered' };
     case 'grove.payload-rejected':
+    case 'grove.identity-conflict':
     case 'grove.mapping-created':
     case 'grove.mapping-removed':
     case 'grove.param-applied':

@@ -1,16 +1,23 @@
 /** Signs, verifies and stores reports for the reports actor. */
 import type { ReportsHeard } from '../../machines/gossip-events.ts';
 import {
+  ByFingerprint,
   formatTimestamp,
   isListed,
+  type KnownReport,
+  type LostLink,
+  parseTimestamp,
   type RelayEvent,
   type RelayState,
+  reportLostMax,
   signReport,
+  type VerifiedReport,
 } from '../../src/protocol/index.ts';
-import type { Report, ReportFacts } from '../../src/protocol/types.ts';
-import { reportedApps } from '../apps/app-summary.ts';
+import type { LostMember, Report } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import type { Reporter } from './reporter.ts';
 
 type VerifyReports = { readonly heard: ReportsHeard; readonly relay: RelayState };
 type MakeReport = { readonly relay: RelayState; readonly isForced: boolean };
@@ -19,14 +26,19 @@ type Made = Extract<RelayEvent, { type: 'report.made' }>;
 
 // g[impl report.verified]
 /** Reports of members that are newer than what is known of them, and genuine. */
-export function verifyReports({ ports, work, counters }: Needs<'work' | 'counters', 'signer' | 'clock'>) {
+export function verifyReports({
+  ports,
+  work,
+  counters,
+  reporter,
+}: Needs<'work' | 'counters' | 'reporter', 'signer' | 'clock'>) {
   const { signer, clock } = ports;
   const sha256 = (bytes: Uint8Array) => signer.sha256(bytes);
 
   return ({ heard: { linkId, message }, relay: { standing, known, links } }: VerifyReports): Verified => {
     const members = standing?.members ?? [];
     let leaderCount: number | null = null;
-    const reports: { fingerprint: string; report: Report }[] = [];
+    const reports: VerifiedReport[] = [];
     const repeated: string[] = [];
     const recounting = new Set<string>();
     const peer = links.find((link) => link.linkId === linkId)?.fingerprint;
@@ -49,7 +61,8 @@ export function verifyReports({ ports, work, counters }: Needs<'work' | 'counter
           recounting.add(fingerprint);
           continue;
         }
-        reports.push({ fingerprint, report });
+        const isHandedOn = fingerprint !== peer && fingerprint !== standing.leaderFingerprint;
+        reports.push({ fingerprint, report, ...(isHandedOn ? dateIfOld(report, reporter) : {}) });
       }
       if (fingerprint === standing.leaderFingerprint) leaderCount = report.count;
     }
@@ -62,7 +75,7 @@ export function verifyReports({ ports, work, counters }: Needs<'work' | 'counter
       reports,
       repeated,
       recounting: [...recounting],
-      now: clock.now(),
+      now: clock.monotonicMs(),
       batch,
       confirms,
       asks,
@@ -70,44 +83,71 @@ export function verifyReports({ ports, work, counters }: Needs<'work' | 'counter
   };
 }
 
+/**
+ * Members hand all reports that they know to a new leader. One from before its term is no sign of life, and only its
+ * author's clock says how old it is.
+ */
+function dateIfOld(
+  { seq, at }: Report,
+  { newTerm, wallOffsetMs }: Reporter,
+): Pick<VerifiedReport, 'heardMs'> {
+  if (newTerm === null || seq >= newTerm.seq) return {};
+  return { heardMs: Math.min(newTerm.sinceMs, (parseTimestamp(at) ?? 0) - wallOffsetMs) };
+}
+
 // g[impl report.count]
 /** This node's own report, unless it would say what the last one said. */
-export function makeReport({ ports }: Needs<never, 'signer' | 'clock' | 'store'>) {
-  const { signer, clock, store } = ports;
+export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'clock'>) {
+  const { signer, clock } = ports;
+  let lastSaid = '';
   return ({ relay, isForced }: MakeReport): Made => {
-    const now = clock.now();
-    const { standing, known, fingerprint, lost, isDegraded } = relay;
-    const last = known.get(fingerprint)?.report;
-    const said = whenStoreFails(
-      () => reportedApps(store),
-      () => ({ apps: { followed: 0, waiting: 0, failing: 0 }, problems: ['store-unreadable'] }),
-    );
+    const now = clock.monotonicMs();
+    const { standing, known, fingerprint } = relay;
     if (standing === null) return { type: 'report.made', report: null, now };
-    const problems = [...(isDegraded ? ['store-degraded'] : []), ...said.problems];
-    const { seq, hash } = standing.version;
-    const facts: ReportFacts = { seq, hash, lost, apps: said.apps, problems };
-    if (!isForced && last !== undefined && isSaid(last, facts))
-      return { type: 'report.made', report: null, now };
+    const last = known.get(fingerprint)?.report;
+    const { details, ...facts } = reporter.account(standing.version, relay.isDegraded);
+    const lost = relay.lost.slice(-reportLostMax);
+    const said = JSON.stringify([facts, details, lost]);
+    if (!isForced && said === lastSaid) return { type: 'report.made', report: null, now };
+    lastSaid = said;
+    const wallMs = clock.now();
     // After a clock was set back or a backup restored, the count still exceeds that of earlier reports.
-    const count = Math.max(Math.floor(now), (last?.count ?? 0) + 1);
-    const about = { groveId: standing.groveId, at: formatTimestamp(now), count };
-    return { type: 'report.made', report: signReport(facts, about, signer), now };
+    const count = Math.max(Math.floor(wallMs), (last?.count ?? 0) + 1);
+    const about = { groveId: standing.groveId, at: formatTimestamp(wallMs), count };
+    const dated = lost.map((link) => lostMember(link, wallMs - now));
+    return {
+      type: 'report.made',
+      report: signReport({ ...facts, lost: dated }, about, signer, details),
+      now,
+    };
   };
 }
 
-function isSaid(last: Report, { seq, hash, lost, apps, problems }: ReportFacts): boolean {
-  const before = [last.seq, last.hash, last.lost, last.apps, last.problems];
-  return JSON.stringify(before) === JSON.stringify([seq, hash, lost, apps, problems]);
+// g[impl report.steady]
+/** Dated by the clock as it is now, so that the age of the loss is right after the clock was set. */
+function lostMember({ fp, sinceMs, hasLeft }: LostLink, offsetMs: number): LostMember {
+  const since = formatTimestamp(sinceMs + offsetMs);
+  return hasLeft ? { fp, left: true, since } : { fp, since };
 }
 
+/** The wall clock was set when it moved this far against the monotonic clock. */
+const clockStepMsMin = 5_000;
+
+// g[impl report.steady]
 /** A batch that the store cannot write is dropped: members send new reports anyway. */
-export function saveReports({ ports, log }: Needs<'log', 'store'>) {
+export function saveReports({ ports, log, reporter }: Needs<'log' | 'reporter', 'store'>) {
+  let savedOffsetMs = reporter.wallOffsetMs;
   return ({ relay, fingerprints }: { relay: RelayState; fingerprints: readonly string[] }): void => {
-    const rows = fingerprints.flatMap((fingerprint) => {
+    const offsetMs = reporter.wallOffsetMs;
+    // Stored dates are by the clock before its step, and would be wrong at the next start.
+    const isStepped = Math.abs(offsetMs - savedOffsetMs) > clockStepMsMin;
+    const authors = isStepped ? [...relay.known].map(([author]) => author) : fingerprints;
+    const dateOf = (ms: number) => formatTimestamp(ms + offsetMs);
+    const rows = authors.flatMap((fingerprint) => {
       const known = relay.known.get(fingerprint);
       if (known === undefined) return [];
       const { report, heardMs, sinceMs } = known;
-      return [{ fingerprint, report, heardAt: formatTimestamp(heardMs), since: formatTimestamp(sinceMs) }];
+      return [{ fingerprint, report, heardAt: dateOf(heardMs), since: dateOf(sinceMs) }];
     });
     const failure = whenStoreFails<string | null>(
       () => {
@@ -117,5 +157,17 @@ export function saveReports({ ports, log }: Needs<'log', 'store'>) {
       (detail) => detail,
     );
     if (failure !== null) log.warn('reports of members could not be saved', { detail: failure });
+    else if (isStepped) savedOffsetMs = offsetMs;
   };
+}
+
+/** The reports on the disk. They came before this start, also when the clock is behind their dates. */
+export function storedReports(
+  { store }: Pick<GrovePorts, 'store'>,
+  { beforeStart }: Pick<Reporter, 'beforeStart'>,
+): RelayState['known'] {
+  const rows = store.reports().map(({ fingerprint, report, heardAt, since }): [string, KnownReport] => {
+    return [fingerprint, { report, heardMs: beforeStart(heardAt), sinceMs: beforeStart(since) }];
+  });
+  return ByFingerprint.of(rows);
 }

@@ -7,7 +7,7 @@ import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
-import { closeCodes, formatTimestamp, type ProbeMessage } from '../../src/protocol/index.ts';
+import { closeCodes, formatTimestamp, type LostLink, leavingReason, type ProbeMessage } from '../../src/protocol/index.ts';
 import type { HelloMessage, PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
@@ -29,10 +29,10 @@ export function wireActor(needs: WireNeeds) {
     let hasGreeted = false;
     /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
     const toReports = (event: ToReports | ReportsHeard) => sendFrom(self, system.get(reportsName), event);
-    const end = (lostAt: string | null) => {
+    const end = (loss: Omit<LostLink, 'fp'> | null) => {
       over = true;
       links.drop(link.id);
-      if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, lostAt });
+      if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, loss });
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
     let held: Version | null = null;
@@ -75,7 +75,7 @@ export function wireActor(needs: WireNeeds) {
         if (version !== null) sendPayload(version, null);
       },
       closed: (how) => {
-        end(isLoss(how) ? now() : null);
+        end(lossOf(how, ports.clock.monotonicMs()));
         tell({ type: 'wire.closed', ...how, at: now() });
       },
     });
@@ -114,9 +114,11 @@ function withLeaderKey(event: VersionEvent, { fingerprint, publicKey }: Link): V
   return payload.leader_fp === fingerprint ? { type, payload, signature, leader_key: publicKey } : event;
 }
 
-/** The peer is gone: the network lost it, or it stops. */
-function isLoss({ by, code }: LinkClosed): boolean {
-  return by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
+/** The peer is gone: the network lost it, it stops, or it leaves the grove. Null for other ends. */
+function lossOf({ by, code, reason }: LinkClosed, sinceMs: number): Omit<LostLink, 'fp'> | null {
+  const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
+  const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
+  return hasLeft || isLost ? { sinceMs, hasLeft } : null;
 }
 
 /** Turns a line into an event; null for lines that need no action. */

@@ -103,7 +103,15 @@ export const keysAnswer = () =>
 /** How a member stands towards the newest version. Nodes of earlier versions do not say. */
 const standing = { last_seq: z.number().nullable().optional(), text: z.string().optional() };
 export const membersAnswer = () =>
-  z.array(z.object({ fingerprint: z.string(), label: z.string(), ...standing }));
+  z.array(
+    z.object({
+      fingerprint: z.string(),
+      label: z.string(),
+      ...standing,
+      program: nullableText.optional(),
+      is_older: z.boolean().optional(),
+    }),
+  );
 export const rolloutAnswer = () =>
   z.object({
     is_member: z.boolean(),
@@ -119,6 +127,9 @@ export const rolloutAnswer = () =>
         text: z.string(),
         seq: z.number().nullable(),
         apps: z.object({ followed: z.number(), waiting: z.number(), failing: z.number() }).nullable(),
+        problems: z.array(z.string()).optional(),
+        lost_after: z.number().nullable().optional(),
+        takes_seconds: z.number().optional(),
       }),
     ),
   });

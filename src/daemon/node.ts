@@ -403,6 +403,7 @@ function createSystem(
   };
   return createGroveSystem({
     ports,
+    program: packageVersion(),
     log: { warn: (message, details) => log.warn(details, message) },
     listensOnLoopback,
     strictTimestampWindow: options.strictTimestampWindow ?? false,

@@ -5,6 +5,7 @@
 
 import type { AuditEntry, EventDelivery } from '../ports/store.ts';
 import type { MemberState } from '../protocol/gossip/member-standing.ts';
+import type { AppTrouble } from '../protocol/gossip/report-details.ts';
 import type { Invite } from '../protocol/joining/invite.ts';
 import type { Room } from '../protocol/payload/payload-room.ts';
 import type {
@@ -87,6 +88,7 @@ export type ProblemCode =
   | 'install-failed'
   | 'mapping-incompatible'
   | 'param-unfit'
+  | 'param-missing'
   | 'upgrade-needed'
   | 'keys-file'
   | 'keys-unconfirmed'
@@ -156,6 +158,9 @@ export interface ParamStatus {
   readonly for_all?: boolean;
   /** For a secret with named readers: their labels, in the order of `readers`. */
   readonly reader_labels?: readonly string[];
+  /** On the leader: members with an app that follows the param, and members that have joined and cannot say. */
+  readonly followers?: number;
+  readonly followers_unknown?: number;
 }
 
 export interface PeerStatus {
@@ -198,6 +203,19 @@ export interface MemberStanding {
   readonly problems: readonly string[];
   /** The state of its apps that follow the grove; null without a report. */
   readonly apps: ReportedApps | null;
+  /** The member was heard when the newest version was published, and vanished before it confirmed that version. */
+  readonly lost?: boolean;
+  /** The version after which it was lost, also an earlier one; null if it was not. */
+  readonly lost_after?: number | null;
+  /** Why apps of the member do not follow, each with a sentence. */
+  readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
+  /** The version and the features of its program; null for an older program and without a report. */
+  readonly program?: string | null;
+  readonly features?: readonly string[] | null;
+  /** Its program is version 0.1.0 or earlier. */
+  readonly is_older?: boolean;
+  /** The longest time that one of its apps may wait and be on probation after a change. */
+  readonly takes_seconds?: number;
 }
 
 /** One sentence about the state of the grove, to be shown unchanged. */
@@ -219,7 +237,7 @@ export interface Rollout {
   /** The newest version this node knows of; null outside a grove. */
   readonly seq: number | null;
   readonly published_at: string | null;
-  /** Every member that can be reached has the version, and its apps followed. */
+  /** Every member that was heard at the publish follows the version, and one at least if any has joined. */
   readonly is_through: boolean;
   /** False on a member that is not the leader: the leader knows more. */
   readonly is_complete: boolean;

@@ -196,6 +196,8 @@ export interface LostMember {
   readonly fp: string;
   /** RFC 3339 UTC, by the clock of the reporter. */
   readonly since: string;
+  /** The member said that it leaves the grove. */
+  readonly left?: true;
 }
 
 /** The content of a report without its signature. */

@@ -31,7 +31,7 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
     `INSERT INTO grove_reports (fingerprint, count, report_json, heard_at, since)
      VALUES (@fingerprint, @count, @reportJson, @heardAt, @since)
      ON CONFLICT (fingerprint) DO UPDATE SET count = excluded.count, report_json = excluded.report_json,
-       heard_at = excluded.heard_at, since = excluded.since WHERE excluded.count > count`,
+       heard_at = excluded.heard_at, since = excluded.since WHERE excluded.count >= count`,
   );
   const remove = durable.prepare('DELETE FROM grove_reports WHERE fingerprint = ?');
   const clear = durable.prepare('DELETE FROM grove_reports');

@@ -1,5 +1,5 @@
 /** `grove rollout`, and commands that wait for it. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { MemberStanding } from '../../src/operator/index.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlRun, ctl } from './ctl.ts';
@@ -144,4 +144,43 @@ it('lists members with their last known version and the time when they went off'
     members: [{ ...van, fingerprint: node.identity.fingerprint, since: '2026-05-07T12:00:00Z' }],
   };
   expect((await run('grove', 'members')).stdout).toMatch(/head-office +1 +off since 19:35/);
+});
+
+// i[verify ctl.wait]
+it('--all also waits for members that are off', async () => {
+  node.control.spread = { members: [van] };
+  expect((await run('grove', 'rollout', '--wait', '--timeout', '0')).exitCode).toBe(0);
+  expect(await run('grove', 'rollout', '--wait', '--all', '--timeout', '0')).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('not followed everywhere: Mobile van.'),
+  });
+});
+
+// i[verify ctl.wait]
+it('a member that was lost after the awaited version fails the wait, although a later version is through', async () => {
+  node.control.spread = { seq: 3, is_through: true, members: [{ ...van, lost: false, lost_after: 2 }] };
+  expect(await run('grove', 'param', 'set', 'greeting', 'kia ora', '--timeout', '0')).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('Lost after this version, which is the likely cause: Mobile van.'),
+  });
+});
+
+// i[verify ctl.wait]
+it('an undo ends the wait at once', async () => {
+  node.control.spread = { is_through: false, members: [{ ...westport, problems: ['app-undone'] }] };
+  expect((await run('grove', 'rollout', '--wait', '--timeout', '3600')).exitCode).toBe(4);
+});
+
+// i[verify ctl.wait]
+it('without --timeout the wait lasts a minute, and the time that apps of members report', async () => {
+  const waiting = { ...member('Westport', 'applying', 'on probation'), takes_seconds: 300 };
+  node.control.spread = { is_through: false, members: [waiting] };
+  // The clock of the command gains two minutes with each look at the node.
+  const looks = vi.spyOn(node.control, 'rollout');
+  const realNow = performance.now.bind(performance);
+  const clock = vi
+    .spyOn(performance, 'now')
+    .mockImplementation(() => realNow() + looks.mock.calls.length * 120_000);
+  onTestFinished(() => clock.mockRestore());
+  expect([(await run('grove', 'rollout', '--wait')).exitCode, looks.mock.calls.length]).toEqual([4, 3]);
 });

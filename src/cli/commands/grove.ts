@@ -195,13 +195,16 @@ async function members({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/members');
   output.result(answer);
   if (output.json) return;
-  const rows = read(membersAnswer, answer).map(({ fingerprint, label, last_seq, text }) => [
-    fingerprint,
-    label,
-    String(last_seq ?? '-'),
-    text ?? '-',
-  ]);
-  output.line(table(output.style, ['FINGERPRINT', 'LABEL', 'VERSION', 'HOW IT STANDS'], rows));
+  const rows = read(membersAnswer, answer).map(
+    ({ fingerprint, label, last_seq, text, program, is_older }) => [
+      fingerprint,
+      label,
+      String(last_seq ?? '-'),
+      text ?? '-',
+      program ?? (is_older === true ? 'older program' : '-'),
+    ],
+  );
+  output.line(table(output.style, ['FINGERPRINT', 'LABEL', 'VERSION', 'HOW IT STANDS', 'PROGRAM'], rows));
 }
 
 async function peers({ request, output }: CommandContext): Promise<void> {

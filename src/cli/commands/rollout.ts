@@ -1,5 +1,6 @@
 /** `grove rollout`: what became of the newest version, and waiting until every member that can be reached follows it. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { type RolloutAnswer, read, rolloutAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
@@ -9,6 +10,8 @@ import { type Output, safe, table, withWarnings } from '../output.ts';
 
 export interface WaitOptions {
   readonly wait?: true;
+  /** Members that are off are waited for too. */
+  readonly all?: true;
   /** Seconds. */
   readonly timeout?: number;
 }
@@ -19,8 +22,12 @@ const lookEveryMs = 250;
 export function addWaitOptions(command: Command): Command {
   return command
     .option('--wait', 'wait until every member that can be reached follows; exit code 4 when not')
+    .addOption(new Option('--all', 'with --wait: wait for members that are off too').implies({ wait: true }))
     .addOption(
-      new Option('--timeout <seconds>', `with --wait: at most this long (default: ${timeoutDefaultSeconds})`)
+      new Option(
+        '--timeout <seconds>',
+        `with --wait: at most this long (default: ${timeoutDefaultSeconds}, and what apps need)`,
+      )
         .argParser(seconds)
         .implies({ wait: true }),
     );
@@ -40,7 +47,7 @@ export function addRolloutCommand(grove: Command, run: Run): void {
     .description('who has the newest version, whose apps follow it, who is behind, since when and why')
     .addHelpText(
       'after',
-      example('seedling-ctl grove rollout', 'seedling-ctl grove rollout --wait --timeout 30'),
+      example('seedling-ctl grove rollout', 'seedling-ctl grove rollout --wait --all --timeout 30'),
     );
   addWaitOptions(rollout).action(run(showRollout));
 }
@@ -120,23 +127,28 @@ export async function askRolloutIfKnown(context: CommandContext): Promise<Json |
 export interface EndedRollout {
   readonly answer: Json;
   readonly isThrough: boolean;
-  /** Labels of members that can be reached and do not follow. */
+  /** Labels of the members that keep the wait from succeeding. */
   readonly missing: readonly string[];
+  /** Labels of those among them that vanished after the publish. */
+  readonly lost: readonly string[];
   readonly seq: number | null;
 }
 
-const through: readonly string[] = ['up-to-date', 'off', 'invited', 'unknown', 'revoked'];
-
 // i[impl ctl.wait]
-/** Shows progress until everybody who can be reached follows the version `seq`, or a newer one, or the time is over. */
+/**
+ * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
+ * With 0, the version is the newest one at the first look.
+ */
 export async function awaitRollout(
   context: CommandContext,
   seq: number,
-  { timeout = timeoutDefaultSeconds }: WaitOptions,
+  { timeout, all }: WaitOptions,
 ): Promise<EndedRollout> {
-  const end = performance.now() + timeout * 1_000;
+  const began = performance.now();
   const isInterrupted = () => context.io.signal?.aborted === true;
   let ended: EndedRollout | null = null;
+  let wanted = seq;
+  let appsSeconds = 0;
   let told = '';
   for (;;) {
     let answer: Json;
@@ -149,16 +161,40 @@ export async function awaitRollout(
     }
     const rollout = read(rolloutAnswer, answer);
     if (!rollout.is_member || !rollout.is_complete) throw notHere(rollout);
-    const isThrough = rollout.is_through && (rollout.seq ?? 0) >= seq;
-    const missing = rollout.members.filter(({ state }) => !through.includes(state)).map(({ label }) => label);
-    ended = { answer, isThrough, missing, seq: rollout.seq };
+    if (wanted === 0) wanted = rollout.seq ?? 0;
+    const awaited = awaitedMembers(rollout, { seq: wanted, all: all === true });
+    const isThrough = rollout.is_through && (rollout.seq ?? 0) >= wanted && awaited.length === 0;
+    const labels = (members: readonly RolloutMember[]) => members.map(({ label }) => label);
+    const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
+    ended = { answer, isThrough, missing: labels(awaited), lost: labels(lost), seq: rollout.seq };
+    for (const { takes_seconds = 0 } of awaited) appsSeconds = Math.max(appsSeconds, takes_seconds);
+    const isOver = performance.now() - began >= (timeout ?? timeoutDefaultSeconds + appsSeconds) * 1_000;
+    const isUndone = awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
     // The caller prints the last answer.
-    if (isThrough || performance.now() >= end || isInterrupted()) return ended;
+    if (isThrough || isOver || isUndone || isInterrupted()) return ended;
     const progress = rollout.sentences[0]?.text ?? '';
     if (progress !== told) context.output.note(safe(progress, 2_000));
     told = progress;
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
+}
+
+/** The members that hold up the wait. While the version has reached nobody, those are all that have joined. */
+function awaitedMembers(
+  { members, is_through }: RolloutAnswer,
+  wanted: { readonly seq: number; readonly all: boolean },
+): readonly RolloutMember[] {
+  const holding = (all: boolean) =>
+    members.filter(({ state, lost_after = null }) =>
+      holdsUpWait({ state, lostAfterSeq: lost_after }, { seq: wanted.seq, all }),
+    );
+  const awaited = holding(wanted.all);
+  return awaited.length > 0 || is_through ? awaited : holding(true);
+}
+
+/** Values that an app has undone are not tried again, so waiting is of no use. */
+function hasUndone({ state, seq, problems = [] }: RolloutMember, wanted: number): boolean {
+  return state === 'failing' && (seq ?? 0) >= wanted && problems.includes('app-undone');
 }
 
 /** A member knows only the reports that it relayed to the leader. */
@@ -187,10 +223,22 @@ export async function finishPublish(
   failUnlessThrough(ended);
 }
 
-/** Ends the command with exit code 4 when members that can be reached do not follow. */
+const namedMax = 20;
+
+/** Ends the command with exit code 4 unless the wait succeeded. */
 function failUnlessThrough(ended: EndedRollout | null): void {
   if (ended === null || ended.isThrough) return;
-  const { missing, seq } = ended;
-  const message = `version ${seq} is published, and not followed everywhere: ${missing.map((label) => safe(label)).join(', ')}. See \`seedling-ctl grove rollout\``;
-  throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details: { seq, members: missing } });
+  const { missing, lost, seq } = ended;
+  const named = (labels: readonly string[]) => {
+    const more = labels.length > namedMax ? ` and ${labels.length - namedMax} more` : '';
+    return `${labels
+      .slice(0, namedMax)
+      .map((label) => safe(label))
+      .join(', ')}${more}`;
+  };
+  const ofLost =
+    lost.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${named(lost)}.`;
+  const message = `version ${seq} is published, and not followed everywhere: ${named(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;
+  const details = { seq, members: missing, lost };
+  throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
 }

@@ -1,6 +1,6 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
 
-import { relayStateOf, treeStateOf } from '../../../actors/index.ts';
+import { bookOf, relayStateOf, treeStateOf } from '../../../actors/index.ts';
 import { peerName } from '../../../machines/index.ts';
 import type { GroveState } from '../../operator/index.ts';
 import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
@@ -40,10 +40,7 @@ export function connectedPeers({ system }: View) {
 
 /** The dial loop's address book, by fingerprint. */
 export function knownAddresses({ system }: View) {
-  const dialLoop = system.supervisor.getSnapshot().children['dialLoop']?.getSnapshot();
-  return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context
-    ? dialLoop.context.book
-    : {};
+  return bookOf(system.supervisor.getSnapshot());
 }
 
 /** What the broadcast tree knows of each link. */
@@ -51,7 +48,7 @@ export function knownLinks({ system }: View) {
   return treeStateOf(system.supervisor.system) ?? { links: [] };
 }
 
-/** The newest report of each member, and members that this node lost. */
+/** The newest report of each member, and members that this node lost. Their times are by the monotonic clock. */
 export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
   return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
 }

@@ -1,6 +1,11 @@
 /** The texts for operators about the state of a member, with advice. */
 import type { MemberStanding } from '../../operator/index.ts';
-import { shortFingerprint } from '../../protocol/index.ts';
+import {
+  type AppTrouble,
+  type PublishedVersion,
+  shortFingerprint,
+  type VerdictCause,
+} from '../../protocol/index.ts';
 
 interface Words {
   /** Follows the member's label. */
@@ -38,8 +43,21 @@ const reasonsBehind: Reasons = [
   ],
 ];
 
+const upgradeNeeded: Words = {
+  reason: 'its program does not understand all of it',
+  next: 'upgrade the program on it',
+};
+
 /** Why the apps of a member do not follow the new version that it has. */
 const reasonsFailing: Reasons = [
+  [
+    'store-unreadable',
+    {
+      reason: 'it cannot read its database, and so cannot say how its apps stand',
+      next: 'run `seedling-ctl doctor` on it',
+    },
+  ],
+  ['upgrade-needed', upgradeNeeded],
   [
     'install-failed',
     {
@@ -88,49 +106,63 @@ export interface Described {
   readonly problems: readonly string[];
   /** The text for `since`; null when the time is unknown. */
   readonly sinceText: string | null;
+  readonly cause?: VerdictCause | null;
+  readonly troubles?: readonly AppTrouble[];
+  /** Apps that fail, including those that `troubles` does not name. */
+  readonly failing?: number;
+  /** The version that the member did not confirm before it vanished. */
+  readonly lost?: LostAfter | null;
+  readonly isLinked?: boolean;
+  /** The member should have answered long ago, or be known to be off. */
+  readonly isOverdue?: boolean;
 }
 
+export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
+  readonly isNewest: boolean;
+  /** The member vanished so soon after the publish that the version is the likely cause. */
+  readonly isSoon: boolean;
+}
+
+type MemberWords = Pick<MemberStanding, 'text' | 'reason' | 'next'>;
+
 // g[impl report.words]
-export function describeMember({
-  state,
-  fingerprint,
-  problems,
-  sinceText,
-}: Described): Pick<MemberStanding, 'text' | 'reason' | 'next'> {
+export function describeMember(member: Described): MemberWords {
+  const { state, fingerprint, problems, sinceText, cause = null, lost = null } = member;
   const since = sinceText === null ? '' : ` since ${sinceText}`;
-  const firstOf = (reasons: Reasons) => reasons.find(([code]) => problems.includes(code))?.[1];
+  const short = shortFingerprint(fingerprint);
+  if (cause === 'left') {
+    return {
+      text: `left the grove, off${since}`,
+      reason: 'its operator took it out of the grove',
+      next: `run \`seedling-ctl grove revoke ${short}\`, or let it join again`,
+    };
+  }
+  if (lost !== null) return describeLost(lost, state === 'off' ? `off${since}` : `nothing heard${since}`);
   switch (state) {
     case 'up-to-date':
       return { text: 'up to date', reason: null, next: null };
     case 'applying':
-      return { text: 'being told of the new version', reason: null, next: null };
+      return describeApplying(member);
     case 'failing':
-      return described('has the new version, but', firstOf(reasonsFailing), {
-        reason: 'an app does not follow it',
-        next: 'run `seedling-ctl apps list` on it, which says why',
-      });
+      return describeFailing(member);
     case 'behind':
-      return described(`behind${since}, because`, firstOf(reasonsBehind), {
-        reason: 'the new version has not reached it yet',
-        next: 'wait a moment; if it stays so, run `seedling-ctl status` on it',
-      });
+      return described(
+        `behind${since}, because`,
+        firstOf(reasonsBehind, problems) ?? (cause === 'other-payload' ? otherPayload : notReached),
+      );
     case 'silent':
-      return {
-        text: `has not answered${since}`,
-        reason: 'nothing was heard from it since the new version was published',
-        next: 'wait half a minute: by then it is known whether it is off',
-      };
+      return { text: `has not answered${since}`, ...silenceWords(member) };
     case 'off':
       return {
         text: `off${since}`,
         reason: 'its links ended and none came back',
-        next: `see that it runs and reaches the network; if it is gone for good, run \`seedling-ctl grove revoke ${shortFingerprint(fingerprint)}\``,
+        next: `see that it runs and reaches the network; if it is gone for good, run \`seedling-ctl grove revoke ${short}\``,
       };
     case 'invited':
       return {
         text: 'invited, has not joined',
         reason: 'it was never linked with a member',
-        next: `run on it what \`seedling-ctl grove invite ${shortFingerprint(fingerprint)}\` prints`,
+        next: `run on it what \`seedling-ctl grove invite ${short}\` prints`,
       };
     case 'unknown':
       return {
@@ -143,11 +175,134 @@ export function describeMember({
   }
 }
 
-function described(
-  head: string,
-  words: Words | undefined,
-  otherwise: Words,
-): Pick<MemberStanding, 'text' | 'reason' | 'next'> {
-  const { reason, next } = words ?? otherwise;
+const notReached: Words = {
+  reason: 'the new version has not reached it yet',
+  next: 'wait a moment; if it stays so, run `seedling-ctl status` on it',
+};
+
+const otherPayload: Words = {
+  reason: 'it holds a version that this node did not publish, from another leader or from before a restore',
+  next: 'compare `seedling-ctl grove status` on it and on this node',
+};
+
+function describeLost({ seq, changed, isNewest, isSoon }: LostAfter, gone: string): MemberWords {
+  const change = changed.length === 0 ? `version ${seq}` : `version ${seq} (${changed.join(', ')})`;
+  const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
+  const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
+  if (!isSoon) return { text: head, reason, next: 'see that it runs and reaches the network' };
+  return {
+    text: `${head}; the likely cause is ${change}`,
+    reason,
+    next: `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\`; if the member stays away, somebody has to look at it on site`,
+  };
+}
+
+function silenceWords({ cause, isLinked, isOverdue }: Described): Words {
+  if (cause === 'awaited') {
+    return {
+      reason: 'this node has just started or taken over, and has not heard it yet',
+      next: 'wait a minute: by then it is known whether it is off',
+    };
+  }
+  const reason = 'nothing was heard from it since the new version was published';
+  if (isOverdue !== true)
+    return { reason, next: 'wait half a minute: by then it is known whether it is off' };
+  return isLinked === true
+    ? { reason, next: 'it is linked and does not take the version: run `seedling-ctl doctor` on it' }
+    : { reason, next: 'see that it runs and reaches the network' };
+}
+
+const noKey = 'it has not got the key of the secrets';
+
+function describeApplying({ cause, troubles = [] }: Described): MemberWords {
+  if (cause === 'no-key') return { text: 'waits for the key of the secrets', reason: noKey, next: null };
+  if (cause === 'restarted')
+    return { text: 'has started again', reason: 'it has not reported since its start', next: null };
+  const [first] = troubles;
+  if (first === undefined) return { text: 'being told of the new version', reason: null, next: null };
+  const { reason, next } = troubleWords(first);
+  return { text: reason, reason, next };
+}
+
+function describeFailing({ cause, problems, troubles = [], failing = 0 }: Described): MemberWords {
+  if (cause === 'identity-conflict') {
+    return described('is not one machine:', {
+      reason: 'two processes use its key, so only one of them may have the new version',
+      next: 'stop the copies, give each its own key with `seedlingd --new-identity`, and let them join again',
+    });
+  }
+  const head = 'has the new version, but';
+  if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
+  if (cause === 'no-key') {
+    const next =
+      'upgrade its program if it is an older one; else see `seedling-ctl grove status` on the leader';
+    return described(head, { reason: noKey, next });
+  }
+  const [first] = troubles;
+  if (first === undefined || problems.includes('upgrade-needed')) {
+    const otherwise = { reason: 'an app does not follow it', next: listApps };
+    return described(head, firstOf(reasonsFailing, problems) ?? otherwise);
+  }
+  const { reason, next } = troubleWords(first);
+  const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
+  return { text: `${reason}${more}`, reason, next };
+}
+
+const listApps = 'run `seedling-ctl apps list` on it, which says why';
+
+/** Follows the member's label: "shop failed 5 times, on_change exited with 3". */
+export function troubleWords(trouble: AppTrouble): Words {
+  const { app, code, count = 1, params = [] } = trouble;
+  const names = params.join(', ');
+  const how = failedStep(trouble);
+  const after = (separator: string) => (how === null ? '' : `${separator} ${how}`);
+  const show = `run \`seedling-ctl apps show ${app}\` on it`;
+  switch (code) {
+    case 'app-failing':
+      return { reason: `${app} failed ${count === 1 ? 'once' : `${count} times`}${after(',')}`, next: show };
+    case 'install-failed':
+      return { reason: `${app} could not be installed${after(',')}`, next: show };
+    case 'app-held':
+      return {
+        reason: `${app} is not tried again by itself${after(':')}`,
+        next: `${show}, and then \`seedling-ctl apps retry ${app}\``,
+      };
+    case 'param-missing':
+      return {
+        reason: `${app} follows ${names}, which the grove does not have`,
+        next: `set the param on the leader, or correct the name that ${app} follows on it`,
+      };
+    case 'mapping-incompatible':
+      return {
+        reason: `${app} cannot take the value of ${names}, and keeps the last good one`,
+        next: 'publish another value; `seedling-ctl grove mappings` on it says why this one does not fit',
+      };
+    case 'file-differs':
+      return {
+        reason: `a file of ${app} was changed by hand`,
+        next: `run \`seedling-ctl apps diff ${app}\` on it`,
+      };
+    case 'not-installed':
+      return {
+        reason: `${app} is not installed yet`,
+        next: `run \`seedling-ctl apps install ${app}\` on it`,
+      };
+    case 'value-missing':
+      return { reason: `${app} waits for a required value that only its own operator can set`, next: show };
+    default:
+      return { reason: `${app} reports ${code}`, next: show };
+  }
+}
+
+function failedStep({ step, exit }: AppTrouble): string | null {
+  if (step === undefined) return null;
+  return exit === undefined ? `${step} failed` : `${step} exited with ${exit}`;
+}
+
+function firstOf(reasons: Reasons, problems: readonly string[]): Words | undefined {
+  return reasons.find(([code]) => problems.includes(code))?.[1];
+}
+
+function described(head: string, { reason, next }: Words): MemberWords {
   return { text: `${head} ${reason}`, reason, next };
 }

@@ -21,6 +21,7 @@ import {
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { findProblems } from '../problems/problems.ts';
+import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
@@ -55,7 +56,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     apps: createAppsControl(parts),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
-    params: () => inGrove((payload) => paramsOf(payload, store)),
+    params: () => inGrove((payload) => withFollowers(parts, paramsOf(payload, store))),
     peers: () => inGrove((payload) => peersOf(parts, payload)),
     rollout: (timeZone) => rolloutOf(parts, timeZone),
     history: async (options) => {

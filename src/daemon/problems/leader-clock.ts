@@ -26,11 +26,12 @@ export function leaderClockAhead({ system, store }: Pick<ControlSources, 'system
   }
   const saidMs = parseTimestamp(known?.report.at ?? '');
   if (known === undefined || saidMs === null) return null;
-  const aheadMs = saidMs - known.heardMs;
+  const heardMs = known.heardMs + system.reporter.wallOffsetMs;
+  const aheadMs = saidMs - heardMs;
   if (aheadMs > 0) return Math.round(aheadMs / 1_000);
   // An old report may have waited at another member, so only the leader's own link shows that its clock is behind.
   const link = connectedPeers({ system }).get(leader);
   const linkedMs = parseTimestamp(link?.greetedAt ?? '');
-  if (linkedMs === null || known.heardMs < linkedMs) return null;
+  if (linkedMs === null || heardMs < linkedMs) return null;
   return aheadMs < -reportAgeMsMax ? Math.round((aheadMs + reportAgeMsMax) / 1_000) : 0;
 }

@@ -4,17 +4,16 @@ import type { Problem, ProblemCode } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
 import {
   describeUnknownParts,
-  identityConflictMs,
   isListed,
   isParamKind,
   paramValueProblem,
   parseTimestamp,
-  shortFingerprint,
   unknownParts,
 } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { peersBehind } from './peers-behind.ts';
+import { reportedProblems } from './reported-problems.ts';
 
 // i[impl daemon.problems]
 export function findProblems(parts: ControlSources): readonly Problem[] {
@@ -69,7 +68,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
       'the leader signed two payloads under one number: its key is used twice, or it was restored from a backup. See `seedling-ctl events`',
     );
   }
-  problems.push(...identityConflicts(parts));
+  problems.push(...reportedProblems(parts));
   const connected = Object.values(links).some(({ greetedAt }) => greetedAt !== null);
   if (!connected && standing.members.length > 1 && snapshot.matches('member')) {
     add('no-links', 'no other member is linked: see `grove peers` for the last error of each');
@@ -97,17 +96,6 @@ function parkedPayloads(parked: readonly ParkedPayload[]): readonly Problem[] {
           message: `a payload (${seq}) is dated in the future and waits for its time: check the clocks of this node and of the leader`,
         },
   );
-}
-
-function identityConflicts({ system, clock, ownFingerprint }: ControlSources): readonly Problem[] {
-  const { conflicts } = system.supervisor.getSnapshot().context;
-  return Object.entries(conflicts)
-    .filter(([, at]) => clock.now() - (parseTimestamp(at) ?? 0) < identityConflictMs)
-    .map(([fingerprint]) => {
-      const whose = fingerprint === ownFingerprint ? 'this node' : shortFingerprint(fingerprint);
-      const message = `two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them`;
-      return { code: 'identity-conflict', message };
-    });
 }
 
 /** Of each sort; more say no more. */

@@ -33,9 +33,13 @@ const hello = plain(
   'reports',
   'recovering',
 );
-const lostMember = fields(plain('fp', 'since'));
+const lostMember = fields(plain('fp', 'since', 'left', 'sinceMs', 'hasLeft'));
 const reportOfMember = fields({
   ...plain('seq', 'hash', 'at', 'count'),
+  ...plain('program', 'boot', 'takes', 'follows', 'follows_cut'),
+  features: 'hidden',
+  conflicts: 'hidden',
+  troubles: 'hidden',
   apps: fields(plain('followed', 'waiting', 'failing')),
   problems: each('plain'),
   lost: each(lostMember),
@@ -176,7 +180,13 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     ),
     handed: each(fields({ ...plain('linkId', 'batch', 'age'), counts: each('plain') })),
     ways: each('plain'),
-    known: each(fields({ ...plain('heardMs', 'sinceMs'), report: reportOfMember })),
+    known: each(
+      fields({
+        ...plain('heardMs', 'sinceMs', 'isRelayed', 'clonedMs'),
+        boots: each('plain'),
+        report: reportOfMember,
+      }),
+    ),
     lost: each(lostMember),
     outbox: each('plain'),
     unsaved: each('plain'),
@@ -284,7 +294,8 @@ export const eventShape: Fields = {
   ...plain('floorSeq', 'isKnown', 'keptId', 'isSameProcess', 'base', 'leader_key'),
   ...hello,
   hello: fields(hello),
-  ...plain('readsReports', 'lostAt', 'rank', 'leaderCount'),
+  loss: lostMember,
+  ...plain('readsReports', 'rank', 'leaderCount'),
   report: reportOfMember,
   reports: each(plainOr({ ...plain('fingerprint'), report: reportOfMember })),
   offer,

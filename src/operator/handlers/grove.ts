@@ -443,8 +443,8 @@ function withStanding(
   const members = listed.value.map((row) => {
     const known = standing.get(row.fingerprint);
     if (known === undefined) return row;
-    const { state, since, text, seq: last_seq } = known;
-    return { ...row, last_seq, state, since, text };
+    const { state, since, text, seq: last_seq, lost, program, is_older } = known;
+    return { ...row, last_seq, state, since, text, lost, program, is_older };
   });
   return asJson({ ok: true, value: members });
 }

@@ -1,15 +1,22 @@
-/** Derives the state of a member (up to date, behind, off …) from its links and reports. */
-import type { Report } from '../types.ts';
+/**
+ * The verdict on one member: up to date, behind, off … and why. Everything that shows a member's state shows the result
+ * of `judgeMember`. Times are milliseconds by the monotonic clock of the judging node.
+ */
+import type { ReportFacts, Version } from '../types.ts';
+import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
+import { detailsOf } from './report-details.ts';
+
+export { type HeardReport, travelMsMax } from './member-losses.ts';
 
 /** Stable: operators' programs read it. */
 export type MemberState =
-  /** Holds the newest version, and its apps follow it. */
+  /** Reported this very payload, and that its apps follow it. */
   | 'up-to-date'
   /** The member is receiving the newest version, or its apps are taking over the new values. */
   | 'applying'
   /** Holds the newest version, and something that has to follow from it fails. */
   | 'failing'
-  /** Answers, and holds an older version. */
+  /** Answers, and holds another version. */
   | 'behind'
   /** Has not answered since the newest version was published. */
   | 'silent'
@@ -20,98 +27,249 @@ export type MemberState =
   /** Not linked with this node, and its program sends no reports. */
   | 'unknown';
 
-/** Times are milliseconds since the epoch by this node's clock. */
-export interface MemberFacts {
-  readonly report: Pick<Report, 'seq' | 'apps' | 'problems'> | null;
-  /** When the report came. */
-  readonly heardMs: number;
-  /** The version that the member claims over a link that is up; null without one. */
-  readonly linkedSeq: number | null;
-  /** When the member's last link ended, as reported by its former peers; null if the member reported later. */
-  readonly lostMs: number | null;
-  /** This node started a moment ago, and waits for a link with the member. */
-  readonly isAwaited: boolean;
-  /** The member has had a link to some node at least once. */
-  readonly hasJoined: boolean;
+/** A reason for a state that is not in the member's own report. */
+export type VerdictCause =
+  /** Two processes use the member's key, so its word does not say which machine has the version. */
+  | 'identity-conflict'
+  | 'left'
+  /** The member's number is not lower, and its payload is another one. */
+  | 'other-payload'
+  /** The member's program does not know all parts of the payload. */
+  | 'upgrade-needed'
+  /** The payload has secrets for every member, and no key for this one. */
+  | 'no-key'
+  /** The last report is from another process than the one that is linked. */
+  | 'restarted'
+  /** This node started a moment ago. */
+  | 'awaited';
+
+export interface MemberVerdict {
+  readonly state: MemberState;
+  readonly cause: VerdictCause | null;
+  /** When the state began; null when that is unknown. */
+  readonly sinceMs: number | null;
+  /** The version at whose publish the member was heard, and that it did not confirm before it vanished. */
+  readonly lostAfter: PublishedVersion | null;
+  /** The member's last word was that it follows the newest version, even if it is off by now. */
+  readonly hasConfirmed: boolean;
 }
 
-export interface NewestVersion {
+type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
+
+/** Everything that a node knows of one member. */
+export interface MemberEvidence {
+  /** The newest report: when it came, and since when the member says the same. */
+  readonly heard: { readonly report: Said; readonly heardMs: number; readonly sinceMs: number } | null;
+  /** A link that is up: the version that the member claims over it, and the boot number of its process. */
+  readonly link: {
+    readonly holds: Version;
+    readonly boot: string | null;
+    readonly sendsReports: boolean;
+  } | null;
+  readonly loss: Loss | null;
+  /** This node started or took over a moment ago, and has not heard the member yet. */
+  readonly isAwaited: boolean;
+  /** Of an awaited member: when it was linked or heard last. */
+  readonly seenMs?: number;
+  /** The member has had a link to some node at least once. */
+  readonly hasJoined: boolean;
+  readonly hasConflict: boolean;
+  readonly lacksKey: boolean;
+}
+
+export interface PublishedVersion {
   readonly seq: number;
+  readonly hash: string;
+  /** When this node published or received it. */
   readonly publishedMs: number;
+  /** Some of the params that it changed. */
+  readonly changed: readonly string[];
+}
+
+/** The payload that members are judged by. */
+export interface Wanted {
+  readonly newest: PublishedVersion;
+  /** The last versions, oldest first, with the newest one. */
+  readonly versions: readonly PublishedVersion[];
+  /** The payload has parts that a program without features does not know. */
+  readonly needsFeatures: boolean;
 }
 
 /** Time within which a running member answers a publish. */
 export const answerWithinMs = 5_000;
 /** Time within which a node that starts is linked with the members that run, although some dials fail. */
 export const linkedWithinMs = 60_000;
-/** Payload dates have whole seconds, so a report from the same second may be older than the payload. */
-const timestampStepMs = 1_000;
+/** A running member reports once an hour. */
+export const reportFreshMs = 65 * 60_000;
 
 /** Problem codes with which a member does not accept a version. */
 const blocking: readonly string[] = ['store-degraded', 'created-in-future', 'seq-jump'];
-/** Problems of apps that no operation of theirs counts as failed. */
-const ofApps: readonly string[] = [
+/** Problem codes with which a member holds a version and does not follow it. */
+const unfollowed: readonly string[] = [
   'app-failing',
   'app-held',
+  'app-undone',
   'install-failed',
   'mapping-incompatible',
   'file-differs',
+  'param-missing',
+  'upgrade-needed',
+  'store-unreadable',
 ];
 
 // g[impl report.standing]
-export function judgeStanding(facts: MemberFacts, newest: NewestVersion, nowMs: number): MemberState {
-  const { report, heardMs, linkedSeq, lostMs, isAwaited, hasJoined } = facts;
-  if (linkedSeq === null && lostMs !== null) return 'off';
-  if (linkedSeq === null && isAwaited) return 'silent';
-  const seq = Math.max(report?.seq ?? 0, linkedSeq ?? 0);
-  if (report === null && linkedSeq === null) return hasJoined ? 'unknown' : 'invited';
-  if (seq >= newest.seq) return standingOfApps(facts, newest);
-  if (report?.problems.some((code) => blocking.includes(code)) === true) return 'behind';
-  if (nowMs < newest.publishedMs + answerWithinMs) return 'applying';
-  return report !== null && heardMs >= newest.publishedMs + timestampStepMs ? 'behind' : 'silent';
-}
-
-/** A member of an earlier program says nothing of its apps. */
-function standingOfApps({ report }: MemberFacts, { seq }: NewestVersion): MemberState {
-  if (report === null) return 'up-to-date';
-  if (report.apps.failing > 0 || report.problems.some((code) => ofApps.includes(code))) return 'failing';
-  return report.apps.waiting > 0 || report.seq < seq ? 'applying' : 'up-to-date';
-}
-
-/** Waiting does not change this state: the member has finished or is unreachable. */
-export function isSettled(state: MemberState): boolean {
-  return ['up-to-date', 'off', 'invited', 'unknown'].includes(state);
-}
-
-/** A received report with the time of its arrival. */
-export interface HeardReport {
-  readonly fingerprint: string;
-  readonly report: Pick<Report, 'at' | 'lost'>;
-  readonly heardMs: number;
-}
-
-/** The longest time a report may take from its author to the node that judges it. */
-export const travelMsMax = 4_000;
-
-// g[impl report.lost]
-/**
- * Since when members are off, derived from reports about lost links. Members that were still running do not count: those
- * that reported later, and those that reported the loss of the same link themselves.
- */
-export function lostMembers(heard: readonly HeardReport[]): ReadonlyMap<string, number> {
-  const known = new Map(heard.map((row) => [row.fingerprint, row]));
-  const lost = new Map<string, number>();
-  for (const { fingerprint, report, heardMs } of heard) {
-    for (const { fp, since } of report.lost) {
-      // Uses the age of the loss, because clocks of different machines differ.
-      const lostMs = heardMs - Math.max(0, Date.parse(report.at) - Date.parse(since));
-      const itself = known.get(fp);
-      const isThere =
-        itself !== undefined &&
-        (itself.heardMs > lostMs + travelMsMax ||
-          itself.report.lost.some((other) => other.fp === fingerprint));
-      if (!isThere) lost.set(fp, Math.max(lostMs, lost.get(fp) ?? 0));
-    }
+export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+  const { heard, link, loss } = member;
+  const { newest } = wanted;
+  if (link === null && loss !== null) return judgeOff(member, loss, wanted, nowMs);
+  if (member.hasConflict) return verdict('failing', null, 'identity-conflict');
+  if (link === null && member.isAwaited) return verdict('silent', member.seenMs ?? null, 'awaited');
+  if (link === null && heard === null) return verdict(member.hasJoined ? 'unknown' : 'invited', null);
+  if (link === null && heard !== null && nowMs - heard.heardMs > reportFreshMs) {
+    const lostAfter = firstUnconfirmed(heard, wanted);
+    return { ...verdict('off', heard.heardMs), lostAfter };
   }
-  return lost;
+  const boot = heard === null ? null : detailsOf(heard.report).boot;
+  const isRestarted = link !== null && boot !== null && link.boot !== boot;
+  const claims = link?.holds.hash === newest.hash;
+  const isOwnWord = heard === null ? claims && !link.sendsReports : heard.report.hash === newest.hash;
+  if (isOwnWord && !isRestarted) return judgeHolder(member, wanted, nowMs);
+  if (isOwnWord || claims) return verdict('applying', newest.publishedMs, isRestarted ? 'restarted' : null);
+  return judgeLacking(member, wanted, nowMs);
+}
+
+function verdict(
+  state: MemberState,
+  sinceMs: number | null,
+  cause: VerdictCause | null = null,
+): MemberVerdict {
+  return { state, cause, sinceMs, lostAfter: null, hasConfirmed: state === 'up-to-date' };
+}
+
+/** The member holds the newest payload. A program that sends no reports says nothing of its apps. */
+function judgeHolder({ heard, lacksKey }: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+  const sinceMs = heard?.sinceMs ?? null;
+  const isOlder = heard === null || detailsOf(heard.report).features === null;
+  if (isOlder && wanted.needsFeatures) return verdict('failing', sinceMs, 'upgrade-needed');
+  if (lacksKey) {
+    // The leader publishes the key by itself, soon after the member's first report.
+    const isDue = nowMs - (sinceMs ?? wanted.newest.publishedMs) < linkedWithinMs;
+    return verdict(isDue ? 'applying' : 'failing', sinceMs, 'no-key');
+  }
+  return verdict(heard === null ? 'up-to-date' : stateOfApps(heard.report), sinceMs);
+}
+
+function stateOfApps({ apps, problems }: Said): MemberState {
+  if (apps.failing > 0 || problems.some((code) => unfollowed.includes(code))) return 'failing';
+  return apps.waiting > 0 ? 'applying' : 'up-to-date';
+}
+
+/** Neither the report nor the link names the newest payload. */
+function judgeLacking({ heard, link }: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+  const { newest, versions } = wanted;
+  const seq = Math.max(heard?.report.seq ?? 0, link?.holds.seq ?? 0);
+  // Further publishes do not make the silence of a member younger.
+  const askedMs = (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
+  const heardMs = heard?.heardMs ?? Number.NEGATIVE_INFINITY;
+  if (heard?.report.problems.some((code) => blocking.includes(code)) === true)
+    return verdict('behind', askedMs);
+  const isOverdue = nowMs - Math.max(askedMs, heardMs) >= linkedWithinMs;
+  if (nowMs < newest.publishedMs + answerWithinMs && !isOverdue) return verdict('applying', askedMs);
+  const hasAnswered = heardMs >= newest.publishedMs + timestampStepMs;
+  if (seq >= newest.seq && (hasAnswered || link !== null)) return verdict('behind', askedMs, 'other-payload');
+  if (hasAnswered) return verdict('behind', askedMs);
+  // Nobody reports the loss of a member whose neighbours vanished with it.
+  const lostAfter = heard !== null && link === null && isOverdue ? firstUnconfirmed(heard, wanted) : null;
+  return { ...verdict('silent', heard?.heardMs ?? askedMs), lostAfter };
+}
+
+// g[impl report.lost-after]
+function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: number): MemberVerdict {
+  const { heard } = member;
+  const last = wanted.versions.findLast(({ publishedMs }) => publishedMs <= loss.knownMs) ?? null;
+  // A program without reports confirmed over its link, which is gone: only a loss soon after the publish is suspicious.
+  const isLost =
+    last !== null &&
+    (heard === null ? loss.knownMs - last.publishedMs < linkedWithinMs : !confirms(heard.report, last));
+  const holds = heard?.report.hash === wanted.newest.hash && !loss.hasLeft && !member.hasConflict;
+  return {
+    state: 'off',
+    cause: loss.hasLeft ? 'left' : null,
+    sinceMs: loss.sinceMs,
+    lostAfter: isLost ? last : null,
+    hasConfirmed: holds && judgeHolder(member, wanted, nowMs).hasConfirmed,
+  };
+}
+
+function confirms(report: Said, { seq, hash }: PublishedVersion): boolean {
+  return (report.hash === hash || report.seq > seq) && stateOfApps(report) === 'up-to-date';
+}
+
+/** Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that publish. */
+function firstUnconfirmed(
+  { report, heardMs }: NonNullable<MemberEvidence['heard']>,
+  { versions }: Wanted,
+): PublishedVersion | null {
+  const first = versions.find((version) => version.seq >= report.seq && !confirms(report, version));
+  return first !== undefined && first.publishedMs - heardMs <= reportFreshMs ? first : null;
+}
+
+// g[impl report.through]
+/**
+ * Whether a member keeps a wait for the version `seq` from succeeding. `all`: members that were off before the publish
+ * are waited for too. States are text, because a newer node may answer with others.
+ */
+export function holdsUpWait(
+  { state, lostAfterSeq }: { readonly state: string; readonly lostAfterSeq: number | null },
+  { seq, all }: { readonly seq: number; readonly all: boolean },
+): boolean {
+  if (state === 'off') return all || (lostAfterSeq !== null && lostAfterSeq >= seq);
+  return state === 'unknown' ? all : !['up-to-date', 'invited', 'revoked'].includes(state);
+}
+
+// g[impl report.through]
+/** No member holds up the wait, and the version has reached another member if any has joined. */
+export function isThrough(own: MemberVerdict | null, others: readonly MemberVerdict[], seq: number): boolean {
+  const holdsUp = ({ state, lostAfter }: MemberVerdict) =>
+    holdsUpWait({ state, lostAfterSeq: lostAfter?.seq ?? null }, { seq, all: false });
+  if (own === null || holdsUp(own) || others.some(holdsUp)) return false;
+  return others.some(({ hasConfirmed }) => hasConfirmed) || others.every(({ state }) => state === 'invited');
+}
+
+// Exports of version 0.1.0, which knew versions by their numbers alone.
+
+export interface MemberFacts {
+  readonly report: Omit<Said, 'hash'> | null;
+  readonly heardMs: number;
+  readonly linkedSeq: number | null;
+  readonly lostMs: number | null;
+  readonly isAwaited: boolean;
+  readonly hasJoined: boolean;
+}
+
+export type NewestVersion = Pick<PublishedVersion, 'seq' | 'publishedMs'>;
+
+/** @deprecated Use `judgeMember`, which tells two payloads with one number apart. */
+export function judgeStanding(facts: MemberFacts, version: NewestVersion, nowMs: number): MemberState {
+  const { report, heardMs, linkedSeq, lostMs, isAwaited, hasJoined } = facts;
+  const named = (seq: number) => ({ seq, hash: String(Math.min(seq, version.seq)) });
+  const newest = { ...version, ...named(version.seq), changed: [] };
+  const member: MemberEvidence = {
+    heard:
+      report === null ? null : { report: { ...report, ...named(report.seq) }, heardMs, sinceMs: heardMs },
+    link: linkedSeq === null ? null : { holds: named(linkedSeq), boot: null, sendsReports: false },
+    loss: lostMs === null ? null : { sinceMs: lostMs, knownMs: lostMs, hasLeft: false },
+    ...{ isAwaited, hasJoined, hasConflict: false, lacksKey: false },
+  };
+  return judgeMember(member, { newest, versions: [newest], needsFeatures: false }, nowMs).state;
+}
+
+/** @deprecated Use `holdsUpWait`, which knows of members that a version took down. */
+export function isSettled(state: MemberState): boolean {
+  return !holdsUpWait({ state, lostAfterSeq: null }, { seq: 0, all: false });
+}
+
+/** @deprecated Use `lossesOf`. */
+export function lostMembers(heard: readonly HeardReport[]): ReadonlyMap<string, number> {
+  return new Map([...lossesOf(heard, null)].map(([fingerprint, { sinceMs }]) => [fingerprint, sinceMs]));
 }

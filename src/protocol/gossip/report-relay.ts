@@ -6,19 +6,33 @@
 
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { utf8Length } from '../encoding/bytes.ts';
-import { reportLostMax, reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
+import { reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
-import type { LostMember, Report, ReportsMessage, Version, Writable } from '../types.ts';
+import type { Report, ReportsMessage, Version, Writable } from '../types.ts';
+import { judgeBoot } from '../wire/judge-boot.ts';
 import { ByFingerprint, recordWith } from './by-fingerprint.ts';
-import { travelMsMax } from './member-standing.ts';
+import { type LostLink, lostLinksOf, travelMsMax } from './member-losses.ts';
 import { reportText } from './report.ts';
+import { detailsOf } from './report-details.ts';
 
-/** The newest report of a member. */
+/** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
 export interface KnownReport {
   readonly report: Report;
   /** When it came, and when the first one came that says the same of version, apps and problems. */
   readonly heardMs: number;
   readonly sinceMs: number;
+  /** Another member brought the report, not the author's own link. */
+  readonly isRelayed?: boolean;
+  /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
+  readonly boots?: readonly string[];
+  readonly clonedMs?: number | undefined;
+}
+
+/** A genuine report. `heardMs`: set for an old report that a member hands on to a new leader. */
+export interface VerifiedReport {
+  readonly fingerprint: string;
+  readonly report: Report;
+  readonly heardMs?: number;
 }
 
 export interface RelayLink {
@@ -66,8 +80,8 @@ export interface RelayState {
   readonly known: ByFingerprint<KnownReport>;
   /** Links that the leader's newest report took to come here; 0 on the leader, null before one came. */
   readonly rank: number | null;
-  /** Members whose last link ended and did not come back. */
-  readonly lost: readonly LostMember[];
+  /** Members whose last link ended and did not come back, the latest last. Each member is listed once at most. */
+  readonly lost: readonly LostLink[];
   /** Nothing can be written to the disk. */
   readonly isDegraded: boolean;
   /** Authors whose reports are to be handed on. */
@@ -106,11 +120,11 @@ export type RelayEvent =
       readonly fingerprint: string;
       readonly readsReports: boolean;
     }
-  /** `lostAt`: the link broke, or the peer stops; null when it ended in good order. RFC 3339 UTC. */
+  /** `loss`: the link broke, or the peer stops or leaves the grove; null when it ended in good order. */
   | {
       readonly type: 'link.gone';
       readonly linkId: string;
-      readonly lostAt: string | null;
+      readonly loss: Omit<LostLink, 'fp'> | null;
     }
   /** The apps or problems that a report lists may have changed. */
   | { readonly type: 'facts.changed' }
@@ -125,7 +139,7 @@ export type RelayEvent =
       readonly linkId: string;
       readonly rank: number;
       readonly leaderCount: number | null;
-      readonly reports: readonly { readonly fingerprint: string; readonly report: Report }[];
+      readonly reports: readonly VerifiedReport[];
       readonly repeated: readonly string[];
       readonly recounting?: readonly string[];
       readonly now: number;
@@ -190,6 +204,7 @@ export function initialRelay(input: {
   readonly known: RelayState['known'];
 }): RelayState {
   const { fingerprint, known } = input;
+  const own = known.get(fingerprint);
   return {
     fingerprint,
     standing: null,
@@ -197,7 +212,7 @@ export function initialRelay(input: {
     known,
     rank: null,
     // A node that starts again has not met them since.
-    lost: known.get(fingerprint)?.report.lost ?? [],
+    lost: own === undefined ? [] : lostLinksOf(own),
     isDegraded: false,
     outbox: [],
     isSending: false,
@@ -254,7 +269,7 @@ class Turn {
         this.#greet(event);
         break;
       case 'link.gone':
-        this.#lose(event.linkId, event.lostAt);
+        this.#lose(event.linkId, event.loss);
         break;
       case 'facts.changed':
         this.#owe('change');
@@ -306,6 +321,7 @@ class Turn {
     if (before === null) this.#wait('pulse', relayTimes.afterStart);
     if (before === null || before.members !== standing.members) this.#forgetStrangers(standing.members);
     if (before?.leaderFingerprint === standing.leaderFingerprint) this.#noteBurst(standing);
+    else if (before !== null) this.#handOnKnown(standing);
     this.#owe('publish');
   }
 
@@ -338,6 +354,14 @@ class Turn {
     this.state.rank = this.#leads ? 0 : direct === undefined ? null : 1;
     // The new leader's only report may have arrived before the payload of its first term.
     if (direct !== undefined) this.#tellLeader(direct.linkId);
+  }
+
+  /** The new leader needs the public keys of members that are off, and only their reports have them. */
+  #handOnKnown({ leaderFingerprint }: RelayStanding): void {
+    const authors = [...this.state.known].map(([author]) => author);
+    this.#queue(
+      authors.filter((author) => author !== leaderFingerprint && author !== this.state.fingerprint),
+    );
   }
 
   #forgetStrangers(members: readonly string[]): void {
@@ -403,7 +427,7 @@ class Turn {
       return;
     }
     const { fingerprint } = this.state;
-    this.#note([{ fingerprint, report }], now);
+    this.#note([{ fingerprint, report }], now, fingerprint);
     if (!this.#leads) this.#queue([fingerprint]);
     else if (this.state.telling === 'idle') this.#tellEverybody();
     else this.state.telling = 'owed';
@@ -432,7 +456,7 @@ class Turn {
   }
 
   // g[impl report.lost-links]
-  #lose(linkId: string, lostAt: string | null): void {
+  #lose(linkId: string, loss: Omit<LostLink, 'fp'> | null): void {
     const link = this.state.links.find((known) => known.linkId === linkId);
     if (link === undefined) return;
     this.state.links = this.state.links.filter((known) => known !== link);
@@ -442,24 +466,24 @@ class Turn {
     const { fingerprint: fp } = link;
     const isGone = !this.state.links.some(({ fingerprint }) => fingerprint === fp);
     const isMember = this.state.standing !== null && isListed(this.state.standing.members, fp);
-    if (lostAt !== null && isGone && isMember) {
+    if (loss !== null && isGone && isMember) {
       const others = this.state.lost.filter((lost) => lost.fp !== fp);
-      this.state.lost = [...others, { fp, since: lostAt }].slice(-reportLostMax);
+      this.state.lost = [...others, { fp, ...loss }];
       this.#owe('change');
     }
-    this.#sendAgain(link, lostAt);
+    this.#sendAgain(link, loss?.sinceMs ?? null);
   }
 
   // g[impl report.resend]
   /** What was confirmed may have been lost with the peer's process, also when a link to its next one took the place. */
-  #sendAgain({ linkId, fingerprint }: RelayLink, lostAt: string | null): void {
+  #sendAgain({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, ways } = this.state;
     const newest = Math.max(0, ...[...known].map(([, { heardMs }]) => heardMs));
-    const since = (lostAt === null ? newest : Date.parse(lostAt)) - relayTimes.resend;
+    const since = (lostMs ?? newest) - relayTimes.resend;
     const gone = [...ways].flatMap(([author, way]) => (way === linkId ? [author] : []));
     if (gone.length === 0) return;
     this.state.ways = ways.filter((_, way) => way !== linkId);
-    const hasArrived = lostAt === null && fingerprint === this.state.standing?.leaderFingerprint;
+    const hasArrived = lostMs === null && fingerprint === this.state.standing?.leaderFingerprint;
     if (hasArrived && this.#up() === undefined) return;
     this.#queue(gone.filter((author) => (known.get(author)?.heardMs ?? 0) >= since));
   }
@@ -495,7 +519,7 @@ class Turn {
         report.count > this.#countOf(fingerprint) && (batch === undefined || fingerprint !== leader),
     );
     const reminders = batch === undefined ? fresh.filter((report) => this.#isReminder(report)) : [];
-    this.#note(fresh, now);
+    this.#note(fresh, now, this.state.links.find((link) => link.linkId === linkId)?.fingerprint);
     this.#remind(linkId, recounting);
     for (const { fingerprint } of reminders) this.#passReminder(fingerprint, linkId);
     // This node had lost the count of its reports: it reports again, above the count that others know.
@@ -543,12 +567,14 @@ class Turn {
   }
 
   // g[impl report.newest]
-  #note(reports: readonly { readonly fingerprint: string; readonly report: Report }[], now: number): void {
+  #note(reports: readonly VerifiedReport[], now: number, from: string | undefined): void {
     if (reports.length === 0) return;
-    const noted = reports.map(({ fingerprint, report }): [string, KnownReport] => {
+    const noted = reports.map(({ fingerprint, report, heardMs = now }): [string, KnownReport] => {
       const before = this.state.known.get(fingerprint);
-      const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : now;
-      return [fingerprint, { report, heardMs: now, sinceMs }];
+      const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : heardMs;
+      const known = { report, heardMs, sinceMs, isRelayed: from !== fingerprint };
+      // This node's own report of an earlier process may come back as a reminder.
+      return [fingerprint, fingerprint === this.state.fingerprint ? known : withBoot(known, before)];
     });
     this.state.known = this.state.known.with(noted);
     if (this.state.unsaved.length === 0) this.#wait('save', relayTimes.save);
@@ -626,11 +652,18 @@ class Turn {
   }
 
   #send(linkId: string, fields: Omit<ReportsMessage, 'type' | 'rank'>): void {
+    if (!this.#isOfMember(this.state.links.find((link) => link.linkId === linkId))) return;
     this.outputs.push({
       do: 'send',
       linkId,
       message: { type: 'reports', rank: this.state.rank ?? 0, ...fields },
     });
+  }
+
+  /** A removed member may keep a link for a moment. It gets no reports, and is no way to the leader. */
+  #isOfMember(link: RelayLink | undefined): boolean {
+    const { standing } = this.state;
+    return link !== undefined && standing !== null && isListed(standing.members, link.fingerprint);
   }
 
   #change(linkId: string, changes: Partial<RelayLink>): void {
@@ -797,7 +830,9 @@ class Turn {
   /** Neighbours that have the leader's newest report, and so know their rank. */
   #informed({ leaderFingerprint }: RelayStanding): readonly RelayLink[] {
     const count = this.#countOf(leaderFingerprint);
-    return this.state.links.filter((link) => link.readsReports && link.leaderCount === count);
+    return this.state.links.filter(
+      (link) => link.readsReports && link.leaderCount === count && this.#isOfMember(link),
+    );
   }
 
   // g[impl report.step-back]
@@ -845,7 +880,17 @@ function isNearer(
 
 function saysTheSame(one: Report, other: Report): boolean {
   const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
-  return one.seq === other.seq && hasSameApps && one.problems.join() === other.problems.join();
+  return one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
+}
+
+// g[impl report.conflicts]
+/** Two copies of a node in a large grove may never meet one peer, but their reports take turns. */
+function withBoot(known: KnownReport, before: KnownReport | undefined): KnownReport {
+  const { boot } = detailsOf(known.report);
+  if (boot === null) return known;
+  const { history: boots, conflict } = judgeBoot(before?.boots ?? [], boot);
+  const clonedMs = conflict ? known.heardMs : before?.clonedMs;
+  return clonedMs === undefined ? { ...known, boots } : { ...known, boots, clonedMs };
 }
 
 function withMore(some: readonly string[], more: readonly string[]): readonly string[] {

@@ -1,7 +1,7 @@
 /**
  * The report that each member sends about itself: its version, the state of its apps, its problems, and members it
- * lost. The author signs the report, so any member may forward it. Every member can read it, so it holds codes and
- * numbers but no names, values or addresses.
+ * lost. The author signs the report, so any member may forward it. Every member can read it, so it holds codes,
+ * numbers and the names of `report-details.ts`, but no values or addresses.
  */
 
 import { publicKeyRefusal } from '../crypto/keys.ts';
@@ -14,6 +14,7 @@ import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
 import { isObject } from '../payload/payload.ts';
 import type { Json, Report, ReportFacts } from '../types.ts';
+import { detailFields, type OwnDetails } from './report-details.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -22,15 +23,26 @@ export function signReport(
   facts: ReportFacts,
   about: { readonly groveId: string; readonly at: string; readonly count: number },
   signer: PayloadSigner,
+  details?: OwnDetails,
 ): Report {
   const { seq, hash, lost, problems } = facts;
   const { failing, followed, waiting } = facts.apps;
   const { groveId: grove_id, at, count } = about;
   // The fields stand in canonical order, which is quicker to sign and to verify.
   const apps = { failing, followed, waiting };
-  const said = { apps, at, count, grove_id, hash, key: signer.publicKey, lost, problems, seq };
+  const required = { apps, at, count, grove_id, hash, key: signer.publicKey, lost, problems, seq };
+  const said = details === undefined ? required : withDetails(required, details);
   const signature = signBytes(signatureDomains.report, canonicalBytes(said as unknown as Json), signer);
   return Object.assign(said, { signature });
+}
+
+const signatureBytes = ',"signature":""'.length + 128;
+
+/** Adds as many details as fit the report, and keeps the canonical order. */
+function withDetails<Required extends object>(required: Required, details: OwnDetails): Required {
+  const room = reportBytesMax - signatureBytes - utf8Length(JSON.stringify(required));
+  const fields = Object.entries({ ...required, ...detailFields(details, room) });
+  return Object.fromEntries(fields.sort(([left], [right]) => (left < right ? -1 : 1))) as Required;
 }
 
 /** The signed bytes: the canonical form of all parsed fields except the signature. */

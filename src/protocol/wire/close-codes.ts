@@ -39,3 +39,6 @@ export function parseRevokedReason(reason: string): number | null {
   const seq = Number(digits ?? Number.NaN);
   return Number.isSafeInteger(seq) ? seq : null;
 }
+
+/** The reason that goes with `ok` when a member leaves its grove. Every released program sends this text. */
+export const leavingReason = 'this node leaves the grove';

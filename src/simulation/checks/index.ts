@@ -17,6 +17,7 @@ import { revokedLinksClose } from './revoked-links-close.ts';
 import { secretOnlyForReaders } from './secret-only-for-readers.ts';
 import { seqNeverFalls } from './seq-never-falls.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
+import { verdictIsTrue } from './verdict-is-true.ts';
 
 export type { Check, Finding, Violation } from '../world/world.ts';
 export { appsBehind } from './bound-params-follow.ts';
@@ -37,6 +38,7 @@ export function standardChecks(): readonly Check[] {
     filesAreGood(),
     claimsAreStored(),
     reportsAreGenuine(),
+    verdictIsTrue(),
     requestsAreAnswered(),
     noActorFails(),
     everybodyCurrent(),

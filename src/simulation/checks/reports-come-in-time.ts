@@ -25,7 +25,7 @@ export function expectReports(world: World, withinMs: number): void {
 }
 
 /** Honest running nodes with a way to the leader over open links between such nodes. */
-function reachable(world: World): ReadonlySet<SimulatedNode> {
+export function reachable(world: World): ReadonlySet<SimulatedNode> {
   const found = new Set([world.leader]);
   const runs = ({ process, lies }: SimulatedNode) => process !== null && lies === null;
   for (const node of found) {

@@ -42,8 +42,8 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
   grove.advance(5_000);
   expect(rollout(member).sentences).toMatchObject([
     {
-      text: 'This node has the new version, but a command of an app fails.',
-      next: 'run `seedling-ctl apps list`, which says why',
+      text: 'This node: printer failed 3 times, on_change exited with 1.',
+      next: 'run `seedling-ctl apps show printer`',
     },
   ]);
 });
@@ -58,7 +58,7 @@ it('the status of a removed member begins with the removal, not with “Up to da
 });
 
 // g[verify report.rollout]
-it('a member lists only its own links, and refers to the leader for the whole grove', async () => {
+it('a member lists which version its peers have, and refers to the leader for the whole grove', async () => {
   const nodes = await grove.formed(4);
   const [leader, member, other] = nodes as [TestNode, TestNode, TestNode];
   grove.network.cut(member.transport, other.transport);
@@ -66,10 +66,15 @@ it('a member lists only its own links, and refers to the leader for the whole gr
   await leader.set('greeting', 'kia ora');
   grove.advance(10_000);
   const { members, is_complete } = rollout(member);
-  const states = Object.fromEntries(members.map(({ label, state }) => [label, state]));
+  const states = Object.fromEntries(members.map(({ label, text }) => [label, text]));
   expect([is_complete, states]).toEqual([
     false,
-    { 'node-1': 'up-to-date', 'node-2': 'up-to-date', 'node-3': 'unknown', 'node-4': 'up-to-date' },
+    {
+      'node-1': 'has version 5',
+      'node-2': 'up to date',
+      'node-3': 'no link since 12:00',
+      'node-4': 'has version 5',
+    },
   ]);
 });
 

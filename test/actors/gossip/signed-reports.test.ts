@@ -118,7 +118,8 @@ describe('a member whose clock was an hour ahead, and which left the grove and j
       return member.join(other);
     });
     await leader.set('greeting', 'tena koe');
-    grove.advance(5_000);
+    // Only the second report after the join is late enough to prove that the member is back.
+    grove.advance(7_000);
     expect(states(leader)).toEqual(Array(4).fill('up-to-date'));
   });
 });

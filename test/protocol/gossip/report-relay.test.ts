@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { travelMsMax } from '../../../src/protocol/gossip/member-standing.ts';
 import {
   ByFingerprint,
+  conflictsOf,
   createPureSigner,
   handleInRelay,
   initialRelay,
@@ -192,7 +193,7 @@ describe('reports of members', () => {
     const alone = run(
       state,
       reportsFrom('b', far),
-      { type: 'link.gone', linkId: 'a', lostAt: null },
+      { type: 'link.gone', linkId: 'a', loss: null },
       { type: 'relay.due' },
     );
     expect(sent(alone.outputs)).toEqual([]);
@@ -218,7 +219,7 @@ describe('reports of members', () => {
     ).state;
     const { state, outputs } = run(
       linked,
-      { type: 'link.gone', linkId: 'a', lostAt: null },
+      { type: 'link.gone', linkId: 'a', loss: null },
       reportsFrom('c', far),
       { type: 'relay.due' },
     );
@@ -241,7 +242,7 @@ describe('reports of members', () => {
     );
     const { outputs } = run(
       linked.state,
-      { type: 'link.gone', linkId: 'a', lostAt: null },
+      { type: 'link.gone', linkId: 'a', loss: null },
       reportsFrom('b', far),
       { type: 'relay.due' },
     );
@@ -253,11 +254,7 @@ describe('reports of members', () => {
     const { state } = run(member, greeted('a', leader.fingerprint), greeted('b', one), leaderFrom('b', 1));
     const handedOn = run(state, reportsFrom('b', far), { type: 'relay.due' });
     expect(sent(handedOn.outputs)).toEqual([['a', ['far']]]);
-    const again = run(
-      handedOn.state,
-      { type: 'link.gone', linkId: 'a', lostAt: null },
-      { type: 'relay.due' },
-    );
+    const again = run(handedOn.state, { type: 'link.gone', linkId: 'a', loss: null }, { type: 'relay.due' });
     expect(sent(again.outputs)).toEqual([['b', expect.arrayContaining(['far'])]]);
   });
 
@@ -265,13 +262,16 @@ describe('reports of members', () => {
   it('are sent again, though confirmed, unless the link ended in good order and no other way is left', () => {
     const { state } = run(member, greeted('a', leader.fingerprint), reportsFrom('b', far));
     const confirmed = run(state, { type: 'relay.due' }, numbersFrom('a', { confirms: 1 })).state;
-    const sentAfter = (lostAt: string | null, ...events: readonly RelayEvent[]) => {
-      const { outputs } = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', lostAt });
+    const sentAfter = (
+      loss: { sinceMs: number; hasLeft: boolean } | null,
+      ...events: readonly RelayEvent[]
+    ) => {
+      const { outputs } = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', loss });
       expect(sent(outputs)).toEqual([]);
-      const gone = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', lostAt }).state;
+      const gone = run(confirmed, ...events, { type: 'link.gone', linkId: 'a', loss }).state;
       return sent(run(gone, greeted('c', leader.fingerprint), { type: 'relay.due' }).outputs);
     };
-    expect(sentAfter('2026-05-07T12:00:30Z')).toEqual([['c', ['far']]]);
+    expect(sentAfter({ sinceMs: now + 30_000, hasLeft: false })).toEqual([['c', ['far']]]);
     expect(sentAfter(null)).toEqual([]);
     // The leader may have started again.
     expect(sentAfter(null, greeted('b', leader.fingerprint))).toEqual([['b', ['far']]]);
@@ -285,7 +285,7 @@ describe('reports of members', () => {
     const left = run(handed.state, numbersFrom('a', { confirms: 1 }), {
       type: 'link.gone',
       linkId: 'a',
-      lostAt: null,
+      loss: null,
     });
     const { outputs } = run(left.state, greeted('c', leader.fingerprint), { type: 'relay.due' });
     expect(sent(outputs)).toContainEqual(['c', ['far']]);
@@ -378,7 +378,7 @@ describe('a neighbour that does not confirm what it was handed', () => {
   // g[verify report.way-lost]
   it('is no reason to ask when it is gone and another neighbour has the leader’s report', () => {
     const handed = run(near.state, reportsFrom('b', far), handOn);
-    const gone = run(handed.state, { type: 'link.gone', linkId: 'a', lostAt: null }, wait);
+    const gone = run(handed.state, { type: 'link.gone', linkId: 'a', loss: null }, wait);
     expect(numbers(gone.outputs).filter(({ asks }) => asks !== undefined)).toEqual([]);
     expect(sent(run(gone.state, handOn).outputs)).toEqual([['b', ['far']]]);
   });
@@ -469,16 +469,16 @@ describe('a node’s own report', () => {
 
 // g[verify report.lost-links]
 it('a member counts as lost when its last link broke, and not when the link ended in good order', () => {
-  const lostAt = '2026-05-07T12:00:00Z';
+  const loss = { sinceMs: 30_000, hasLeft: false };
   const { state } = run(member, greeted('a', one), greeted('b', one), greeted('c', other));
   const broken = run(
     state,
-    { type: 'link.gone', linkId: 'a', lostAt },
-    { type: 'link.gone', linkId: 'c', lostAt: null },
+    { type: 'link.gone', linkId: 'a', loss },
+    { type: 'link.gone', linkId: 'c', loss: null },
   );
   expect(broken.state.lost).toEqual([]);
-  const lost = run(broken.state, { type: 'link.gone', linkId: 'b', lostAt }).state;
-  expect(lost.lost).toEqual([{ fp: one, since: lostAt }]);
+  const lost = run(broken.state, { type: 'link.gone', linkId: 'b', loss }).state;
+  expect(lost.lost).toEqual([{ fp: one, ...loss }]);
   expect(run(lost, greeted('d', one)).state.lost).toEqual([]);
 });
 
@@ -493,3 +493,21 @@ it.each(['pause.due', 'burst.due'] as const)(
     expect(run(held.state, { type }).outputs).toContainEqual(report);
   },
 );
+
+// g[verify report.conflicts]
+it('reports of two processes that take turns show a copied key, and a restart does not', () => {
+  const signer = signers.find(({ fingerprint }) => fingerprint === far) ?? leader;
+  const fromBoot = (boot: string, count: number): RelayEvent => {
+    const details = { program: '0.2.0', boot, conflicts: [], troubles: [], follows: [], takesSeconds: 0 };
+    const report = signReport(
+      reportOf(far, count),
+      { groveId, at: '2026-05-07T12:00:00Z', count },
+      signer,
+      details,
+    );
+    return numbersFrom('a', { reports: [{ fingerprint: far, report }] });
+  };
+  const restarted = run(member, fromBoot('1', 1), fromBoot('2', 2), fromBoot('2', 3)).state;
+  expect([...conflictsOf(restarted.known, [], now)]).toEqual([]);
+  expect([...conflictsOf(run(restarted, fromBoot('1', 4)).state.known, [], now)]).toEqual([far]);
+});

@@ -2,6 +2,8 @@
 import { expect, it } from 'vitest';
 import {
   canonicalBytes,
+  countFollowers,
+  detailsOf,
   fingerprintOfKey,
   type Json,
   type Report,
@@ -91,4 +93,49 @@ it('accepts a report with every optional field', () => {
     leader,
   );
   expect(readReport(full as unknown as Json)).toEqual(full);
+});
+
+const names = Array.from({ length: 1_000 }, (_, index) => `${'a'.repeat(58)}-${index}`);
+const details = { program: '0.2.0', boot: '9'.repeat(16), conflicts: [], troubles: [], takesSeconds: 0 };
+
+// g[verify report.details]
+it('details are cut to the size of a report, and the report says that followed names are missing', () => {
+  const lost = fingerprints
+    .slice(0, 1)
+    .flatMap((fp) => Array(reportLostMax).fill({ fp, left: true, since: about.at }));
+  const troubles = names.map((app) => ({ app, code: 'param-missing', params: names.slice(0, 3) }));
+  for (const some of [facts, { ...facts, lost }]) {
+    const full = signReport(some, about, leader, { ...details, troubles, follows: names });
+    expect([readReport(full as unknown as Json), isGenuine(full)]).toEqual([full, true]);
+    expect(detailsOf(full)).toMatchObject({ program: '0.2.0', hasAllFollows: false });
+    expect(detailsOf(full).troubles[0]).toEqual(troubles[0]);
+  }
+});
+
+// g[verify report.followers]
+it('a report says of two hundred long names that they are followed', () => {
+  const said = detailsOf(signReport(facts, about, leader, { ...details, follows: names.slice(0, 200) }));
+  expect(names.map(countFollowers([said, said]))).toEqual(names.map((_, index) => (index < 200 ? 2 : 0)));
+});
+
+// g[verify report.details]
+it('details of the wrong form are ignored, so that no text of a member reaches an operator', () => {
+  const troubles = [
+    7,
+    { app: 'shop\u001b[2J', code: 'app-failing' },
+    { app: 'shop', code: 'app-failing', step: 'a b' },
+  ];
+  const spoilt = {
+    ...report,
+    program: '1\n2',
+    features: 'all',
+    follows: 7,
+    takes: -1,
+    conflicts: ['x'],
+    troubles,
+  };
+  expect(detailsOf(spoilt)).toEqual({
+    ...detailsOf(report),
+    troubles: [{ app: 'shop', code: 'app-failing' }],
+  });
 });

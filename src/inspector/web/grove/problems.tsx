@@ -29,6 +29,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'definition-refused': 'An app could not be taken from its file',
   'install-failed': 'An app could not be installed',
   'mapping-incompatible': 'A value does not fit its app',
+  'param-missing': 'An app follows a param that does not exist',
   'param-unfit': 'A parameter does not fit its kind',
   'upgrade-needed': 'This node needs an upgrade',
   'keys-unconfirmed': 'A restore brought operator keys back',

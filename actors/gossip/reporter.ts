@@ -1,0 +1,116 @@
+/**
+ * What this process has to say of itself in a report, and when things happened to it. Times are by the monotonic
+ * clock, so that durations survive a step of the wall clock.
+ */
+import type { Standing } from '../../machines/events.ts';
+import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+import {
+  identityConflictMs,
+  type OwnDetails,
+  type PublishedVersion,
+  parseTimestamp,
+  reportProblemsMax,
+  unknownParts,
+} from '../../src/protocol/index.ts';
+import type { ReportFacts, Version } from '../../src/protocol/types.ts';
+import { reportedApps, withoutApps } from '../apps/app-summary.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import type { PayloadShelf } from '../payloads/payload-shelf.ts';
+import { whenStoreFails } from '../store-failure.ts';
+
+export interface ReporterSources {
+  readonly ports: Pick<GrovePorts, 'clock' | 'store'>;
+  readonly shelf: PayloadShelf;
+  /** The version of this program. */
+  readonly program: string;
+  /** Not called before the actors run. */
+  readonly supervisor: () => Pick<SupervisorContext, 'input' | 'conflicts'>;
+}
+
+export type OwnAccount = Omit<ReportFacts, 'lost'> & { readonly details: OwnDetails };
+
+const versionsMax = 128;
+/** Params that a sentence about a version names. */
+const changedMax = 3;
+
+export class Reporter {
+  readonly startedMs: number;
+  /** The first version under the present leader; null when the leader has not changed since the start. */
+  newTerm: { readonly seq: number; readonly sinceMs: number } | null = null;
+  /** The last versions that this node held, oldest first. */
+  versions: readonly PublishedVersion[] = [];
+  readonly #sources: ReporterSources;
+  readonly #startedWallMs: number;
+  #standing: Standing | null = null;
+
+  constructor(sources: ReporterSources) {
+    this.#sources = sources;
+    this.startedMs = sources.ports.clock.monotonicMs();
+    this.#startedWallMs = sources.ports.clock.now();
+  }
+
+  /** Add this to a time of the monotonic clock to get the time by the wall clock as it is set now. */
+  get wallOffsetMs(): number {
+    const { clock } = this.#sources.ports;
+    return clock.now() - clock.monotonicMs();
+  }
+
+  /** The time of a stored date. It lies before the start, also when the clock was behind then. */
+  readonly beforeStart = (date: string): number =>
+    this.startedMs - Math.max(1, this.#startedWallMs - (parseTimestamp(date) ?? 0));
+
+  /** The payload on the disk at the start. */
+  beginWith(standing: Standing | null): void {
+    if (standing !== null) this.#note(standing, this.beforeStart(standing.createdAt), []);
+  }
+
+  /** A payload was published or applied just now. */
+  follow(standing: Standing | null, changed: readonly string[]): void {
+    if (standing === null || standing.version.hash === this.versions.at(-1)?.hash) return;
+    const now = this.#sources.ports.clock.monotonicMs();
+    const before = this.#standing;
+    if (before?.groveId !== standing.groveId) {
+      this.versions = [];
+      this.newTerm = null;
+    } else if (before.leaderFingerprint !== standing.leaderFingerprint) {
+      this.newTerm = { seq: standing.version.seq, sinceMs: now };
+    }
+    this.#note(standing, now, changed.slice(0, changedMax));
+  }
+
+  #note(standing: Standing, publishedMs: number, changed: readonly string[]): void {
+    const { seq, hash } = standing.version;
+    const earlier = this.versions.filter((version) => version.seq < seq).slice(1 - versionsMax);
+    this.versions = [...earlier, { seq, hash, publishedMs, changed }];
+    this.#standing = standing;
+  }
+
+  /** Members whose key this node saw in two processes lately; its own fingerprint too. */
+  conflicts(): readonly string[] {
+    const now = this.#sources.ports.clock.now();
+    return Object.entries(this.#sources.supervisor().conflicts)
+      .filter(([, at]) => Math.abs(now - (parseTimestamp(at) ?? 0)) < identityConflictMs)
+      .map(([fingerprint]) => fingerprint);
+  }
+
+  /** How this node stands now, while it holds that version. */
+  account(version: Version, isDegraded: boolean): OwnAccount {
+    const { ports, shelf, program, supervisor } = this.#sources;
+    const { apps, problems, ...ofApps } = whenStoreFails(
+      () => reportedApps(ports.store),
+      () => ({ ...withoutApps, problems: ['store-unreadable'] }),
+    );
+    const payload = shelf.get(version)?.signed.payload;
+    const ofNode = [
+      ...(isDegraded ? ['store-degraded'] : []),
+      ...(payload !== undefined && unknownParts(payload).length > 0 ? ['upgrade-needed'] : []),
+    ];
+    return {
+      seq: version.seq,
+      hash: version.hash,
+      apps,
+      problems: [...ofNode, ...problems].slice(0, reportProblemsMax),
+      details: { program, boot: supervisor().input.boot, conflicts: this.conflicts(), ...ofApps },
+    };
+  }
+}

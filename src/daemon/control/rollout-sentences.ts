@@ -1,0 +1,176 @@
+/** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
+import type { Standing } from '../../../machines/events.ts';
+import type { MemberStanding, RolloutSentence } from '../../operator/index.ts';
+import { isLater, parseTimestamp } from '../../protocol/index.ts';
+import { spanText } from '../../text/index.ts';
+import { futurePayload } from '../problems/future-payload.ts';
+import type { ControlSources } from './control-sources.ts';
+import { connectedPeers, knownLinks, knownReports, stateOf } from './grove-view.ts';
+import { adviceHere } from './member-words.ts';
+
+/** Largest number of members with a sentence of their own. The others are only counted. */
+const sentencesMax = 10;
+/** The leader is heard every five minutes: after two times nothing, something is wrong. */
+const leaderSilentMs = 11 * 60_000;
+
+/** What is worst comes first. */
+const order: readonly MemberStanding['state'][] = [
+  'failing',
+  'behind',
+  'off',
+  'silent',
+  'applying',
+  'invited',
+  'unknown',
+  'revoked',
+];
+
+function rankOf({ state, lost }: MemberStanding): number {
+  return lost === true ? -1 : order.indexOf(state);
+}
+
+export function leaderSentences(
+  current: readonly MemberStanding[],
+  members: readonly MemberStanding[],
+): RolloutSentence[] {
+  const told = members
+    .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
+    .sort((left, right) => rankOf(left) - rankOf(right));
+  const rest = told.length - sentencesMax;
+  const more: RolloutSentence = {
+    text: `And ${rest} more.`,
+    next: 'run `seedling-ctl grove rollout`',
+    mood: 'bad',
+    fingerprint: null,
+  };
+  const named = [headline(current), ...told.slice(0, sentencesMax).map(sentenceOf)];
+  return rest > 0 ? [...named, more] : [...named, ...olderSentence(current)];
+}
+
+/** Their "up to date" says less. */
+function olderSentence(members: readonly MemberStanding[]): RolloutSentence[] {
+  const count = members.filter(({ is_older, state }) => is_older === true && state === 'up-to-date').length;
+  if (count === 0) return [];
+  const who = count === 1 ? '1 member runs' : `${count} members run`;
+  const text = `${who} an older program, which does not report params that its apps miss.`;
+  return [{ text, next: null, mood: 'good', fingerprint: null }];
+}
+
+function headline(members: readonly MemberStanding[]): RolloutSentence {
+  const count = (wanted: MemberStanding['state']) => members.filter(({ state }) => state === wanted).length;
+  const [upToDate, applying] = [count('up-to-date'), count('applying')];
+  const about = { next: null, fingerprint: null };
+  if (members.length === 1 && upToDate === 1) {
+    const next = 'run `seedling-ctl grove invite` to let others in';
+    return { text: 'This node is the only member of its grove.', mood: 'good', ...about, next };
+  }
+  if (upToDate === members.length)
+    return { text: `All ${upToDate} members are up to date.`, mood: 'good', ...about };
+  const text = `${upToDate} of ${members.length} members ${upToDate === 1 ? 'is' : 'are'} up to date.`;
+  const working = `${applying} ${applying === 1 ? 'is' : 'are'} being told of the new version.`;
+  return {
+    text: applying === 0 ? text : `${text} ${working}`,
+    mood: upToDate + applying === members.length ? 'working' : 'bad',
+    ...about,
+  };
+}
+
+function sentenceOf({ label, text, next, state, fingerprint }: MemberStanding): RolloutSentence {
+  const mood = state === 'revoked' ? 'good' : state === 'applying' && next === null ? 'working' : 'bad';
+  return { text: `${label}: ${text}.`, next, mood, fingerprint };
+}
+
+/** A node that does not lead. `say` gives the text for a time of the monotonic clock. */
+export interface MemberScene {
+  readonly parts: ControlSources;
+  readonly standing: Standing;
+  readonly say: (atMs: number) => string;
+}
+
+// g[impl report.removed]
+/** Before anything about versions: the newest version that a removed node has is no news about the grove. */
+export function removalSentence({ parts, standing, say }: MemberScene): RolloutSentence | null {
+  const state = stateOf(parts);
+  if (state === 'suspected-revoked') {
+    return bad(
+      'Perhaps removed from the grove: other members say so, and the proof has not reached this node.',
+      'ask the operator of the leader',
+    );
+  }
+  if (state !== 'revoked') return null;
+  const agoMs = parts.clock.now() - (parseTimestamp(standing.createdAt) ?? 0);
+  return bad(
+    `Removed from the grove since ${say(parts.clock.monotonicMs() - agoMs)}.`,
+    'when that was a mistake, have it invited again on the leader: it then comes back by itself',
+  );
+}
+
+// g[impl report.own-standing]
+/** Why the payload of this node may not be the leader's; null when nothing speaks against it. */
+export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSentence | null {
+  const { leaderFingerprint: leader, version } = standing;
+  const waiting = futurePayload(parts);
+  if (waiting !== null && waiting.seq > version.seq) {
+    return bad(
+      `Behind: version ${waiting.seq} is dated more than five minutes ahead of this node's clock, and waits for its time.`,
+      'set the clocks of this node and of the leader',
+    );
+  }
+  const { known, lost } = knownReports(parts);
+  const said = known.get(leader)?.report ?? { seq: 0, hash: '' };
+  const look = 'wait a moment; if it stays so, see `seedling-ctl grove status`';
+  if (version.seq < said.seq)
+    return bad(
+      `Behind: the leader has published version ${said.seq}, and this node has ${version.seq}.`,
+      look,
+    );
+  if (version.seq === said.seq && version.hash !== said.hash)
+    return bad(`Behind: the leader has another version ${said.seq} than this node.`, look);
+  if (connectedPeers(parts).size === 0) {
+    const since = lost.at(-1)?.sinceMs ?? parts.system.reporter.startedMs;
+    return bad(
+      `Has version ${version.seq}, which may be old: no link with any member since ${say(since)}.`,
+      'see that the leader runs, and that this node reaches the network',
+    );
+  }
+  const { links } = knownLinks(parts);
+  const later = links.find(({ theirs }) => isLater(theirs, version))?.theirs;
+  if (later !== undefined)
+    return bad(`Behind: a linked member has version ${later.seq}, and this node has ${version.seq}.`, look);
+  const heardMs = leaderHeardMs(parts, leader);
+  if (heardMs === null) {
+    const text = `Has version ${version.seq}; the leader has not been heard yet.`;
+    return { text, next: null, mood: 'working', fingerprint: null };
+  }
+  if (parts.clock.monotonicMs() - heardMs < leaderSilentMs) return null;
+  return bad(
+    `Nothing from the leader since ${say(heardMs)}.`,
+    'see that the leader runs, and that this node reaches the network',
+  );
+}
+
+/** How a member stands that has the leader's payload, as far as it knows. */
+export function ownSentence({ parts, standing }: MemberScene, own: MemberStanding): RolloutSentence {
+  if (own.state !== 'up-to-date') {
+    const next = own.next === null ? null : adviceHere(own.next);
+    const text = /^(has|is|waits) /.test(own.text) ? `This node ${own.text}.` : `This node: ${own.text}.`;
+    return { text, next, mood: next === null ? 'working' : 'bad', fingerprint: null };
+  }
+  const now = parts.clock.monotonicMs();
+  const ago = spanText(now - (leaderHeardMs(parts, standing.leaderFingerprint) ?? now));
+  return {
+    text: `Up to date; heard from the leader ${ago} ago.`,
+    next: null,
+    mood: 'good',
+    fingerprint: null,
+  };
+}
+
+function leaderHeardMs(parts: ControlSources, leader: string): number | null {
+  if (connectedPeers(parts).has(leader)) return parts.clock.monotonicMs();
+  return knownReports(parts).known.get(leader)?.heardMs ?? null;
+}
+
+function bad(text: string, next: string): RolloutSentence {
+  return { text, next, mood: 'bad', fingerprint: null };
+}

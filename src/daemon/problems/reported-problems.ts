@@ -1,0 +1,89 @@
+/** What the reports of members show beside their state: followed params that do not exist, copied keys, and who follows a param. */
+import { missingFollows } from '../../../actors/index.ts';
+import type { ParamStatus, Problem } from '../../operator/index.ts';
+import { conflictsOf, countFollowers, detailsOf, shortFingerprint } from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { currentPayload, knownAddresses, knownReports } from '../control/grove-view.ts';
+
+/** Of each sort; more say no more. */
+const problemsMax = 10;
+/** Members that one problem names. */
+const labelsMax = 5;
+
+export function reportedProblems(parts: ControlSources): readonly Problem[] {
+  const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
+  const labelOf = (fingerprint: string) => labels.get(fingerprint) ?? shortFingerprint(fingerprint);
+  const ofOthers = parts.system.standing?.role === 'leader' ? missingElsewhere(parts, labelOf) : [];
+  return [missingHere(parts), ofOthers, identityConflicts(parts, labelOf)].flatMap((some) =>
+    some.slice(0, problemsMax),
+  );
+}
+
+// g[impl report.missing]
+function missingHere({ store: { apps } }: ControlSources): readonly Problem[] {
+  return missingFollows(apps, apps.mappings()).map(({ app, appParam, groveParam }) => ({
+    code: 'param-missing',
+    message: `${appParam} of ${app} follows ${groveParam}, which the grove does not have. Set ${groveParam} on the leader, correct the name in the app's definition, or run \`grove unmap ${app} ${appParam}\``,
+  }));
+}
+
+// g[impl report.missing]
+/** One problem for each name, however many members follow it. */
+function missingElsewhere(
+  parts: ControlSources,
+  labelOf: (fingerprint: string) => string,
+): readonly Problem[] {
+  const followers = new Map<string, Set<string>>();
+  for (const [fingerprint, { report }] of knownReports(parts).known) {
+    if (fingerprint === parts.ownFingerprint) continue;
+    for (const { code, params = [] } of detailsOf(report).troubles) {
+      if (code !== 'param-missing') continue;
+      for (const name of params) followers.set(name, (followers.get(name) ?? new Set()).add(fingerprint));
+    }
+  }
+  // A member that is off has not seen that the param was set meanwhile.
+  const missing = [...followers].filter(([name]) => parts.store.apps.groveParam(name) === null);
+  return missing.map(([name, members]) => {
+    const more = members.size > labelsMax ? ` and ${members.size - labelsMax} more` : '';
+    const who = `${[...members].slice(0, labelsMax).map(labelOf).join(', ')}${more}`;
+    const message = `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
+    return { code: 'param-missing', message };
+  });
+}
+
+// g[impl report.conflicts]
+function identityConflicts(
+  parts: ControlSources,
+  labelOf: (fingerprint: string) => string,
+): readonly Problem[] {
+  const { system, clock, ownFingerprint } = parts;
+  const conflicts = conflictsOf(knownReports(parts).known, system.reporter.conflicts(), clock.monotonicMs());
+  return [...conflicts].map((fingerprint) => {
+    const label = labelOf(fingerprint);
+    const whose =
+      fingerprint === ownFingerprint ? `this node (${label})` : `${label} (${shortFingerprint(fingerprint)})`;
+    const message = `two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them, and give a copy its own key with \`seedlingd --new-identity\``;
+    return { code: 'identity-conflict', message };
+  });
+}
+
+// g[impl report.followers]
+/** On the leader, adds to each param how many members follow it, and how many cannot say. */
+export function withFollowers(
+  parts: Pick<ControlSources, 'system' | 'store' | 'ownFingerprint'>,
+  params: readonly ParamStatus[],
+): readonly ParamStatus[] {
+  const { standing } = parts.system;
+  if (standing?.role !== 'leader') return params;
+  const { known } = knownReports(parts);
+  const others = standing.members.filter((fingerprint) => fingerprint !== parts.ownFingerprint);
+  const reports = others.flatMap((fingerprint) => known.get(fingerprint)?.report ?? []).map(detailsOf);
+  const followersOf = countFollowers(reports);
+  const own = new Set(parts.store.apps.mappings().map(({ groveParam }) => groveParam));
+  const book = knownAddresses(parts);
+  const unheard = others.filter((fp) => known.get(fp) === undefined && (book[fp]?.addresses.length ?? 0) > 0);
+  const followers_unknown = unheard.length + reports.filter(({ hasAllFollows }) => !hasAllFollows).length;
+  return params.map((param) => {
+    return { ...param, followers: followersOf(param.name) + Number(own.has(param.name)), followers_unknown };
+  });
+}

@@ -1,0 +1,126 @@
+/** Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the members. */
+import { isMesh } from '../dialling/index.ts';
+import { identityConflictMs } from '../limits.ts';
+import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
+import type { Member, Payload, ReportFacts } from '../types.ts';
+import { type Loss, lossesOf } from './member-losses.ts';
+import {
+  answerWithinMs,
+  isThrough,
+  judgeMember,
+  linkedWithinMs,
+  type MemberEvidence,
+  type MemberVerdict,
+  type Wanted,
+} from './member-standing.ts';
+import { detailsOf } from './report-details.ts';
+import type { RelayState } from './report-relay.ts';
+
+/** Times are milliseconds by the node's monotonic clock. */
+export interface GroveEvidence {
+  readonly ownFingerprint: string;
+  readonly payload: Pick<Payload, 'members' | 'secrets' | 'leader_fp'>;
+  readonly wanted: Wanted;
+  /** The report that this node would make now. */
+  readonly own: Omit<ReportFacts, 'lost'>;
+  readonly relay: Pick<RelayState, 'known' | 'lost'>;
+  /** By fingerprint. */
+  readonly links: ReadonlyMap<string, NonNullable<MemberEvidence['link']>>;
+  /** What the address book has of a member: when it was linked last, and whether it has joined. */
+  readonly met: (fingerprint: string) => { readonly seenMs: number | null; readonly hasJoined: boolean };
+  /** Members whose key this node saw in two processes. */
+  readonly conflicts: readonly string[];
+  readonly startedMs: number;
+  readonly newLeaderMs: number | null;
+  readonly nowMs: number;
+}
+
+export interface JudgedMember extends Member {
+  readonly evidence: MemberEvidence;
+  readonly verdict: MemberVerdict;
+}
+
+export interface GroveVerdicts {
+  readonly wanted: Wanted;
+  /** In the order of the payload. */
+  readonly members: readonly JudgedMember[];
+  /** A wait for the newest version may end well. */
+  readonly isThrough: boolean;
+}
+
+export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
+  const { ownFingerprint, payload, wanted, relay, nowMs } = grove;
+  const heardReports = [...relay.known].map(([fingerprint, known]) => ({ fingerprint, ...known }));
+  const losses = lossesOf(heardReports, { fingerprint: ownFingerprint, lost: relay.lost });
+  const conflicts = conflictsOf(relay.known, grove.conflicts, nowMs);
+  const needsKey = secretsOf(payload).some((secret) => secret.for === undefined);
+  const keys = needsKey ? groveKeyOf(payload)?.keys : undefined;
+  const members = payload.members.map(({ fp, label }, index): JudgedMember => {
+    const presence =
+      fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
+    const evidence = { ...presence, hasConflict: conflicts.has(fp), lacksKey: keys?.[index] === null };
+    return { fp, label, evidence, verdict: judgeMember(evidence, wanted, nowMs) };
+  });
+  const own = members.find(({ fp }) => fp === ownFingerprint)?.verdict ?? null;
+  const others = members.flatMap(({ fp, verdict }) => (fp === ownFingerprint ? [] : [verdict]));
+  return { wanted, members, isThrough: isThrough(own, others, wanted.newest.seq) };
+}
+
+type Presence = Omit<MemberEvidence, 'hasConflict' | 'lacksKey'>;
+
+function ownPresence({ own, relay, ownFingerprint, wanted, nowMs }: GroveEvidence): Presence {
+  const sinceMs = Math.max(
+    wanted.newest.publishedMs,
+    relay.known.get(ownFingerprint)?.sinceMs ?? Number.NEGATIVE_INFINITY,
+  );
+  const link = { holds: own, boot: detailsOf(own).boot, sendsReports: true };
+  return {
+    heard: { report: own, heardMs: nowMs, sinceMs },
+    link,
+    loss: null,
+    isAwaited: false,
+    hasJoined: true,
+  };
+}
+
+// g[impl report.after-start]
+function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null): Presence {
+  const { payload, links, startedMs, newLeaderMs, nowMs } = grove;
+  const heard = grove.relay.known.get(fingerprint) ?? null;
+  const link = links.get(fingerprint) ?? null;
+  const known = { heard, link, loss, isAwaited: false, hasJoined: true };
+  if (link !== null || loss !== null) return known;
+  const { seenMs, hasJoined } = grove.met(fingerprint);
+  const leads = payload.leader_fp === grove.ownFingerprint;
+  // Reports went to the leader before, so a missing or old one says nothing yet.
+  const isNewLeader = leads && newLeaderMs !== null && nowMs < newLeaderMs + answerWithinMs;
+  if (isNewLeader && (heard === null ? hasJoined : heard.heardMs <= newLeaderMs))
+    return { ...known, isAwaited: true };
+  const lastMs = heard === null ? seenMs : Math.max(heard.heardMs, seenMs ?? heard.heardMs);
+  if (!leads || lastMs === null) return { ...known, hasJoined };
+  // Reports from before a start would otherwise count for an hour. In a large grove others are linked with the member.
+  const isBeforeStart = lastMs < startedMs;
+  if (links.size > 0 && !(isBeforeStart && isMesh(payload))) return known;
+  if (isBeforeStart && nowMs < startedMs + linkedWithinMs)
+    return { ...known, isAwaited: true, seenMs: lastMs };
+  // A member that the leader heard through others was cut off with the leader's last link.
+  const sinceMs = isBeforeStart ? lastMs : Math.max(lastMs, grove.relay.lost.at(-1)?.sinceMs ?? lastMs);
+  // Without a stored report nothing says which version the member had, so no version is blamed.
+  const knownMs = heard === null ? Number.NEGATIVE_INFINITY : sinceMs;
+  return { ...known, loss: { sinceMs, knownMs, hasLeft: false } };
+}
+
+// g[impl report.conflicts]
+/** Members whose key two processes use, as this node saw it (`own`), as others report it, or as their reports show it. */
+export function conflictsOf(
+  known: RelayState['known'],
+  own: readonly string[],
+  nowMs: number,
+): ReadonlySet<string> {
+  const conflicts = new Set(own);
+  for (const [fingerprint, { report, heardMs, clonedMs }] of known) {
+    if (clonedMs !== undefined && nowMs - clonedMs < identityConflictMs) conflicts.add(fingerprint);
+    if (nowMs - heardMs < identityConflictMs) for (const fp of detailsOf(report).conflicts) conflicts.add(fp);
+  }
+  return conflicts;
+}

@@ -1,0 +1,85 @@
+/** Derives which members are off, and since when, from the links that this node and others have lost. */
+import type { Report } from '../types.ts';
+
+/** A member whose last link with one node ended. Times are milliseconds by this node's monotonic clock. */
+export interface LostLink {
+  readonly fp: string;
+  readonly sinceMs: number;
+  /** The member said that it leaves the grove. */
+  readonly hasLeft: boolean;
+}
+
+/** A received report with the time of its arrival. */
+export interface HeardReport {
+  readonly fingerprint: string;
+  readonly report: Pick<Report, 'at' | 'lost'>;
+  readonly heardMs: number;
+  /** Another member brought the report, not the author's own link. */
+  readonly isRelayed?: boolean;
+}
+
+/** How a member vanished. */
+export interface Loss {
+  /** When its last link ended. */
+  readonly sinceMs: number;
+  /** From when on this node can have known of the loss. The member counted as heard until then. */
+  readonly knownMs: number;
+  readonly hasLeft: boolean;
+}
+
+/** The longest time a report may take from its author to the node that judges it. */
+export const travelMsMax = 4_000;
+/** Dates in reports and payloads have whole seconds. */
+export const timestampStepMs = 1_000;
+
+// g[impl report.lost]
+/**
+ * The members that are off. Members that were still running do not count: those that reported later, and those that
+ * reported the loss of the same link themselves. `own`: the links that this node lost.
+ */
+export function lossesOf(
+  heard: readonly HeardReport[],
+  own: { readonly fingerprint: string; readonly lost: readonly LostLink[] } | null,
+): ReadonlyMap<string, Loss> {
+  const known = new Map(heard.map((row) => [row.fingerprint, row]));
+  const isHeardAfter = ({ fp, sinceMs }: LostLink) =>
+    (known.get(fp)?.heardMs ?? Number.NEGATIVE_INFINITY) > sinceMs + travelMsMax;
+  const hasLostToo = ({ fp, hasLeft }: LostLink, reporter: string) =>
+    !hasLeft && known.get(fp)?.report.lost.some((other) => other.fp === reporter) === true;
+  const losses = new Map<string, Loss>();
+  for (const row of heard) {
+    if (row.fingerprint === own?.fingerprint) continue;
+    for (const link of lostLinksOf(row)) {
+      if (isHeardAfter(link) || hasLostToo(link, row.fingerprint)) continue;
+      const before = losses.get(link.fp);
+      losses.set(link.fp, {
+        sinceMs: Math.max(link.sinceMs, before?.sinceMs ?? link.sinceMs),
+        knownMs: Math.min(link.sinceMs + timestampStepMs, before?.knownMs ?? Number.POSITIVE_INFINITY),
+        hasLeft: link.hasLeft || before?.hasLeft === true,
+      });
+    }
+  }
+  if (own === null) return losses;
+  for (const link of own.lost) {
+    // A report that came over the lost link itself speaks of an earlier link.
+    const isMutual = known.get(link.fp)?.isRelayed === true && hasLostToo(link, own.fingerprint);
+    if (isHeardAfter(link) || isMutual) continue;
+    const others = losses.get(link.fp);
+    // This node's own time is exact. A much later loss elsewhere means that the member ran on without this link.
+    if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
+    const { sinceMs, hasLeft } = link;
+    losses.set(link.fp, { sinceMs, knownMs: sinceMs, hasLeft });
+  }
+  return losses;
+}
+
+/** The peers of a member that vanishes without a word notice it within this time of each other. */
+const noticedWithinMs = 45_000;
+
+/** Uses the age of each loss, because clocks of different machines differ. */
+export function lostLinksOf({ report, heardMs }: Pick<HeardReport, 'report' | 'heardMs'>): LostLink[] {
+  return report.lost.map(({ fp, since, left }) => {
+    const ageMs = Math.max(0, Date.parse(report.at) - Date.parse(since));
+    return { fp, sinceMs: heardMs - ageMs, hasLeft: left === true };
+  });
+}

@@ -1,0 +1,170 @@
+/**
+ * The optional fields of a report: the author's program, its apps in trouble, and the params that its apps follow. They
+ * hold names, codes and numbers, never a value or the output of a command. Version 0.1.0 forwards them without reading
+ * them, so a field of the wrong form is ignored and does not spoil its report.
+ */
+import { utf8Length } from '../encoding/bytes.ts';
+import { isFingerprint, isName } from '../payload/names.ts';
+import { isObject } from '../payload/payload.ts';
+import type { Json, ReportFacts } from '../types.ts';
+
+/** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
+export const programFeatures: readonly string[] = ['details'];
+
+/** Why one app does not run with the grove's values. */
+export interface AppTrouble {
+  readonly app: string;
+  /** A problem code such as `app-failing`, or why the app waits, such as `not-installed`. */
+  readonly code: string;
+  /** The step that failed, such as `on_change`. */
+  readonly step?: string;
+  /** The exit code of the step's command. */
+  readonly exit?: number;
+  /** Failed attempts in a row. */
+  readonly count?: number;
+  /** Names of the grove params concerned. */
+  readonly params?: readonly string[];
+}
+
+/** What a node has to say, before it is cut to the size of a report. */
+export interface OwnDetails {
+  readonly program: string;
+  /** The boot number of the process. */
+  readonly boot: string;
+  /** Members whose key this node saw in two processes. */
+  readonly conflicts: readonly string[];
+  /** The most important first. */
+  readonly troubles: readonly AppTrouble[];
+  /** Names of the grove params that apps follow. */
+  readonly follows: readonly string[];
+  /** The longest time that an app may wait and be on probation after a change. */
+  readonly takesSeconds: number;
+}
+
+/** The details of a report as they were read. `features` is null for an older program. */
+export interface ReportDetails {
+  readonly program: string | null;
+  readonly features: readonly string[] | null;
+  readonly boot: string | null;
+  readonly conflicts: readonly string[];
+  readonly troubles: readonly AppTrouble[];
+  /** The digests of the followed names, one after the other. */
+  readonly follows: string;
+  /** False when the author follows more names than `follows` has, or cannot say. */
+  readonly hasAllFollows: boolean;
+  readonly takesSeconds: number;
+}
+
+export type DetailFields = { readonly [field: string]: Json };
+
+export const troublesMax = 8;
+export const troubleParamsMax = 3;
+const conflictsMax = 2;
+const featuresMax = 32;
+const takesSecondsMax = 86_400;
+const digestCharacters = 5;
+
+// g[impl report.details]
+/** The fields for a report that has `bytesMax` left. Empty lists are left out; conflicts and troubles get room first. */
+export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
+  const { program, boot, takesSeconds } = own;
+  const fields: { [field: string]: Json } = { boot, features: programFeatures, program };
+  if (takesSeconds > 0) fields['takes'] = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
+  const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));
+  let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
+  const addList = (field: string, list: readonly (string | AppTrouble)[]) => {
+    const fitting = [...list];
+    while (fitting.length > 0 && bytesOf({ [field]: fitting }) > room) fitting.pop();
+    if (fitting.length === 0) return;
+    fields[field] = fitting as Json;
+    room -= bytesOf({ [field]: fitting });
+  };
+  addList('conflicts', own.conflicts.slice(0, conflictsMax));
+  addList('troubles', own.troubles.slice(0, troublesMax));
+  const follows = own.follows.slice(0, Math.max(0, Math.floor(room / digestCharacters)));
+  if (follows.length > 0) fields['follows'] = follows.map(nameDigest).join('');
+  if (follows.length < own.follows.length) fields['follows_cut'] = true;
+  return fields;
+}
+
+const known = new WeakMap<object, ReportDetails>();
+
+// g[impl report.details]
+export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
+  const details = known.get(report) ?? readDetails(report);
+  known.set(report, details);
+  return details;
+}
+
+function readDetails(fields: DetailFields): ReportDetails {
+  const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes } = fields;
+  const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
+  const isDigests = typeof follows === 'string' && follows.length % digestCharacters === 0;
+  return {
+    program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
+    features: words,
+    boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
+    conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
+    troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
+    follows: isDigests ? follows : '',
+    hasAllFollows: words !== null && isDigests && follows_cut === undefined,
+    takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
+  };
+}
+
+function readTrouble(value: Json): AppTrouble[] {
+  if (!isObject(value)) return [];
+  const { app, code, step, exit, count } = value;
+  if (!isText(app) || !isName(app) || !isWord(code)) return [];
+  const params = listOf(value['params'], troubleParamsMax).filter(isText).filter(isName);
+  return [
+    {
+      app,
+      code,
+      ...(isWord(step) ? { step } : {}),
+      ...(isCount(exit) ? { exit } : {}),
+      ...(isCount(count) ? { count } : {}),
+      ...(params.length > 0 ? { params } : {}),
+    },
+  ];
+}
+
+// g[impl report.followers]
+/** A function from the name of a param to the number of these reports that follow it. */
+export function countFollowers(reports: readonly ReportDetails[]): (name: string) => number {
+  // Most members of a grove run the same apps, so each different list is taken apart once.
+  const lists = new Map<string, number>();
+  for (const { follows } of reports) lists.set(follows, (lists.get(follows) ?? 0) + 1);
+  const counts = new Map<string, number>();
+  for (const [follows, members] of lists) {
+    for (const digest of new Set(follows.match(new RegExp(`.{${digestCharacters}}`, 'g'))))
+      counts.set(digest, (counts.get(digest) ?? 0) + members);
+  }
+  return (name) => counts.get(nameDigest(name)) ?? 0;
+}
+
+const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+
+/** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
+function nameDigest(name: string): string {
+  let hash = 0x81_1c_9d_c5;
+  for (let index = 0; index < name.length; index += 1)
+    hash = Math.imul(hash ^ name.charCodeAt(index), 0x01_00_01_93);
+  return [26, 20, 14, 8, 2].map((shift) => digestAlphabet[(hash >>> shift) & 63]).join('');
+}
+
+function listOf(value: Json | undefined, most: number): readonly Json[] {
+  return Array.isArray(value) ? value.slice(0, most) : [];
+}
+
+function isText(value: Json | undefined): value is string {
+  return typeof value === 'string';
+}
+
+function isWord(value: Json | undefined): value is string {
+  return isText(value) && /^[a-z][a-z0-9_-]{0,31}$/.test(value);
+}
+
+function isCount(value: Json | undefined): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}

@@ -1,0 +1,122 @@
+/**
+ * Checks the leader's verdicts against the nodes themselves. A member that is called up to date held that payload, and
+ * its apps those values, when it made its report. A wait for a version succeeds only when that is so for every member
+ * that was heard at the publish.
+ */
+import { verdictsOf } from '../../../actors/index.ts';
+import { type GroveVerdicts, isParamKind, isSecretKind } from '../../protocol/index.ts';
+import { knownReports } from '../world/known-reports.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check, World } from '../world/world.ts';
+import { reachable } from './reports-come-in-time.ts';
+
+/** How a node stood at one moment. `wrong`: an app that did not run with the grove's values. */
+interface Truth {
+  readonly hash: string | undefined;
+  readonly wrong: string | null;
+}
+
+/** One version under one process of a leader. */
+interface Publish {
+  readonly process: SimulatedNode['process'];
+  readonly hash: string;
+  readonly heard: ReadonlySet<string>;
+}
+
+export type Judge = (leader: SimulatedNode) => GroveVerdicts | null;
+
+const ownJudge: Judge = ({ process }) =>
+  process === null ? null : verdictsOf(process.system, process.clock);
+
+/** A look costs time for every member, so large groves get fewer. `--wait` looks every 250 ms. */
+const lookEveryMs = (members: number) => Math.max(200, 4 * members);
+
+/** `judge`: in place of the leader's own, for tests of this check. */
+export function verdictIsTrue(judge: Judge = ownJudge): Check {
+  /** By the signature of a report. */
+  const truths = new Map<string, Truth>();
+  /** By member: the hash in its last report that was made while its apps followed. */
+  const followed = new Map<string, string | undefined>();
+  let publish: Publish | null = null;
+  let nextLookAt = 0;
+
+  function noteReport(node: SimulatedNode): void {
+    const signature = knownReports(node).get(node.fingerprint)?.report.signature;
+    if (signature === undefined || truths.has(signature)) return;
+    const truth = truthOf(node);
+    truths.set(signature, truth);
+    if (truth.wrong === null) followed.set(node.fingerprint, truth.hash);
+  }
+
+  function look(world: World, leader: SimulatedNode): string | null {
+    const verdicts = leader.context?.standing?.role === 'leader' ? judge(leader) : null;
+    if (verdicts === null) return null;
+    const { hash, seq } = verdicts.wanted.newest;
+    if (publish?.process !== leader.process || publish.hash !== hash) {
+      // A leader that starts with a version did not see its publish.
+      const heard = publish?.process === leader.process ? heardNow(world, verdicts) : new Set<string>();
+      publish = { process: leader.process, hash, heard };
+    }
+    const liars = new Set(
+      world.nodes.flatMap(({ lies, fingerprint }) => (lies === null ? [] : [fingerprint])),
+    );
+    const known = knownReports(leader);
+    for (const { fp, verdict } of verdicts.members) {
+      if (liars.has(fp)) continue;
+      const name = world.byFingerprint(fp)?.name;
+      if (verdict.state === 'up-to-date') {
+        const truth =
+          fp === leader.fingerprint ? truthOf(leader) : truths.get(known.get(fp)?.report.signature ?? '');
+        if (truth?.hash !== hash)
+          return `calls ${name} up to date, which did not report ${seq} while it held it`;
+        if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
+      } else if (verdicts.isThrough && publish.heard.has(fp) && followed.get(fp) !== hash) {
+        return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
+      }
+    }
+    return null;
+  }
+
+  return {
+    name: 'verdict-is-true',
+    afterStep: (world, node) => {
+      noteReport(node);
+      if (node !== world.leader) return null;
+      if (world.time.now < nextLookAt && node.version?.hash === publish?.hash) return null;
+      nextLookAt = world.time.now + lookEveryMs(world.nodes.length);
+      return look(world, node);
+    },
+    atEnd: (world) => {
+      const detail = world.leader.lies === null ? look(world, world.leader) : null;
+      return detail === null ? [] : [{ node: world.leader, detail }];
+    },
+  };
+}
+
+/** Members with a way to the leader, which the leader knew to be running. */
+function heardNow(world: World, { members }: GroveVerdicts): ReadonlySet<string> {
+  const running = new Set([...reachable(world)].map(({ fingerprint }) => fingerprint));
+  const heard = members.filter(({ fp, evidence: { heard: report, link, loss, isAwaited } }) => {
+    return running.has(fp) && (link !== null || (report !== null && loss === null && !isAwaited));
+  });
+  return new Set(heard.map(({ fp }) => fp));
+}
+
+function truthOf(node: SimulatedNode): Truth {
+  return { hash: node.onDisk?.hash, wrong: node.hasApps ? firstWrong(node) : null };
+}
+
+/** Compares the params of the stored payload with what the last command of each app received. */
+function firstWrong({ store, programs, restores }: SimulatedNode): string | null {
+  for (const { app, appParam, groveParam } of store.apps.mappings()) {
+    const param = store.apps.groveParam(groveParam);
+    if (param === null) return `${app} follows ${groveParam}, which does not exist`;
+    if (isParamKind(param.kind) && isSecretKind(param.kind)) continue;
+    const held = store.apps.values(app).find(({ name }) => name === appParam)?.value;
+    if (held !== param.value) return `${app} had another value of ${groveParam}`;
+    // A restored disk does not know which commands ran after its backup.
+    if (restores === 0 && programs.told.get(app)?.[appParam] !== param.value)
+      return `the last command of ${app} had not ended well with the value of ${groveParam}`;
+  }
+  return null;
+}

@@ -1,0 +1,218 @@
+/** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { withFollowers } from '../../../src/daemon/problems/reported-problems.ts';
+import { appOf, create, map, paramOf } from '../apps/app-fixture.ts';
+import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+
+type Three = [TestNode, TestNode, TestNode];
+const dayMs = 24 * 3_600_000;
+
+let grove: TestGrove;
+beforeEach(() => {
+  grove = new TestGrove();
+});
+afterEach(() => grove.close());
+
+function seen(leader: TestNode, { fingerprint }: TestNode) {
+  return rollout(leader).members.find((member) => member.fingerprint === fingerprint);
+}
+
+/** The app `shop` of the second node follows `greeting`. */
+async function withShop(count: number): Promise<Three> {
+  const nodes = (await grove.formed(count)) as Three;
+  await nodes[0].set('greeting', 'hello');
+  grove.advance(1_000);
+  await create(nodes[1], appOf('shop'));
+  await map(nodes[1], 'shop', 'greeting', 'greeting');
+  grove.advance(10_000);
+  return nodes;
+}
+
+// g[verify report.lost-after] g[verify report.through]
+it('a member that vanishes before it confirms is lost after that version, and only off after the next', async () => {
+  const [leader, member] = await withShop(3);
+  member.hooks.manner = () => ({ ms: 20_000 });
+  await leader.set('greeting', 'kia ora');
+  const { seq } = leader;
+  grove.advance(2_000);
+  await member.crash();
+  grove.advance(60_000);
+  expect(seen(leader, member)).toMatchObject({
+    state: 'off',
+    lost: true,
+    text: `lost after this version, off since 12:00; the likely cause is version ${seq} (greeting)`,
+    next: expect.stringContaining(`grove revert ${seq - 1}`),
+  });
+  expect(rollout(leader).is_through).toBe(false);
+  await leader.set('greeting', 'hello');
+  grove.advance(5_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
+  expect(rollout(leader).is_through).toBe(true);
+});
+
+// g[verify report.lost-after]
+it('a member that stopped just before the publish, or after it confirmed, is not lost', async () => {
+  const [leader, before, after] = (await grove.formed(3)) as Three;
+  await before.stop();
+  await leader.set('greeting', 'kia ora');
+  grove.advance(2_000);
+  await after.stop();
+  grove.advance(5_000);
+  const off = { state: 'off', lost: false, lost_after: null };
+  expect([seen(leader, before), seen(leader, after)]).toMatchObject([off, off]);
+  expect(rollout(leader).is_through).toBe(true);
+});
+
+// g[verify report.through]
+it('a version that has reached none of the members that have joined is not through', async () => {
+  const [leader, member] = (await grove.formed(2)) as Three;
+  await member.stop();
+  await leader.set('greeting', 'kia ora');
+  grove.advance(10_000);
+  expect(rollout(leader).is_through).toBe(false);
+});
+
+// g[verify report.lost-links]
+it('the leader knows of every member that stops, also of more than a report can list', async () => {
+  const [leader, ...members] = (await grove.formed(13)) as Three;
+  for (const member of members.slice(1)) await member.stop();
+  grove.advance(10_000);
+  expect(rollout(leader).up_to_date).toBe(2);
+});
+
+// g[verify report.lost-links]
+it('a member that left the grove is not up to date', async () => {
+  const [leader, member] = (await grove.formed(3)) as Three;
+  await member.leave();
+  grove.advance(1_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'off', text: 'left the grove, off since 12:00' });
+});
+
+// g[verify report.own-standing]
+it('a member without any link does not call itself up to date', async () => {
+  const [leader, member] = (await grove.formed(2)) as Three;
+  await leader.stop();
+  grove.advance(1_000);
+  expect(rollout(member)).toMatchObject({
+    up_to_date: 0,
+    sentences: [{ text: 'Has version 2, which may be old: no link with any member since 12:00.' }],
+  });
+});
+
+// g[verify report.missing]
+it('an app that follows a name which the grove lacks is a problem on the member and on the leader', async () => {
+  const [leader, member] = await withShop(2);
+  await leader.change({ kind: 'params', set: [], unset: ['greeting'] });
+  grove.advance(5_000);
+  expect(seen(leader, member)).toMatchObject({
+    state: 'failing',
+    text: 'shop follows greeting, which the grove does not have',
+  });
+  expect([problemsOf(member), problemsOf(leader)]).toMatchObject([
+    [{ code: 'param-missing', message: expect.stringContaining('greeting of shop follows greeting') }],
+    [{ code: 'param-missing', message: expect.stringContaining('apps on node-2 follow greeting') }],
+  ]);
+  await leader.set('greeting', 'kia ora');
+  grove.advance(5_000);
+  expect([rollout(leader).is_through, problemsOf(leader), problemsOf(member)]).toEqual([true, [], []]);
+});
+
+// g[verify report.apps] g[verify report.details]
+it('the leader names the app that fails, with the step and its exit code, and learns no output and no value', async () => {
+  const [leader, member] = await withShop(2);
+  member.hooks.manner = () => ({ exitCode: 3, output: 'no such till' });
+  await leader.set('greeting', 'kia ora');
+  grove.advance(120_000);
+  expect(rollout(leader).sentences[1]?.text).toMatch(
+    /^node-2: shop failed \d times, on_change exited with 3\.$/,
+  );
+  expect(JSON.stringify(leader.store.reports())).not.toMatch(/till|kia ora/);
+});
+
+// g[verify report.apps]
+it.each([
+  ['is not installed', { install: appOf('till').on_change }],
+  ['waits for a required value', { params: [paramOf('greeting'), paramOf('motto', { required: true })] }],
+])('a member is not up to date while an app that follows the grove %s', async (words, definition) => {
+  const [leader, member] = await withShop(2);
+  await create(member, appOf('till', definition));
+  await map(member, 'till', 'greeting', 'greeting');
+  grove.advance(10_000);
+  expect(seen(leader, member)).toMatchObject({
+    state: 'applying',
+    text: expect.stringContaining(`till ${words}`),
+  });
+});
+
+// g[verify report.followers]
+it('the leader counts the members that follow each param', async () => {
+  const [leader] = await withShop(3);
+  await create(leader, appOf('shop'));
+  await map(leader, 'shop', 'greeting', 'greeting');
+  const params = ['greeting', 'motto'].map(
+    (name) => ({ name, kind: 'text', value: '', version_seq: 1 }) as const,
+  );
+  const { system, store, fingerprint: ownFingerprint } = leader;
+  expect(withFollowers({ system, store, ownFingerprint }, params)).toMatchObject([
+    { followers: 2, followers_unknown: 0 },
+    { followers: 0 },
+  ]);
+});
+
+// g[verify report.standing]
+it('a member without the key of the secrets is not up to date', async () => {
+  const [leader] = (await grove.formed(2)) as Three;
+  const secret = { name: 'token', secretKind: 'password', for: null } as const;
+  expect(await leader.change({ kind: 'secret', ...secret }, { secretValue: 'hunter2' })).toMatchObject({
+    ok: true,
+  });
+  const late = grove.node(3);
+  await leader.change({ kind: 'invite', member: late.member });
+  await late.join(leader);
+  grove.advance(70_000);
+  expect(seen(leader, late)).toMatchObject({
+    state: 'failing',
+    reason: 'it has not got the key of the secrets',
+  });
+  await leader.change({ kind: 'share-keys' });
+  grove.advance(5_000);
+  expect(rollout(leader).up_to_date).toBe(3);
+});
+
+// g[verify report.steady]
+it.each([21 * dayMs, -21 * dayMs])(
+  '"off since" stays ten minutes ago when clocks step by %i ms',
+  async (stepMs) => {
+    const directory = grove.directory();
+    const [leader, member, other] = (await grove.formed(3, (number) =>
+      number === 1 ? { directory } : {},
+    )) as Three;
+    await member.stop();
+    grove.advance(60_000);
+    leader.clock.wallOffsetMs += stepMs;
+    other.clock.wallOffsetMs -= stepMs;
+    await leader.set('greeting', 'kia ora');
+    grove.advance(540_000);
+    const minutesAgo = (date: string | null | undefined) =>
+      Math.round((leader.clock.now() - Date.parse(date ?? '')) / 60_000);
+    expect([seen(leader, member)?.lost, minutesAgo(seen(leader, member)?.since)]).toEqual([false, 10]);
+    // The next start reads the dates from the disk.
+    const stored = leader.store.reports().find(({ fingerprint }) => fingerprint === member.fingerprint);
+    expect(minutesAgo(stored?.heardAt)).toBe(10);
+  },
+);
+
+// g[verify report.standing]
+it('a new leader does not take the old report of a member that is off for a sign of life', async () => {
+  const [leader, next, gone] = (await grove.formed(3)) as Three;
+  await gone.stop();
+  grove.advance(600_000);
+  await leader.change({ kind: 'hand-over', fp: next.fingerprint });
+  grove.advance(60_000);
+  expect(seen(next, gone)).toMatchObject({
+    state: 'off',
+    lost: false,
+    heard_at: expect.stringContaining('T12:00'),
+  });
+  expect(rollout(next)).toMatchObject({ is_complete: true, is_through: true });
+});

@@ -1,0 +1,64 @@
+/** Plants mistakes into members and into the leader's judgement, and shows that `verdict-is-true` reports each. */
+import { expect, it } from 'vitest';
+import { verdictsOf } from '../../actors/index.ts';
+import type { GroveVerdicts } from '../../src/protocol/index.ts';
+import { verdictIsTrue } from '../../src/simulation/checks/verdict-is-true.ts';
+import { type Plan, play } from '../../src/simulation/plan/index.ts';
+import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
+
+/** The command of an app on n2 takes long, and n2 dies during it. */
+const plan: Plan = [
+  { do: 'publish', value: 'one', at: 2_000 },
+  { do: 'create-app', node: 2, app: 'shop', params: ['greeting'], at: 4_000 },
+  { do: 'map', node: 2, app: 'shop', param: 'greeting', to: 'greeting', at: 5_000 },
+  { do: 'commands', node: 2, app: 'shop', ms: 20_000, at: 9_000 },
+  { do: 'publish', value: 'two', at: 10_000 },
+  { do: 'stop', node: 2, at: 14_000 },
+  { do: 'start', node: 2, at: 30_000 },
+];
+
+function found(spoil: (verdicts: GroveVerdicts) => GroveVerdicts, mistakes?: Mistakes): string[] {
+  const check = verdictIsTrue(({ process }) => {
+    const verdicts = process === null ? null : verdictsOf(process.system, process.clock);
+    return verdicts === null ? null : spoil(verdicts);
+  });
+  const prepare = (world: { mistakes: Mistakes }) => {
+    world.mistakes = mistakes ?? world.mistakes;
+  };
+  const { world, violations } = play({ seed: 5, nodes: 4, plan, checks: [check], prepare });
+  world.close();
+  return violations.map(({ detail }) => detail);
+}
+
+const rightly = (verdicts: GroveVerdicts) => verdicts;
+
+it('finds nothing while members and leader tell the truth', () => {
+  expect(found(rightly)).toEqual([]);
+});
+
+it('finds a member that reports an app as following while its command runs', () => {
+  const ports: Mistakes['ports'] = (_node, given) => {
+    const apps = { ...given.store.apps, untoldApps: () => [] };
+    return { ...given, store: { ...given.store, apps } };
+  };
+  expect(found(rightly, { ports })[0]).toContain('calls n2 up to date, although the last command of shop');
+});
+
+it('finds a leader that takes the report of an earlier version for a member’s word', () => {
+  const [first] = found((verdicts) => {
+    const members = verdicts.members.map((member) => {
+      const isHeard = member.evidence.heard?.report.apps.waiting === 0;
+      return isHeard ? { ...member, verdict: { ...member.verdict, state: 'up-to-date' as const } } : member;
+    });
+    return { ...verdicts, members };
+  });
+  expect(first).toContain('which did not report');
+});
+
+it('finds a wait that succeeds because a lost member counts as off', () => {
+  const [first] = found((verdicts) => {
+    const isThrough = verdicts.members.every(({ verdict }) => ['up-to-date', 'off'].includes(verdict.state));
+    return { ...verdicts, isThrough };
+  });
+  expect(first).toContain('which n2 never followed');
+});
