@@ -21,6 +21,9 @@ export const withoutApps: AppsSummary = {
   takesSeconds: 0,
 };
 
+/** An operator on site holds the app. Among the problems it is `app-held`, which every released leader knows. */
+const onHold = 'on-hold';
+
 // g[impl report.apps]
 export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked'>): AppsSummary {
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
@@ -28,9 +31,11 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
   const rows = new Map(apps.apps().map((row) => [row.definition.name, row]));
   const mappings = apps.mappings().filter(({ app }) => rows.has(app));
   const following = new Set(mappings.map(({ app }) => app));
+  const safety = apps.safety();
   const failures = [
+    ...safety.flatMap(({ app, isHeldByOperator }) => (isHeldByOperator ? [{ app, code: onHold }] : [])),
     ...byApp('param-missing', missingFollows(apps, mappings)),
-    ...apps.failingApps().map((row, index) => failureOf(apps, row, index < troublesMax)),
+    ...failedApps(apps, safety),
     ...byApp('mapping-incompatible', apps.misfits()),
   ];
   const failing = new Set(failures.map(({ app }) => app));
@@ -43,14 +48,21 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     if (!row.installed && following.has(app)) unready.push({ app, code: 'not-installed' });
     else if (untold.has(app) && lacksOwnValue(apps, row)) unready.push({ app, code: 'value-missing' });
   }
+  for (const { app, isOnProbation } of safety)
+    if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
-    problems: unique([...setAside, ...[...failures, ...differing].map(({ code }) => code)]),
+    problems: unique([
+      ...setAside,
+      ...[...failures, ...differing].map(({ code }) => (code === onHold ? 'app-held' : code)),
+    ]),
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
     follows: [...new Set(mappings.map(({ groveParam }) => groveParam))],
-    takesSeconds: 0,
+    takesSeconds: Math.ceil(
+      Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,
+    ),
   };
 }
 
@@ -69,21 +81,25 @@ function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTroub
   return [...names].map(([app, params]) => ({ app, code, params: [...params].slice(0, troubleParamsMax) }));
 }
 
-function failureOf(
-  apps: AppStore,
-  { app, held, installed, attempts }: ReturnType<AppStore['failingApps']>[number],
-  isNamed: boolean,
-): AppTrouble {
-  const code = held ? 'app-held' : installed ? 'app-failing' : 'install-failed';
-  if (!isNamed) return { app, code };
-  const [newest, before] = apps.operations(app, 2);
-  const isRunning = newest?.state === 'running';
-  const failed = isRunning ? before : newest;
-  const exit = failed?.state === 'failed' ? (failed.exitCode ?? 0) : 0;
-  const count = Math.max(1, attempts - Number(isRunning));
-  return failed !== undefined && exit > 0
-    ? { app, code, count, exit, step: failed.kind }
-    : { app, code, count };
+// g[impl report.undone]
+function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
+  const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
+  const running = apps.running();
+  return apps.failingApps().map(({ app, held, installed, attempts, step, exitCode }): AppTrouble => {
+    const how = { app, ...(step === null ? {} : { step }), ...(exitCode === null ? {} : { exit: exitCode }) };
+    const undone = undoneOf.get(app) ?? null;
+    if (held) return { ...how, code: 'app-held' };
+    if (undone !== null)
+      return {
+        ...how,
+        code: 'app-rolled-back',
+        step: undone.step,
+        params: undone.params.slice(0, troubleParamsMax),
+      };
+    // An attempt that runs now has not failed yet.
+    const count = Math.max(1, attempts - Number(running.has(app)));
+    return { ...how, code: installed ? 'app-failing' : 'install-failed', count };
+  });
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */

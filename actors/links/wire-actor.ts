@@ -7,7 +7,13 @@ import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
-import { closeCodes, formatTimestamp, type LostLink, leavingReason, type ProbeMessage } from '../../src/protocol/index.ts';
+import {
+  closeCodes,
+  formatTimestamp,
+  type LostLink,
+  leavingReason,
+  type ProbeMessage,
+} from '../../src/protocol/index.ts';
 import type { HelloMessage, PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';

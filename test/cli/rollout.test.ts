@@ -167,7 +167,7 @@ it('a member that was lost after the awaited version fails the wait, although a 
 
 // i[verify ctl.wait]
 it('an undo ends the wait at once', async () => {
-  node.control.spread = { is_through: false, members: [{ ...westport, problems: ['app-undone'] }] };
+  node.control.spread = { is_through: false, members: [{ ...westport, problems: ['app-rolled-back'] }] };
   expect((await run('grove', 'rollout', '--wait', '--timeout', '3600')).exitCode).toBe(4);
 });
 

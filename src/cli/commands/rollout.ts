@@ -194,7 +194,7 @@ function awaitedMembers(
 
 /** Values that an app has undone are not tried again, so waiting is of no use. */
 function hasUndone({ state, seq, problems = [] }: RolloutMember, wanted: number): boolean {
-  return state === 'failing' && (seq ?? 0) >= wanted && problems.includes('app-undone');
+  return state === 'failing' && (seq ?? 0) >= wanted && problems.includes('app-rolled-back');
 }
 
 /** A member knows only the reports that it relayed to the leader. */

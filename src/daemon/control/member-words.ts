@@ -251,7 +251,7 @@ function describeFailing({ cause, problems, troubles = [], failing = 0 }: Descri
 const listApps = 'run `seedling-ctl apps list` on it, which says why';
 
 /** Follows the member's label: "shop failed 5 times, on_change exited with 3". */
-export function troubleWords(trouble: AppTrouble): Words {
+export function troubleWords(trouble: AppTrouble): { readonly reason: string; readonly next: string | null } {
   const { app, code, count = 1, params = [] } = trouble;
   const names = params.join(', ');
   const how = failedStep(trouble);
@@ -267,6 +267,18 @@ export function troubleWords(trouble: AppTrouble): Words {
         reason: `${app} is not tried again by itself${after(':')}`,
         next: `${show}, and then \`seedling-ctl apps retry ${app}\``,
       };
+    case 'app-rolled-back':
+      return {
+        reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':')}`,
+        next: `publish another value; \`seedling-ctl apps show ${app}\` on it says more, and \`apps retry ${app}\` tries this one again`,
+      };
+    case 'on-hold':
+      return {
+        reason: `${app} is held by an operator, and takes no change`,
+        next: `run \`seedling-ctl apps resume ${app}\` on it when the work there is done`,
+      };
+    case 'on-probation':
+      return { reason: `${app} has the new values, and is on probation`, next: null };
     case 'param-missing':
       return {
         reason: `${app} follows ${names}, which the grove does not have`,
@@ -296,6 +308,9 @@ export function troubleWords(trouble: AppTrouble): Words {
 
 function failedStep({ step, exit }: AppTrouble): string | null {
   if (step === undefined) return null;
+  if (step === 'confirm') return 'the health check failed';
+  if (step === 'link') return 'no new connection to the grove could be made';
+  if (step === 'undo') return 'the undo failed';
   return exit === undefined ? `${step} failed` : `${step} exited with ${exit}`;
 }
 

@@ -77,7 +77,8 @@ function headline(members: readonly MemberStanding[]): RolloutSentence {
 
 function sentenceOf({ label, text, next, state, fingerprint }: MemberStanding): RolloutSentence {
   const mood = state === 'revoked' ? 'good' : state === 'applying' && next === null ? 'working' : 'bad';
-  return { text: `${label}: ${text}.`, next, mood, fingerprint };
+  // "clinic-3 undid release: the health check failed" has its colon already.
+  return { text: `${label}${text.startsWith('undid ') ? '' : ':'} ${text}.`, next, mood, fingerprint };
 }
 
 /** A node that does not lead. `say` gives the text for a time of the monotonic clock. */
@@ -153,7 +154,9 @@ export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSen
 export function ownSentence({ parts, standing }: MemberScene, own: MemberStanding): RolloutSentence {
   if (own.state !== 'up-to-date') {
     const next = own.next === null ? null : adviceHere(own.next);
-    const text = /^(has|is|waits) /.test(own.text) ? `This node ${own.text}.` : `This node: ${own.text}.`;
+    const text = /^(has|is|waits|undid) /.test(own.text)
+      ? `This node ${own.text}.`
+      : `This node: ${own.text}.`;
     return { text, next, mood: next === null ? 'working' : 'bad', fingerprint: null };
   }
   const now = parts.clock.monotonicMs();

@@ -108,7 +108,7 @@ const blocking: readonly string[] = ['store-degraded', 'created-in-future', 'seq
 const unfollowed: readonly string[] = [
   'app-failing',
   'app-held',
-  'app-undone',
+  'app-rolled-back',
   'install-failed',
   'mapping-incompatible',
   'file-differs',

@@ -39,6 +39,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
   const followed = new Map<string, string | undefined>();
   let publish: Publish | null = null;
   let nextLookAt = 0;
+  /** A wrong verdict stays for many looks, and would crowd out the findings of other checks. */
+  let finding: string | null = null;
 
   function noteReport(node: SimulatedNode): void {
     const signature = knownReports(node).get(node.fingerprint)?.report.signature;
@@ -81,13 +83,14 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
     name: 'verdict-is-true',
     afterStep: (world, node) => {
       noteReport(node);
-      if (node !== world.leader) return null;
+      if (node !== world.leader || finding !== null) return null;
       if (world.time.now < nextLookAt && node.version?.hash === publish?.hash) return null;
       nextLookAt = world.time.now + lookEveryMs(world.nodes.length);
-      return look(world, node);
+      finding = look(world, node);
+      return finding;
     },
     atEnd: (world) => {
-      const detail = world.leader.lies === null ? look(world, world.leader) : null;
+      const detail = world.leader.lies === null && finding === null ? look(world, world.leader) : null;
       return detail === null ? [] : [{ node: world.leader, detail }];
     },
   };

@@ -1,5 +1,6 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { withFollowers } from '../../../src/daemon/problems/reported-problems.ts';
 import { appOf, create, map, paramOf } from '../apps/app-fixture.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
@@ -18,11 +19,11 @@ function seen(leader: TestNode, { fingerprint }: TestNode) {
 }
 
 /** The app `shop` of the second node follows `greeting`. */
-async function withShop(count: number): Promise<Three> {
+async function withShop(count: number, definition: Partial<AppDefinition> = {}): Promise<Three> {
   const nodes = (await grove.formed(count)) as Three;
   await nodes[0].set('greeting', 'hello');
   grove.advance(1_000);
-  await create(nodes[1], appOf('shop'));
+  await create(nodes[1], appOf('shop', definition));
   await map(nodes[1], 'shop', 'greeting', 'greeting');
   grove.advance(10_000);
   return nodes;
@@ -215,4 +216,34 @@ it('a new leader does not take the old report of a member that is off for a sign
     heard_at: expect.stringContaining('T12:00'),
   });
   expect(rollout(next)).toMatchObject({ is_complete: true, is_through: true });
+});
+
+// g[verify report.undone]
+it('a version is not through during a probation, and the leader says which param a member undid', async () => {
+  const confirm = { command: appOf('shop').on_change, link: false, for_ms: 5_000, within_ms: 60_000 };
+  const [leader, member] = await withShop(2, { confirm, spread_ms: 1_000 });
+  grove.advance(60_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'up-to-date', takes_seconds: 61 });
+  member.hooks.manner = ({ environment }) => ({ exitCode: Number(environment.OPERATION === 'confirm') });
+  await leader.set('greeting', 'kia ora');
+  grove.advance(30_000);
+  expect(rollout(leader)).toMatchObject({
+    is_through: false,
+    sentences: [{ mood: 'working' }, { text: 'node-2: shop has the new values, and is on probation.' }],
+  });
+  grove.advance(40_000);
+  expect(rollout(leader).sentences[1]?.text).toBe('node-2 undid greeting: the health check failed.');
+  expect(seen(leader, member)?.problems).toEqual(['app-rolled-back']);
+});
+
+// g[verify report.undone]
+it('the leader shows an app that an operator holds', async () => {
+  const [leader, member] = await withShop(2);
+  await member.askApp('shop', { what: 'hold', lastGood: false, forMs: null });
+  await leader.set('greeting', 'kia ora');
+  grove.advance(5_000);
+  expect(seen(leader, member)).toMatchObject({
+    state: 'failing',
+    text: 'shop is held by an operator, and takes no change',
+  });
 });
