@@ -20,10 +20,14 @@ export function unprovidedActor<
   });
 }
 
-/** Like `unprovidedActor`, for logic with a snapshot of its own. */
+/** Logic with a snapshot of its own, which a machine starts without knowing that snapshot. */
+export interface PlainLogic<Input, Received extends EventObject>
+  extends ActorLogic<Snapshot<unknown>, Received, Input> {}
+
+/** Like `unprovidedActor`, for plain logic. */
 export function unprovidedLogic<Input extends NonReducibleUnknown, Received extends EventObject>(
   name: string,
-): ActorLogic<Snapshot<unknown>, Received, Input> {
+): PlainLogic<Input, Received> {
   return unprovidedActor<Input, Received>(name) as AnyActorLogic;
 }
 

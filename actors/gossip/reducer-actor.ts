@@ -35,9 +35,14 @@ export type ReducerSnapshot<State> = Snapshot<undefined> & {
   readonly timers: Timers;
 };
 
+export interface ReducerLogic<State, Event extends EventObject, Input>
+  extends ActorLogic<ReducerSnapshot<State>, Event, Input> {
+  readonly id: string;
+}
+
 export function reducerActor<State, Event extends EventObject, Input, Output>(
   reducer: Reducer<State, Event, Input, Output>,
-): ActorLogic<ReducerSnapshot<State>, Event, Input> & { readonly id: string } {
+): ReducerLogic<State, Event, Input> {
   const after = (
     { state, outputs }: ReducerStep<State, Output>,
     scope: ReducerScope,
