@@ -156,6 +156,7 @@ function eventText(type, delay, machine, defaults) {
 function delayText(name, machine, defaults) {
   const provided = machine.implementations.delays[name];
   const ms = typeof provided === 'number' ? provided : defaults[name];
+  if (ms === undefined && typeof provided === 'function') return 'as configured';
   if (ms === undefined) throw new Error(`the delay ${name} has no default`);
   if (ms >= 60_000 && ms % 60_000 === 0) return `${ms / 60_000} min`;
   return ms >= 1_000 ? `${ms / 1_000} s` : `${ms} ms`;
