@@ -218,6 +218,8 @@ export type PublisherToSupervisor = PayloadPublished | PublishRefused | PublishU
 /** An inbound link that passed the trust gate. */
 export type LinkAccepted = {
   readonly type: 'link.accepted';
+  /** Of a former member: the payload that removed it, if this node has that payload. */
+  readonly removal?: Version;
   readonly linkId: string;
   readonly fingerprint: string;
   readonly address: string;

@@ -6,7 +6,9 @@
 import { assign, enqueueActions, sendTo, setup } from 'xstate';
 import { isLater, isListed, type Offer, publishHearingsMin, publishQueueMax } from '../src/protocol/index.ts';
 import type { Change, Refusal, RequestActor, Version } from '../src/protocol/types.ts';
+import { toSupervisor } from './actor-of-node.ts';
 import { publisherDelays } from './delays.ts';
+import type { MembersSought } from './dial/dial-events.ts';
 import type {
   Found,
   MemberHeard,
@@ -16,7 +18,6 @@ import type {
   Standing,
   SupervisorToPublisher,
 } from './events.ts';
-import { parentOf } from './parent-of.ts';
 import { unprovidedAction } from './unprovided.ts';
 
 /** A change waiting for its turn; founding a grove is one too. */
@@ -26,7 +27,12 @@ export interface PublishRequest {
   readonly expectSeq: number | null;
   readonly force: boolean;
   readonly actor: RequestActor;
+  /** The change begins a term of this node. This then says in place of `force` whether it waits for members. */
+  readonly term?: 'at-once' | 'after-listening';
 }
+
+type TermPublish = Publish & Pick<PublishRequest, 'term'>;
+export type ToPublisher = Exclude<SupervisorToPublisher, Publish> | TermPublish | MembersSought;
 
 export type PublishInput = { readonly request: PublishRequest; readonly current: Version | null };
 export interface PublishStored {
@@ -68,7 +74,7 @@ export interface PublisherContext {
   request: PublishRequest | null;
 }
 
-type PublisherEvent = SupervisorToPublisher | PublishDone;
+type PublisherEvent = ToPublisher | PublishDone;
 
 export const publisherMachine = setup({
   types: {
@@ -83,7 +89,9 @@ export const publisherMachine = setup({
       return (context.settled || enough) && !isBehind(context);
     },
     isBehind: ({ context }) => isBehind(context),
-    isForced: ({ context }) => context.queue.some((request) => request.force),
+    isForced: ({ context }) =>
+      context.queue.some(({ force, term }) => (term === undefined ? force : term === 'at-once')),
+    beginsTerm: ({ context }) => context.request?.term !== undefined,
     isFull: ({ context }) => context.queue.length >= publishQueueMax,
     hasRequest: ({ context }) => context.queue.length > 0,
     isWaiting: ({ context, event }) => waitingRequest(context, event) !== null,
@@ -105,7 +113,7 @@ export const publisherMachine = setup({
     // g[impl leader.queue]
     refuseFull: enqueueActions(({ event, enqueue }) => {
       if (event.type !== 'publish' && event.type !== 'found') return;
-      enqueue.sendTo(parentOf, {
+      enqueue.sendTo(toSupervisor, {
         type: 'publish.refused',
         requestId: event.requestId,
         actor: event.actor,
@@ -120,7 +128,7 @@ export const publisherMachine = setup({
       const withdrawn = waitingRequest(context, event);
       if (withdrawn === null) return;
       enqueue.assign({ queue: context.queue.filter((request) => request !== withdrawn) });
-      enqueue.sendTo(parentOf, {
+      enqueue.sendTo(toSupervisor, {
         type: 'publish.refused',
         requestId: withdrawn.requestId,
         actor: withdrawn.actor,
@@ -131,6 +139,8 @@ export const publisherMachine = setup({
         },
       } satisfies PublisherToSupervisor);
     }),
+    /** The node does not lead. The supervisor stops this actor, and answers the changes that waited. */
+    dropQueue: assign({ queue: [] }),
     takeRequest: assign(({ context }) => ({
       request: context.queue[0] ?? null,
       queue: context.queue.slice(1),
@@ -163,16 +173,16 @@ export const publisherMachine = setup({
     ),
     reportPublished: enqueueActions(({ context, event, enqueue }) => {
       if (event.type !== 'publish.stored') throw new Error('reportPublished answers publish.stored');
-      enqueue.sendTo(parentOf, publishedOf(requestOf(context), event));
+      enqueue.sendTo(toSupervisor, publishedOf(requestOf(context), event));
     }),
     // g[impl leader.refusal]
-    reportRefused: sendTo(parentOf, ({ context, event }): PublisherToSupervisor => {
+    reportRefused: sendTo(toSupervisor, ({ context, event }): PublisherToSupervisor => {
       if (event.type !== 'draft.refused') throw new Error('reportRefused answers a refusal');
       const { requestId, actor } = requestOf(context);
       return { type: 'publish.refused', requestId, actor, refusal: event.refusal };
     }),
     reportUnchanged: sendTo(
-      parentOf,
+      toSupervisor,
       ({ context }): PublisherToSupervisor => ({
         type: 'publish.unchanged',
         requestId: requestOf(context).requestId,
@@ -207,6 +217,7 @@ export const publisherMachine = setup({
         { guard: 'heardEnough', target: 'ready' },
         { guard: 'isForced', target: 'ready', actions: 'giveUp' },
       ],
+      on: { 'members.sought': { actions: 'noteSettled' } },
       after: { holdTimeout: { target: 'ready', actions: 'giveUp' } },
       exit: 'noteSettled',
     },
@@ -227,7 +238,10 @@ export const publisherMachine = setup({
       on: {
         'publish.stored': { target: 'ready', actions: ['takeStanding', 'reportPublished'] },
         'draft.unchanged': { target: 'ready', actions: 'reportUnchanged' },
-        'draft.refused': { target: 'ready', actions: 'reportRefused' },
+        'draft.refused': [
+          { guard: 'beginsTerm', target: 'ready', actions: ['dropQueue', 'reportRefused'] },
+          { target: 'ready', actions: 'reportRefused' },
+        ],
       },
     },
   },
@@ -250,8 +264,8 @@ export function publishedOf(
   };
 }
 
-export function requestIn({ requestId, change, expectSeq, force, actor }: Publish): PublishRequest {
-  return { requestId, change, expectSeq, force, actor };
+export function requestIn({ requestId, change, expectSeq, force, actor, term }: TermPublish): PublishRequest {
+  return { requestId, change, expectSeq, force, actor, ...(term === undefined ? {} : { term }) };
 }
 
 /** A payload that the leader took back may have removed a member that reported. */

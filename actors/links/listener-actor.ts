@@ -7,6 +7,7 @@ import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../mac
 import type { TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
+import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { watchWorld } from './world-watch.ts';
 
@@ -19,10 +20,14 @@ export function listenerActor({
     const { transport, store } = ports;
     const tell = (event: LinkAccepted | WorldChanged) => sendBack(event);
 
+    /** Former members, with the number of the first payload here that did not list them. */
+    let removedAt: ReadonlyMap<string, number> = new Map();
+
     const stopListening = transport.listen((link) => {
       links.put(link);
       const { id: linkId, fingerprint, address } = link;
-      tell({ type: 'link.accepted', linkId, fingerprint, address });
+      const removal = removalOf(ports, log, fingerprint, removedAt.get(fingerprint));
+      tell({ type: 'link.accepted', linkId, fingerprint, address, ...(removal === null ? {} : { removal }) });
     });
     const stopWatching = watchWorld(ports, (what) => {
       tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
@@ -52,7 +57,7 @@ export function listenerActor({
           return [];
         },
       );
-      const removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
+      removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
       transport.setTrust((fingerprint) => {
         if (isListed(members, fingerprint)) return null;
         // Without members this node has left its grove: the close code must not blame the peer.

@@ -64,6 +64,8 @@ export interface DialContext {
   readonly roundsToTrade: number;
   /** Null: linked peers know what we do. */
   readonly untold: Untold | null;
+  /** While a takeover waits for members: the leader that it replaces. */
+  readonly replacing: string | null;
   /** The latest moment any event told, RFC 3339 UTC. */
   readonly at: string;
 }
@@ -106,6 +108,7 @@ export function initialContext(input: DialInput): DialContext {
     roundsSinceTelling: roundsBetweenTellings,
     roundsToTrade: 0,
     untold: null,
+    replacing: null,
     at,
   };
 }

@@ -69,7 +69,10 @@ export type Wake = { readonly type: 'wake' };
 export type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
 /** Save what is unsaved now: the node stops. */
 export type BookFlush = { readonly type: 'book.flush' };
+/** A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended. */
+export type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type SupervisorToDialLoop =
+  | MembersSeek
   | MembershipChanged
   | LinkUp
   | LinkDown
@@ -98,7 +101,9 @@ export type PeersChanged = {
   readonly entries: readonly PeerEntry[];
   readonly news: readonly PeerEntry[];
 };
-export type DialLoopToSupervisor = LinkDialled | LinkRetire | BookSave | PeersChanged;
+/** The answer to `members.seek`: every member that can be reached is linked. */
+export type MembersSought = { readonly type: 'members.sought' };
+export type DialLoopToSupervisor = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
 // Address → attempt.
 /** The handshake is done and showed the right fingerprint. The link belongs to whoever takes the attempt's output. */

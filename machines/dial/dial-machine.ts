@@ -9,6 +9,7 @@ import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machi
 import { type DialContext, type DialInput, type DialStep, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { SupervisorToDialLoop } from './dial-events.ts';
+import { hasSought } from './dial-seeking.ts';
 import {
   acceptanceOver,
   addressesChanged,
@@ -50,6 +51,7 @@ const base = setup({
     dialAttempt: dialAttemptMachine,
   },
   guards: {
+    hasSought: ({ context }) => hasSought(context),
     isSuspicion: ({ event }) => event.type === 'revocation.suspected' && event.on,
   },
   delays: {
@@ -149,6 +151,11 @@ export const dialMachine = base
       takeAddresses: on('addresses.told', addressesTold),
       changeAddresses: on('addresses.changed', addressesChanged),
       endAllRests: on('wake', wake),
+      noteSeek: on('members.seek', (_context, { replacing }) => ({ changes: { replacing }, effects: [] })),
+      reportSought: take(() => ({
+        changes: { replacing: null },
+        effects: [{ do: 'send', event: { type: 'members.sought' } }],
+      })),
       saveBook: take(saveBook),
       tellPeers: take(tellPeers),
     },
@@ -157,7 +164,9 @@ export const dialMachine = base
     id: 'dialLoop',
     context: ({ input }) => initialContext(input),
     initial: 'looking',
+    always: { guard: 'hasSought', actions: 'reportSought' },
     on: {
+      'members.seek': { actions: 'noteSeek' },
       'membership.changed': { actions: 'changeMembers' },
       'addresses.told': { actions: 'takeAddresses' },
       'addresses.changed': { actions: 'changeAddresses' },

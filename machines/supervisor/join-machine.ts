@@ -5,12 +5,12 @@
 import { assign, enqueueActions, sendTo, setup } from 'xstate';
 import { joinRetriesMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
+import { toSupervisor } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { JoinRequest } from '../events.ts';
-import { parentOf } from '../parent-of.ts';
-import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
+import type { JoinDropped, JoinReached, SupervisorToJoin } from './join-events.ts';
 import {
   failureOfDial,
   failureOfEnd,
@@ -34,25 +34,6 @@ export interface JoinContext extends JoinInput {
   readonly link: { readonly linkId: string; readonly address: string } | null;
   readonly timedOut: boolean;
 }
-
-/** A dial succeeded: the supervisor greets the peer. `address` is an IP address, also where the invite has a name. */
-export interface JoinReached {
-  readonly type: 'join.reached';
-  readonly linkId: string;
-  readonly fingerprint: string;
-  readonly address: string;
-}
-
-/** The link will not make the node a member: the supervisor closes it. */
-export interface JoinDropped {
-  readonly type: 'join.dropped';
-  readonly linkId: string;
-  readonly reason: string;
-}
-
-export type JoinToSupervisor = JoinReached | JoinDropped;
-/** Events of the link that the join reached. */
-export type SupervisorToJoin = PeerAnswered | CandidateJudged | PeerClosed;
 
 type DialsDone = { readonly type: 'xstate.done.actor.dial.invite'; readonly output: DialAttemptOutput };
 export type JoinEvent = SupervisorToJoin | DialsDone;
@@ -80,7 +61,7 @@ export const joinMachine = setup({
       if (output.outcome !== 'connected') return;
       const { linkId, fingerprint, address, reached = address } = output;
       enqueue.assign({ link: { linkId, address } });
-      enqueue.sendTo(parentOf, {
+      enqueue.sendTo(toSupervisor, {
         type: 'join.reached',
         linkId,
         fingerprint,
@@ -95,14 +76,14 @@ export const joinMachine = setup({
     noteSilence: assign(({ context }) =>
       failLink(context, { kind: 'silent', detail: 'it took the link and sent no payload in time' }),
     ),
-    dropSilent: sendTo(parentOf, ({ context }) => dropped(context, 'no payload in time')),
+    dropSilent: sendTo(toSupervisor, ({ context }) => dropped(context, 'no payload in time')),
     dropUnfit: enqueueActions(({ context, event, enqueue }) => {
       const { outcome } = expectType(event, 'candidate.judged');
       const failure = failureOfVerdict(outcome);
       if (failure !== null) enqueue.assign(failLink(context, failure));
       // The peer actor closes the link of a refused payload itself, with the reason.
       if (outcome.kind === 'refused') return;
-      enqueue.sendTo(parentOf, dropped(context, 'this payload does not make us a member'));
+      enqueue.sendTo(toSupervisor, dropped(context, 'this payload does not make us a member'));
     }),
     noteEnd: assign(({ context, event }) =>
       failLink(context, failureOfEnd(expectType(event, 'peer.closed'))),

@@ -3,7 +3,7 @@
 import type { DoneActorEvent, ErrorActorEvent } from 'xstate';
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { Json, PeerEntry, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { Json, PeerEntry, Refusal, RequestActor, Verdict, Version } from '../../src/protocol/types.ts';
 import type { ActuatorToSupervisor, AppRequest, SupervisorToActuator } from '../apps/app-events.ts';
 import type { BookSave, DialLoopToSupervisor, SupervisorToDialLoop } from '../dial/dial-events.ts';
 import type {
@@ -18,7 +18,6 @@ import type {
   RequestSettled,
   Standing,
   SupervisorToApplier,
-  SupervisorToPublisher,
   TrustSet,
   WorldChanged,
 } from '../events.ts';
@@ -26,7 +25,8 @@ import type { ReportsInput, SupervisorToTree } from '../gossip-events.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
 import type { PeerToSupervisor, SupervisorToPeer } from '../peer/peer-events.ts';
-import type { JoinToSupervisor, SupervisorToJoin } from './join-machine.ts';
+import type { ToPublisher } from '../publisher-machine.ts';
+import type { JoinToSupervisor, SupervisorToJoin } from './join-events.ts';
 
 export interface SupervisorInput {
   readonly ownFingerprint: string;
@@ -70,6 +70,10 @@ export interface LinkRecord {
   readonly boot: string | null;
   /** When it said hello, RFC 3339 UTC. */
   readonly greetedAt: string | null;
+  /** The payload that its greeting claimed, if that was later than this node's. */
+  readonly ahead?: Pick<Version, 'seq' | 'line'>;
+  /** Of a former member: the payload that removed it, if this node has that payload. */
+  readonly removal?: Version;
   /** Its greeting said that it may have lost a payload in a crash. */
   readonly recovering?: boolean;
   /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */
@@ -130,6 +134,7 @@ export interface SupervisorContext {
 }
 
 type JoinDone = DoneActorEvent<Refusal, 'join'>;
+type PeerDone = DoneActorEvent<unknown, `peer.${string}`>;
 type ChildBroke = ErrorActorEvent<unknown, string>;
 
 export type SupervisorEvent =
@@ -145,6 +150,7 @@ export type SupervisorEvent =
   | DepartDone
   | JoinToSupervisor
   | JoinDone
+  | PeerDone
   | ChildBroke
   | { readonly type: 'restart.forgiven' }
   | { readonly type: 'take-over.due' }
@@ -169,7 +175,7 @@ export type SupervisorEffect =
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'tree'; readonly event: SupervisorToTree }
   | { readonly do: 'dialLoop'; readonly event: SupervisorToDialLoop }
-  | { readonly do: 'publisher'; readonly event: SupervisorToPublisher }
+  | { readonly do: 'publisher'; readonly event: ToPublisher }
   | { readonly do: 'join'; readonly event: SupervisorToJoin }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
   | { readonly do: 'endpoint'; readonly event: TrustSet | LinkReject }

@@ -6,7 +6,8 @@ import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { closeCodes, isListed } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
-import type { JoinDropped, JoinInput, JoinReached, SupervisorToJoin } from './join-machine.ts';
+import type { JoinDropped, JoinReached, SupervisorToJoin } from './join-events.ts';
+import type { JoinInput } from './join-machine.ts';
 import {
   nothing,
   type SupervisorContext,

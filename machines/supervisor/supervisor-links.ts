@@ -57,6 +57,7 @@ export function greetPeer(context: SupervisorContext, event: LinkAccepted | Link
     boot: null,
     greetedAt: null,
     retiring: false,
+    ...(event.type === 'link.accepted' && event.removal !== undefined ? { removal: event.removal } : {}),
   };
   const { ownFingerprint, boot } = context.input;
   const { groveId = null, leaderFingerprint = '' } = context.standing ?? context.join?.pin ?? {};
@@ -109,10 +110,23 @@ export function noteGreeted(context: SupervisorContext, event: PeerGreeted): Sup
   const { linkId, boot, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
-  return {
-    changes: { links: { ...context.links, [linkId]: { ...record, boot, greetedAt: at, ...doubtOf(event) } } },
-    effects: [],
-  };
+  const claimed = claimOf(event);
+  const ahead = isAhead(context, claimed) ? { ahead: claimed } : {};
+  const greeted = { ...record, boot, greetedAt: at, ...ahead, ...doubtOf(event) };
+  return { changes: { links: { ...context.links, [linkId]: greeted } }, effects: [] };
+}
+
+function claimOf({ seq, line }: PeerGreeted): Pick<Version, 'seq' | 'line'> {
+  return line === undefined ? { seq } : { seq, line };
+}
+
+function isAhead({ standing }: SupervisorContext, claimed: LinkRecord['ahead']): boolean {
+  return standing !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, standing.version);
+}
+
+/** A member of the grove or, on a removed node, a peer that the node goes on asking. Other peers are former members. */
+function isFellow(context: SupervisorContext, fingerprint: string): boolean {
+  return isListed(membersToDial(context), fingerprint);
 }
 
 /** The field that marks a greeting after a crash; no field for other greetings. */
@@ -122,21 +136,19 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 /** What follows a greeting between members: others hear of it, the peer hears our addresses. */
 export function welcomePeer(context: SupervisorContext, event: PeerGreeted): SupervisorStep {
-  const { linkId, fingerprint, seq, line, at } = event;
+  const { linkId, fingerprint, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
   const { standing } = context;
-  const known = context.revoked ? context.companions : (standing?.members ?? []);
-  if (standing?.succession !== undefined && !isListed(known, fingerprint))
-    return answerFormer(event, standing);
+  if (standing !== null && !isFellow(context, fingerprint)) return answerFormer(record, standing);
   const { direction, address } = record;
   const effects: SupervisorEffect[] = [
     { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
     { do: 'dialLoop', event: { type: 'link.up', fingerprint, address, direction, at } },
   ];
-  const claimed = line === undefined ? { seq } : { seq, line };
+  const claimed = claimOf(event);
   const leads = context.standing?.role === 'leader';
-  // A member that the grove was handed to waits for reports before it leads.
+  // A node that takes over waits for reports before it leads.
   if (leads || context.publishes)
     effects.push({
       do: 'publisher',
@@ -301,23 +313,26 @@ export function forgetLink(context: SupervisorContext, event: PeerClosed): Super
 // g[impl gossip.suspicion]
 /**
  * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are needed.
- * A report with a payload number that this node already has is outdated, because that payload lists the node or was
- * replaced.
  */
 export function hearRevocation(context: SupervisorContext, event: PeerClosed): SupervisorStep {
-  if (event.by !== 'peer' || event.code !== closeCodes.revoked) return nothing;
-  const { standing } = context;
-  const removedAt = parseRevokedReason(event.reason);
-  const isStale =
-    removedAt === null
-      ? event.fingerprint !== standing?.leaderFingerprint
-      : removedAt <= (standing?.version.seq ?? 0);
-  if (isStale) return nothing;
+  if (!saysRemoved(context, event)) return nothing;
   const voices = context.revocationVoices.filter((voice) => voice !== event.fingerprint);
   return {
     changes: { revocationVoices: [...voices, event.fingerprint].slice(-revocationVoicesMin) },
     effects: [],
   };
+}
+
+/**
+ * A report with a payload number that this node already has is outdated, because that payload lists the node or was
+ * replaced. Numbers of other terms say nothing, so a peer that greeted with later terms is always believed.
+ */
+export function saysRemoved(context: SupervisorContext, event: PeerClosed): boolean {
+  if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
+  const { standing, links } = context;
+  const removedAt = parseRevokedReason(event.reason);
+  if (removedAt === null) return event.fingerprint === standing?.leaderFingerprint;
+  return removedAt > (standing?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
 }
 
 export function isSuspected({ revocationVoices, standing }: SupervisorContext): boolean {
@@ -366,7 +381,8 @@ export function tellPeers(context: SupervisorContext, { entries, news }: PeersCh
   const effects = Object.values(context.links).flatMap(({ linkId, fingerprint, greetedAt }) => {
     // A peer is not sent changes about itself.
     const isNews = news.some((entry) => entry.fingerprint !== fingerprint);
-    if (greetedAt === null || !isNews) return [];
+    // g[impl removal.sent-nothing-else]
+    if (greetedAt === null || !isNews || !isFellow(context, fingerprint)) return [];
     return { do: 'peer', linkId, event: tellOf(news) } satisfies SupervisorEffect;
   });
   return { changes: { peerEntries: entries }, effects };
@@ -389,14 +405,15 @@ export function trustLeader({ standing }: SupervisorContext): SupervisorStep {
   return { changes: {}, effects: [{ do: 'endpoint', event }] };
 }
 
-// g[impl terms.removed]
+// g[impl terms.removed] g[impl removal.still-heard]
 /**
  * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
- * may have a newer payload.
+ * may have a newer payload. So may a member that a thief removed before this node.
  */
 export function trustCompanions({ companions, standing }: SupervisorContext): SupervisorStep {
   if (companions.length === 0) return nothing;
-  const event = { type: 'trust.set' as const, members: companions, seq: standing?.version.seq ?? 0 };
+  const seq = standing?.version.seq ?? 0;
+  const event = { type: 'trust.set' as const, members: companions, seq, admitsFormer: true };
   return { changes: {}, effects: [{ do: 'endpoint', event }] };
 }
 
@@ -410,13 +427,18 @@ export function askCompanions({ companions }: SupervisorContext): SupervisorStep
   };
 }
 
-/** A former member is sent the payload in force, whatever it holds, and then shown out. */
-function answerFormer({ linkId }: PeerGreeted, { version }: Standing): SupervisorStep {
+// g[impl removal.sent-nothing-else] g[impl removal.still-heard]
+/** A former member is sent the payload that removed it. Its link stays for a moment, in which it can send a newer one. */
+function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): SupervisorStep {
   const reason = revokedReason(version.seq);
+  const proof: SupervisorEffect[] =
+    removal === undefined
+      ? []
+      : [{ do: 'tree', event: { type: 'link.revoked', linkId, version: removal, isFormer: true } }];
   return {
     changes: {},
     effects: [
-      { do: 'tree', event: { type: 'link.revoked', linkId, version, isFormer: true } },
+      ...proof,
       { do: 'peer', linkId, event: { type: 'peer.retire', code: closeCodes.revoked, reason } },
     ],
   };

@@ -4,7 +4,7 @@
  */
 
 import { enqueueActions, setup } from 'xstate';
-import { closeCodes } from '../../src/protocol/index.ts';
+import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import { actuatorName, applierName, peerName, reportsName, treeName } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
@@ -33,6 +33,7 @@ import * as links from './supervisor-links.ts';
 import * as payloads from './supervisor-payloads.ts';
 import * as requests from './supervisor-requests.ts';
 import * as services from './supervisor-services.ts';
+import * as takeOvers from './supervisor-take-over.ts';
 
 export const base = setup({
   types: {
@@ -63,10 +64,18 @@ export const base = setup({
     appliesAsLeader: ({ event }) => event.type === 'payload.applied' && event.standing.role === 'leader',
     /** The payload in force makes another node the leader than before. */
     endsTerm: ({ event }) => event.type === 'payload.applied' && event.standing.role === 'follower',
-    takesOver: ({ event }) => event.type === 'publish' && event.change.kind === 'take-over',
-    isNext: ({ context }) => requests.isNext(context.standing, context.input.ownFingerprint),
+    takesOver: ({ event }) => takeOvers.isTakeOver(event),
+    takesOverRemoved: ({ context, event }) =>
+      takeOvers.isTakeOver(event) && takeOvers.knowsOfRemoval(context) && !takeOvers.overridesMembers(event),
+    waitsBehindTakeOver: ({ context, event }) => !takeOvers.answersTakeOver(context, event),
+    /** A node that was handed the grove goes on: its grant has the best rank, or was taken back and so loses. */
+    hearsOfRemoval: ({ context, event }) =>
+      event.type === 'peer.closed' &&
+      links.saysRemoved(context, event) &&
+      !takeOvers.isNext(context.standing, context.input.ownFingerprint),
+    isNext: ({ context }) => takeOvers.isNext(context.standing, context.input.ownFingerprint),
     becomesNext: ({ context, event }) =>
-      event.type === 'payload.applied' && requests.isNext(event.standing, context.input.ownFingerprint),
+      event.type === 'payload.applied' && takeOvers.isNext(event.standing, context.input.ownFingerprint),
     removesUs: ({ event }) =>
       event.type === 'payload.applied' && event.revokesUs && event.standing.succession !== undefined,
     revokesUs: ({ event }) => event.type === 'payload.applied' && event.revokesUs,
@@ -119,6 +128,7 @@ export const supervisorMachine = base
       startServices: take(services.startServices),
       startPublisher: take(services.startPublisher),
       startLeading: on('payload.applied', services.startLeading),
+      dropPublisher: take(services.dropPublisher),
       stopPublisher: take(services.stopPublisher),
       replaceChild: take((context, event) =>
         isBroken(event) ? services.replaceChild(context, event.actorId) : nothing,
@@ -167,7 +177,7 @@ export const supervisorMachine = base
       askCompanions: take(links.askCompanions),
       receiveNobody: take(links.receiveNobody),
       closeRevoked: take((context) => links.closeLinks(context, closeCodes.ok, 'this node was revoked')),
-      closeLeaving: take((context) => links.closeLinks(context, closeCodes.ok, 'this node leaves the grove')),
+      closeLeaving: take((context) => links.closeLinks(context, closeCodes.ok, leavingReason)),
       closeStopping: take(links.closeForGood),
       restDialling: take(links.restDialling),
       dialLeader: take(links.dialLeader),
@@ -175,7 +185,7 @@ export const supervisorMachine = base
       restApplier: take(links.restApplier),
       /** Retries a takeover that failed or that a restart interrupted. */
       retryTakeOver: base.enqueueActions(({ context, enqueue }) => {
-        if (!requests.isNext(context.standing, context.input.ownFingerprint)) return;
+        if (!takeOvers.isNext(context.standing, context.input.ownFingerprint)) return;
         enqueue.raise({ type: 'take-over.due' }, { delay: 'takeOverRetry' });
       }),
       // Behind what the dial loop says to the flush in our mailbox: a final state would drop it.
@@ -221,8 +231,11 @@ export const supervisorMachine = base
       ),
 
       foundGrove: on('found', requests.foundGrove),
-      takeOver: on('publish', requests.takeOver),
-      takeHandedOver: take(requests.takeHandedOver),
+      takeOver: on('publish', takeOvers.takeOver),
+      takeHandedOver: take(takeOvers.takeHandedOver),
+      passSought: on('members.sought', takeOvers.passSought),
+      endSeeking: take(takeOvers.endSeeking),
+      refuseAsRemoved: take(takeOvers.refuseAsRemoved),
       reportFounded: on('payload.published', requests.reportFounded),
       passPublish: on('publish', requests.passPublish),
       passWithdrawal: on('request.withdraw', requests.passWithdrawal),
@@ -313,7 +326,7 @@ export const supervisorMachine = base
           // Who fails with it is replaced like everywhere.
           'xstate.error.actor.publisher': [
             { guard: 'failsTooOften', target: 'failed', actions: ['noteFailure', 'stopPublisher'] },
-            { target: 'outside', actions: ['replaceChild', 'stopPublisher'] },
+            { target: 'outside', actions: 'dropPublisher' },
           ],
           found: { actions: refuse('busy') },
           join: { actions: refuse('busy') },
@@ -377,18 +390,28 @@ export const supervisorMachine = base
               publish: { actions: 'passPublish' },
               'request.withdraw': { actions: 'passWithdrawal' },
               'payload.published': { actions: 'followPublished' },
+              'peer.closed': { actions: ['hearRevocation', 'forgetLink'] },
             },
           },
           // The publisher stops when its term ends or when the takeover failed.
           takingOver: {
+            exit: 'endSeeking',
             on: {
-              publish: { actions: refuse('busy') },
-              leave: { actions: refuse('busy') },
+              // g[impl terms.hand-over-change]
+              publish: [{ guard: 'isNext', actions: 'passPublish' }, { actions: refuse('takingOver') }],
+              leave: { actions: refuse('takingOver') },
+              'request.withdraw': { actions: 'passWithdrawal' },
+              'members.sought': { actions: 'passSought' },
+              'peer.closed': {
+                guard: 'hearsOfRemoval',
+                target: 'following',
+                actions: ['hearRevocation', 'forgetLink', 'refuseAsRemoved', 'stopPublisher'],
+              },
               'payload.applied': [
                 {
                   guard: 'removesUs',
                   target: '#supervisor.removed',
-                  actions: ['takeApplied', 'actuate', 'stopPublisher'],
+                  actions: ['takeApplied', 'actuate', 'refuseAsRemoved', 'stopPublisher'],
                 },
                 {
                   guard: 'revokesUs',
@@ -402,6 +425,7 @@ export const supervisorMachine = base
                 actions: ['takePublished', 'settlePublished', 'actuate'],
               },
               'publish.refused': [
+                { guard: 'waitsBehindTakeOver', actions: 'settleRefused' },
                 {
                   guard: 'hasCompanions',
                   target: '#supervisor.removed',
@@ -409,14 +433,18 @@ export const supervisorMachine = base
                 },
                 { target: 'following', actions: ['settleRefused', 'stopPublisher', 'retryTakeOver'] },
               ],
-              'publish.unchanged': { target: 'following', actions: ['settleUnchanged', 'stopPublisher'] },
+              'publish.unchanged': [
+                // While it listened, the node received a payload of a term that it had begun before a restore.
+                { guard: 'leads', target: 'leading', actions: 'settleUnchanged' },
+                { target: 'following', actions: ['settleUnchanged', 'stopPublisher'] },
+              ],
               'xstate.error.actor.publisher': [
                 {
                   guard: 'failsTooOften',
                   target: '#supervisor.failed',
                   actions: ['noteFailure', 'stopPublisher'],
                 },
-                { target: 'following', actions: ['replaceChild', 'stopPublisher'] },
+                { target: 'following', actions: 'dropPublisher' },
               ],
             },
           },
@@ -425,7 +453,9 @@ export const supervisorMachine = base
             on: {
               'take-over.due': { guard: 'isNext', target: 'takingOver', actions: 'takeHandedOver' },
               publish: [
+                { guard: 'takesOverRemoved', actions: refuse('removed') },
                 { guard: 'takesOver', target: 'takingOver', actions: 'takeOver' },
+                { guard: 'isNext', target: 'takingOver', actions: ['takeHandedOver', 'passPublish'] },
                 { actions: refuse('follower') },
               ],
               'payload.applied': [
@@ -481,6 +511,7 @@ export const supervisorMachine = base
           ...linkEvents,
           leave: { target: 'leaving', actions: 'noteLeaving' },
           publish: [
+            { guard: 'takesOverRemoved', actions: refuse('removed') },
             { guard: 'takesOver', target: 'member.takingOver', actions: 'takeOver' },
             { actions: refuse('revoked') },
           ],
@@ -523,8 +554,13 @@ export const supervisorMachine = base
         initial: 'flushing',
         after: { shutdownTimeout: 'stopped' },
         states: {
-          flushing: { on: { 'book.flushed': 'closing' } },
-          closing: { always: { guard: 'hasNoLinks', target: '#supervisor.stopped' } },
+          flushing: {
+            on: {
+              'book.flushed': [{ guard: 'hasNoLinks', target: '#supervisor.stopped' }, { target: 'closing' }],
+            },
+          },
+          // A peer actor is done just after its `peer.closed`, and XState warns of events for a stopped parent.
+          closing: { on: { 'xstate.done.actor.*': { guard: 'hasNoLinks', target: '#supervisor.stopped' } } },
         },
         on: {
           shutdown: {},

@@ -102,7 +102,7 @@ function companionsOf({ standing, revoked, companions }: SupervisorContext): rea
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { standing, actor } = event;
   return {
-    changes: { standing, revoked: false, companions: [], ...bookAfter(context, event) },
+    changes: { standing, revoked: false, companions: [], revocationVoices: [], ...bookAfter(context, event) },
     effects: [
       { do: 'tree', event: verifiedOfPublished(context, event) },
       ...spread(context, event),
@@ -153,16 +153,24 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
   const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
   if (hasSameMembers) return [stored, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
+  const isRemoval = followsDirectly(context, event);
   return [
     // g[impl gossip.revocation]
     ...out.flatMap(({ linkId }): SupervisorEffect[] => [
-      { do: 'tree', event: { type: 'link.revoked', linkId, version } },
+      ...(isRemoval ? [{ do: 'tree', event: { type: 'link.revoked', linkId, version } } as const] : []),
       { do: 'peer', linkId, event: { type: 'peer.revoke', version } },
     ]),
     { do: 'endpoint', event: trustOf(standing) },
     stored,
     toDialLoop,
   ];
+}
+
+// g[impl removal.sent-nothing-else]
+/** After a missed version, a payload without a member may be younger than its removal, and have later values. */
+function followsDirectly({ standing }: SupervisorContext, event: PayloadApplied | PayloadPublished): boolean {
+  const isBranch = 'setAside' in event && event.setAside !== undefined;
+  return !isBranch && standing?.version.seq === event.standing.version.seq - 1;
 }
 
 // g[impl membership.return]

@@ -11,7 +11,6 @@ import type {
   PayloadPublished,
   Publish,
   RequestWithdraw,
-  Standing,
 } from '../events.ts';
 import {
   nothing,
@@ -22,7 +21,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { startPublisher } from './supervisor-services.ts';
+import { removedRefusal } from './supervisor-take-over.ts';
 
 type Request = Found | Publish | JoinRequest | AddressesLearn | LeaveRequest | JumpAccept;
 
@@ -43,38 +42,6 @@ export function foundGrove({ publishing }: SupervisorContext, event: Found): Sup
 
 export function passPublish({ publishing }: SupervisorContext, event: Publish): SupervisorStep {
   return { changes: { publishing: [...publishing, event.requestId] }, effects: [{ do: 'publisher', event }] };
-}
-
-// g[impl terms.take-over]
-/** The node publishes its first payload as leader: from there on it leads. */
-export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
-  const started = startPublisher(context);
-  return {
-    changes: { ...started.changes, publishing: [...context.publishing, event.requestId] },
-    effects: [...started.effects, { do: 'publisher', event }],
-  };
-}
-
-/** The leader hands the grove over to this node. */
-export function isNext(standing: Standing | null, ownFingerprint: string): boolean {
-  return standing?.succession?.next === ownFingerprint;
-}
-
-// g[impl terms.hand-over]
-/**
- * Takes over a grove that was handed to this node. Like a leader after a start, it first waits for reports of
- * members.
- */
-export function takeHandedOver(context: SupervisorContext): SupervisorStep {
-  const { ownFingerprint } = context.input;
-  return takeOver(context, {
-    type: 'publish',
-    requestId: `hand-over.${context.standing?.version.seq ?? 0}`,
-    change: { kind: 'take-over' },
-    expectSeq: null,
-    force: false,
-    actor: { kind: 'node', id: ownFingerprint, display: 'hand-over' },
-  });
 }
 
 export function passWithdrawal(_context: SupervisorContext, event: RequestWithdraw): SupervisorStep {
@@ -189,6 +156,11 @@ const refusals = {
   busy: (): Refusal => ({
     code: 'operation_in_progress',
     message: 'the node is just founding, joining or leaving a grove: try again when that has ended',
+  }),
+  removed: (): Refusal => removedRefusal,
+  takingOver: (): Refusal => ({
+    code: 'operation_in_progress',
+    message: 'the node is taking the grove over, and waits up to 30 s for members: try again when it leads',
   }),
   accepting: (): Refusal => ({
     code: 'operation_in_progress',

@@ -79,7 +79,7 @@ export function dialInput(context: SupervisorContext): DialInput {
 export function startPublisher(context: SupervisorContext): SupervisorStep {
   return {
     changes: { publishes: true },
-    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heard(context)],
+    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heardSoFar(context)],
   };
 }
 
@@ -88,7 +88,7 @@ export function startPublisher(context: SupervisorContext): SupervisorStep {
 export function startLeading(context: SupervisorContext, { standing }: PayloadApplied): SupervisorStep {
   return {
     changes: { standing, publishes: true },
-    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heard({ ...context, standing })],
+    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heardSoFar({ ...context, standing })],
   };
 }
 
@@ -97,6 +97,14 @@ export function stopPublisher(context: SupervisorContext): SupervisorStep {
   return {
     changes: { publishes: false, publishing: [] },
     effects: [{ do: 'stop', id: 'publisher' }, ...unanswered(context.publishing, stoppedLeading)],
+  };
+}
+
+/** The publisher failed before the node led. The failure counts, and no new publisher is needed. */
+export function dropPublisher({ restarts, publishing }: SupervisorContext): SupervisorStep {
+  return {
+    changes: { restarts: restarts + 1, publishes: false, publishing: [] },
+    effects: [{ do: 'forgive-later' }, ...unanswered(publishing, lost), { do: 'stop', id: 'publisher' }],
   };
 }
 
@@ -207,7 +215,7 @@ function primed(context: SupervisorContext, name: ServiceName): SupervisorEffect
     case 'dialLoop':
       return [...linksUp(context), ...(isSuspected(context) ? suspect(context, true).effects : [])];
     case 'publisher':
-      return [...unanswered(context.publishing, lost), ...heard(context)];
+      return [...unanswered(context.publishing, lost), ...heardSoFar(context)];
     case 'paramActuator':
       return unanswered(context.appRequests, lostApp);
     default:
@@ -236,13 +244,13 @@ function unanswered(requestIds: readonly string[], reason: Refusal): SupervisorE
   return requestIds.map((requestId) => settle(requestId, { ok: false, reason }));
 }
 
-/** Members whose greeting a new publisher need not wait for. */
-function heard({ links, standing }: SupervisorContext): SupervisorEffect[] {
+/** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
+export function heardSoFar({ links, standing }: SupervisorContext): SupervisorEffect[] {
   const seq = standing?.version.seq ?? 0;
   const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
   return greeted.map((link) => ({
     do: 'publisher',
-    event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...doubtOf(link) },
+    event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...link.ahead, ...doubtOf(link) },
   }));
 }
 

@@ -38,12 +38,17 @@ export const commandGroups: readonly CommandGroup[] = [
       'peers',
       'invite',
       'rename',
-      'revoke',
+
       'join',
       'leave',
       'accept-jump',
     ],
     load: async () => (await import('./commands/grove.ts')).addGroveCommands,
+  },
+  {
+    below: 'grove',
+    names: ['revoke'],
+    load: async () => (await import('./commands/revoke.ts')).addRevokeCommand,
   },
   {
     below: 'grove',

@@ -68,6 +68,7 @@ export type ProblemCode =
   | 'loopback-only'
   | 'store-degraded'
   | 'revoked'
+  | 'removed-key-can-lead'
   | 'key-mismatch'
   | 'suspected-revoked'
   | 'created-in-future'
@@ -272,7 +273,22 @@ export interface NamedMember {
   readonly label: string;
 }
 
+/** A key that can take the grove although the leader gave it no grant. Only a recovery ends that. */
+export interface LeadingKey {
+  readonly fingerprint: string;
+  readonly label: string | null;
+  readonly why: 'former-leader' | 'earlier-grant';
+  readonly is_member: boolean;
+  readonly is_destroyed: boolean;
+}
+
 export interface NodeControl {
+  /** Empty outside a grove. */
+  leadingKeys(): readonly LeadingKey[];
+  /** Notes on this node that the machine with a removed key is destroyed. */
+  markDestroyed(fingerprint: string): void;
+  /** Whether the member has had a link to any node, as far as this node knows. */
+  wasHeard(fingerprint: string): boolean;
   readonly apps: AppsControl;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */

@@ -6,6 +6,7 @@ import { appsMethods } from './handlers/apps.ts';
 import { eventsMethods } from './handlers/events.ts';
 import { groveMethods } from './handlers/grove.ts';
 import { keysMethods } from './handlers/keys.ts';
+import { revokeMethod } from './handlers/revoke.ts';
 import { serverMethods } from './handlers/server.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
@@ -18,6 +19,7 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...eventsMethods,
     ...keysMethods,
     ...groveMethods,
+    revokeMethod,
     ...successionMethods,
     ...tokenMethods,
     ...appsMethods,

@@ -194,6 +194,16 @@ export interface GroveRepair {
   readonly lostSeq: number | null;
 }
 
+/** A key that had the right to lead under earlier terms. */
+export interface LeadingKeyRow {
+  readonly fingerprint: string;
+  readonly label: string | null;
+  /** The best line that its grants begin; null without a grant. */
+  readonly line: string | null;
+  /** The operator said that the machine with this key is destroyed. */
+  readonly isDestroyed: boolean;
+}
+
 export interface GroveStore {
   membership(): Membership | null;
   /** Durable (fsync) when it returns. */
@@ -218,6 +228,11 @@ export interface GroveStore {
   payloadAt(seq: number): StoredVersion | null;
   /** Newest first. */
   setAside(): readonly SetAsideVersion[];
+
+  /** Leaders and standbys of the terms that ended while this node held them. */
+  leadingKeys(): readonly LeadingKeyRow[];
+  /** Holds until a payload removes the key again. */
+  markDestroyed(fingerprint: string): void;
 
   peers(): readonly PeerRow[];
   /** Writes address book rows in one batch; not fsynced (losing the last batch at power loss is harmless). */

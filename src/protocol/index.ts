@@ -29,6 +29,7 @@ export * from './gossip/report-relay.ts';
 export * from './joining/enrolment-token.ts';
 export * from './joining/invite.ts';
 export * from './leaders/draft-succession.ts';
+export * from './leaders/leading-keys.ts';
 export * from './leaders/recovery-file.ts';
 export * from './leaders/terms.ts';
 export * from './limits.ts';

@@ -332,7 +332,7 @@ export type SuccessionChange =
   /** Hands the leadership over to this member. */
   | { readonly kind: 'hand-over'; readonly fp: string; readonly recovery?: Recovery }
   /** Makes this node the leader. */
-  | { readonly kind: 'take-over'; readonly recovery?: Recovery }
+  | { readonly kind: 'take-over'; readonly althoughRemoved?: boolean; readonly recovery?: Recovery }
   /** `key`: 64 hex digits. */
   | { readonly kind: 'recovery-key'; readonly key: string };
 

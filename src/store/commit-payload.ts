@@ -9,6 +9,7 @@ import type { FloorsTable } from './floors.ts';
 import type { ForkEvidenceTable } from './fork-evidence.ts';
 import type { FormerMembersTable } from './former-members.ts';
 import type { HistoryTable } from './history.ts';
+import type { LeadingKeysTable } from './leading-keys.ts';
 import type { MappingsTable } from './mappings.ts';
 import type { CurrentVersion, MembershipTable } from './membership.ts';
 import type { ParamsTable } from './params.ts';
@@ -24,6 +25,7 @@ export interface GroveTables {
   readonly params: ParamsTable;
   readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
+  readonly leadingKeys: LeadingKeysTable;
   readonly peers: PeersTable;
   readonly reports: ReportsTable;
   readonly parked: ParkedPayloadsTable;
@@ -49,6 +51,8 @@ export function writePayload(
   const body = () => {
     const current = tables.membership.current();
     assertGoesForward(current, commit);
+    if (current !== null && !isSameLine(current, commit.version))
+      tables.leadingKeys.remember(tables.history.payloadAt(current.seq));
     // g[impl store.set-aside]
     if (current !== null && !isSameLine(current, commit.version))
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
@@ -89,6 +93,7 @@ function followMembers(tables: GroveTables, commit: PayloadCommit): void {
   // A removed node goes on asking those it knew, where the leader can change.
   tables.peers.followPayload(members, revokesUs ? [] : removedFingerprints);
   tables.reports.forget(removedFingerprints);
+  tables.leadingKeys.forgetDestroyed(removedFingerprints);
 }
 
 function isSameList(some: readonly Member[] | null, others: readonly Member[]): boolean {
@@ -123,6 +128,7 @@ export function leave(connection: Connection, tables: GroveTables, floor: GroveF
     tables.history.clear();
     tables.params.clear();
     tables.formerMembers.clear();
+    tables.leadingKeys.clear();
     tables.peers.clear();
     tables.reports.clear();
     tables.parked.clear();

@@ -16,6 +16,7 @@ import { floorsTable } from './floors.ts';
 import { forkEvidenceTable } from './fork-evidence.ts';
 import { formerMembersTable } from './former-members.ts';
 import { type HistoryReading, historyTable } from './history.ts';
+import { leadingKeysTable } from './leading-keys.ts';
 import { type DirectoryLock, lockDirectory } from './lock.ts';
 import type { StoreLog } from './log.ts';
 import { type FlushFile, LogFlush, type LogFlushOptions } from './log-flush.ts';
@@ -162,6 +163,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     params: paramsTable(durable),
     mappings: mappingsTable({ durable, relaxed }),
     formerMembers: formerMembersTable(durable),
+    leadingKeys: leadingKeysTable(durable),
     peers: peersTable({ durable, relaxed }),
     reports: reportsTable({ durable, relaxed }, damage),
     parked: parkedPayloadsTable(durable, damage),
@@ -194,6 +196,8 @@ function assemble(
   const { membership, audit, mappings } = tables;
   return {
     membership: membership.membership,
+    leadingKeys: tables.leadingKeys.leadingKeys,
+    markDestroyed: tables.leadingKeys.markDestroyed,
     // g[impl store.durable]
     commitPayload: (commit) => writePayload(durable, tables, commit, true),
     // g[impl store.flush-later]

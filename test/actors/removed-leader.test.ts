@@ -34,14 +34,17 @@ function returned(directory: string): TestNode {
 
 const force = { force: true };
 
-// g[verify terms.removed] g[verify terms.former-leader]
-it('a leader that its standby removed takes the grove back', async () => {
+// g[verify terms.removed] g[verify terms.former-leader] g[verify removal.no-take-over]
+it('a leader that its standby removed takes the grove back only when told that it was removed', async () => {
   const [directory, second, third] = await withoutLeader();
   await second.change({ kind: 'take-over' }, force);
   await second.change({ kind: 'revoke', fp: signerOf(1).fingerprint }, force);
   grove.advance(5_000);
   const old = returned(directory);
-  expect(await old.change({ kind: 'take-over' }, force)).toMatchObject({ ok: true });
+  expect(await old.change({ kind: 'take-over' }, force)).toMatchObject({
+    reason: { details: { removed: true } },
+  });
+  expect(await old.change({ kind: 'take-over', althoughRemoved: true })).toMatchObject({ ok: true });
   grove.advance(60_000);
   expect([old, second, third].map(({ context }) => context.standing?.leaderFingerprint)).toEqual(
     Array(3).fill(old.fingerprint),
@@ -57,7 +60,7 @@ it('a leader that was removed after a recovery is refused a takeover without the
   await third.change({ kind: 'revoke', fp: signerOf(1).fingerprint }, force);
   grove.advance(5_000);
   const old = returned(directory);
-  expect(await old.change({ kind: 'take-over' }, force)).toMatchObject({
+  expect(await old.change({ kind: 'take-over', althoughRemoved: true })).toMatchObject({
     ok: false,
     reason: { message: expect.stringContaining('with --recovery-key') },
   });

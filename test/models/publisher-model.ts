@@ -1,6 +1,6 @@
 /** A leader with three members, with one, or about to found its grove, and what its operator and its members do. */
 import { assign } from 'xstate';
-import type { Standing } from '../../machines/events.ts';
+import type { Publish, Standing } from '../../machines/events.ts';
 import { publisherMachine } from '../../machines/index.ts';
 import { publishQueueMax } from '../../src/protocol/index.ts';
 import type { Version } from '../../src/protocol/types.ts';
@@ -38,7 +38,7 @@ function standing(version: Version, members: readonly string[] = [own, 'a', 'b',
 
 const before: Version = { seq: 5, hash: 'before' };
 
-function publish(requestId: string, force = false): PublisherEvent {
+function publish(requestId: string, force = false): Publish {
   return {
     type: 'publish',
     requestId,
@@ -76,6 +76,7 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
     const event = { type: 'member.heard', fingerprint, seq, recovering: true } as const;
     may.push(possible(`${fingerprint} holds ${seq} after a crash`, event));
   }
+  if (start.name.startsWith('a takeover')) may.push(possible('all are linked', { type: 'members.sought' }));
   if (held !== null) {
     may.push(possible('word of what is held', { type: 'standing.changed', standing: standing(held) }));
     const late = standing({ seq: seq - 1, hash: 'late' });
@@ -129,6 +130,12 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
       input: { ownFingerprint: own, standing: standing(before) },
       before: full.slice(0, -1),
     },
+    ...(['at-once', 'after-listening'] as const).map((term) => ({
+      name: `a takeover ${term}`,
+      input: { ownFingerprint: own, standing: standing(before) },
+      before: [possible('take over', { ...publish('take-over', term !== 'at-once'), term })],
+      only: /^(publish|a holds [56]$|all are linked|recovered$|refused|stored|after)/,
+    })),
     ...starts,
   ],
   alphabet: (moment) =>
@@ -144,7 +151,10 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
     heard: context.heard.toSorted(),
     recovering: context.recovering.toSorted(),
     spoken: context.heardNewest?.seq ?? 0,
-    queue: context.queue.map(({ requestId, force }) => ({ id: requestId, forced: force })),
+    queue: context.queue.map(({ requestId, force, term }) => ({
+      id: requestId,
+      forced: term === undefined ? force : term === 'at-once',
+    })),
   }),
   matters: ({ context }) => context.settled,
   oracle: {

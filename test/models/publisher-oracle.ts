@@ -69,7 +69,8 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
     case 'publish':
     case 'found': {
       if (queue.length >= queueMax) return memory;
-      const forced = event.type === 'found' || event.force;
+      const forced =
+        event.type === 'found' || (event.term === undefined ? event.force : event.term === 'at-once');
       return { ...memory, queue: [...queue, { id: event.requestId, forced }] };
     }
     case 'request.withdraw':
@@ -97,9 +98,13 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
     case 'publish.stored':
       demand(event.standing.version.seq > seqOf(held), 'no number is published twice');
       return { ...take(memory, event.standing), current: null };
+    case 'members.sought':
+      return memory.current === null && holds(memory) ? { ...memory, settled: true, recovering: [] } : memory;
     case 'draft.unchanged':
-    case 'draft.refused':
       return { ...memory, current: null };
+    case 'draft.refused':
+      // A node whose takeover failed does not lead, and must sign nothing.
+      return { ...memory, current: null, queue: memory.current === 'take-over' ? [] : queue };
     default:
       return memory;
   }

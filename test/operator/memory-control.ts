@@ -54,6 +54,9 @@ const nowMs = Date.UTC(2026, 4, 7, 12, 34, 56);
 
 export class MemoryControl implements NodeControl {
   readonly apps = new MemoryApps();
+  readonly leadingKeys = () => [];
+  readonly markDestroyed = () => undefined;
+  readonly wasHeard = () => true;
   readonly recorded: Recorded[] = [];
   readonly executed: { readonly command: GroveCommand; readonly actor: RequestActor }[] = [];
   linked: PeerStatus[] = [];

@@ -121,12 +121,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .option('--replace', 'revoke the member that has this label now, in the same publish')
     .addHelpText('after', example('seedling-ctl grove rename clinic-7 "Clinic 7, Nelson"'));
   addChangeOptions(rename).action(run(renameMember));
-  const revoke = grove
-    .command('revoke')
-    .description('put a member out of the grove (leader only)')
-    .argument('<member>', memberHelp)
-    .addHelpText('after', example('seedling-ctl grove revoke clinic-7'));
-  addChangeOptions(revoke).action(run(revokeMember));
+
   grove
     .command('join')
     .description('join the grove that an invite names')
@@ -293,18 +288,6 @@ async function renameMember(
   output.line(
     `renamed ${named(member)} to ${safe(plainLabel(label))}, seq ${read(countedAnswer, answer).seq}`,
   );
-}
-
-async function revokeMember(
-  { request, output }: CommandContext,
-  member: string,
-  options: ChangeOptions,
-): Promise<void> {
-  const answer = await request('/grove/revoke', { fingerprint: member, ...changeParams(options) });
-  output.result(answer);
-  if (output.json) return;
-  const { seq, members_count } = read(countedAnswer, answer);
-  output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, seq ${seq}`);
 }
 
 async function join(

@@ -1,5 +1,6 @@
 /** `grove standby …` and `hand-over`: the leader says who leads next. */
 import type { Command } from 'commander';
+import * as z from 'zod';
 import type { Json } from '../../protocol/types.ts';
 import { read, seqAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
@@ -7,6 +8,21 @@ import { example, type Run } from '../help.ts';
 import { safe, short, table } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { type RecoveryOption, recoveryFor, successionAnswer, tellUnheard } from './recovery-key.ts';
+
+const leadingKeysAnswer = () =>
+  z.object({
+    can_still_lead: z
+      .array(
+        z.object({
+          fingerprint: z.string(),
+          label: z.string().nullable(),
+          why: z.string(),
+          is_member: z.boolean(),
+          is_destroyed: z.boolean(),
+        }),
+      )
+      .default([]),
+  });
 
 export function addNextLeaderCommands(grove: Command, run: Run): void {
   addStandbyCommands(
@@ -85,6 +101,13 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
   ]);
   if (rows.length === 0) output.line('nobody may take over');
   else output.line(table(output.style, ['ORDER', 'LABEL', 'FINGERPRINT'], rows));
+  for (const key of read(leadingKeysAnswer, answer).can_still_lead) {
+    const right = key.why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
+    const state = key.is_member ? '' : key.is_destroyed ? ', destroyed' : ', removed';
+    output.line(
+      `until a recovery, ${safe(key.label ?? '-')} (${short(key.fingerprint)}${state}) can take over ${right}`,
+    );
+  }
   if (recovery_key === null)
     output.note('this grove has no recovery key: `seedling-ctl grove recovery-key create FILE` makes one');
 }

@@ -34,6 +34,7 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     .description('lead the grove from this node, because its leader is lost')
     .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
     .option('--force', 'although some members run a program that cannot follow')
+    .option('--although-removed', 'although this node was removed from the grove; undoes all changes since')
     .option('--yes', 'do not ask')
     .addHelpText(
       'after',
@@ -55,7 +56,11 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
 /** Takes over the grove. On a terminal it first shows what is known about the leader and asks for confirmation. */
 async function takeOver(
   context: CommandContext,
-  { yes, force, ...options }: RecoveryOption & { readonly yes?: true; readonly force?: true },
+  {
+    yes,
+    force,
+    ...options
+  }: RecoveryOption & { readonly yes?: true; readonly force?: true; readonly althoughRemoved?: true },
 ): Promise<void> {
   const { request, output, io } = context;
   const asks = io.stdin.isTTY === true && yes !== true && !output.json;
@@ -64,6 +69,7 @@ async function takeOver(
   const recovery = await recoveryFor(context, options, null);
   const answer = await request('/grove/take-over', {
     force,
+    although_removed: options.althoughRemoved,
     recovery: recovery as unknown as Json | undefined,
   });
   output.result(answer);

@@ -34,6 +34,7 @@ import {
   spokenOver,
   stateOf,
 } from './grove-view.ts';
+import { leadingKeys, wasHeard } from './next-leaders.ts';
 import { readHistory } from './read-history.ts';
 import { rolloutOf } from './rollout.ts';
 
@@ -54,6 +55,9 @@ export function createNodeControl(parts: ControlSources): NodeControl {
 
   return {
     apps: createAppsControl(parts),
+    leadingKeys: () => leadingKeys(parts),
+    markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),
+    wasHeard: (fingerprint) => wasHeard(parts, fingerprint),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
     params: () => inGrove((payload) => withFollowers(parts, paramsOf(payload, store))),

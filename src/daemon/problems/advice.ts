@@ -5,6 +5,7 @@ import type { Member } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, spokenOver } from '../control/grove-view.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
+import { unheardStandbys } from './removals.ts';
 import { roomAdvice } from './room.ts';
 import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
 
@@ -29,6 +30,7 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
       message: `if this machine is lost, nobody can publish: run \`seedling-ctl grove standby add ${wordOf(other)}\`, or \`grove standby none\` if that is meant`,
     });
   }
+  if (standing.role === 'leader') advice.push(...unheardStandbys(parts, payload));
   const [next] = payload.standby ?? [];
   if (standing.role === 'leader' && payload.now === true && next !== undefined) {
     const label = payload.members.find(({ fp }) => fp === next.leader_fp)?.label;

@@ -13,6 +13,7 @@ import {
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { peersBehind } from './peers-behind.ts';
+import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
 
 // i[impl daemon.problems]
@@ -74,6 +75,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
     add('no-links', 'no other member is linked: see `grove peers` for the last error of each');
   }
   problems.push(...peersBehind(parts));
+  problems.push(...removalProblems(parts));
   const publisher = snapshot.children['publisher']?.getSnapshot();
   if (publisher !== undefined && 'value' in publisher && publisher.value === 'holding') {
     add(

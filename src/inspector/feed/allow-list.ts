@@ -193,7 +193,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   dialLoop: {
     ...plain('fingerprint', 'leads', 'listensOnLoopback', 'roundMs', 'more', 'unverifiedLeft'),
-    ...plain('roundsSinceTelling', 'roundsToTrade', 'at'),
+    ...plain('roundsSinceTelling', 'roundsToTrade', 'at', 'replacing'),
     members: each('plain'),
     book: each(row),
     linked: each('plain'),

@@ -40,7 +40,7 @@ type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
 
 /** The documented fields of the answer to each kind of command. */
 export const membership = ['grove_id', 'seq', 'leader_fp', 'already_member'];
-const counted = ['seq', 'members_count'];
+export const counted = ['seq', 'members_count'];
 export const numbered = ['seq'];
 
 /** Every change of a grove can be made conditional, hurried, and withdrawn while it waits. */
@@ -214,15 +214,7 @@ export const groveMethods: readonly Method[] = [
     (call, { label }) => execute(call, { type: 'init', label }, membership),
   ),
   inviteMethod,
-  defineMethod(
-    '/grove/revoke',
-    () => z.strictObject({ fingerprint: nameSchema, ...changeOptions }),
-    (call, { fingerprint, ...options }) => {
-      const member = findMember(call.control, fingerprint);
-      if (!member.ok) return member;
-      return change(call, { kind: 'revoke', fp: member.value.fingerprint }, options, counted);
-    },
-  ),
+
   defineMethod(
     '/grove/rename',
     () =>

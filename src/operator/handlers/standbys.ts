@@ -2,6 +2,8 @@
 import * as z from 'zod';
 import { isHex, nextRecovery, readSuccession } from '../../protocol/index.ts';
 import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
+import type { Named } from '../../text/index.ts';
+import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
 import { defineMethod, type Method, type MethodCall, type MethodOutcome } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
@@ -37,6 +39,7 @@ export const standbyMethods: readonly Method[] = [
     const { leader, fields } = succession.value;
     const labelOf = (fp: string) =>
       members.value.find(({ fingerprint }) => fingerprint === fp)?.label ?? null;
+    const others = call.control.leadingKeys().map((key) => ({ ...key }));
     return {
       ok: true,
       value: {
@@ -48,6 +51,8 @@ export const standbyMethods: readonly Method[] = [
         })),
         recovery_key: fields.recovery_key ?? null,
         next_recovery: nextRecovery(fields),
+        // g[impl removal.keys-that-lead]
+        ...(others.length === 0 ? {} : { can_still_lead: others }),
       },
     };
   }),
@@ -73,8 +78,31 @@ function aboutMember(
 ): MethodOutcome | Promise<MethodOutcome> {
   const found = findMember(call.control, member);
   if (!found.ok) return found;
-  const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
-  return outdated ?? change(call, wanted(found.value.fingerprint), options, numbered);
+  const isForced = options.force === true;
+  const asked = wanted(found.value.fingerprint);
+  const refusal =
+    outdatedMembers(call, isForced, 'follow another leader') ??
+    (isForced ? null : refuseUnheard(call, asked, found.value));
+  return refusal ?? change(call, asked, options, numbered);
+}
+
+// g[impl terms.heard]
+/** A member that never had a link cannot get its grant: the operator may have named the wrong machine. */
+function refuseUnheard(
+  { control }: MethodCall,
+  asked: Change,
+  { fingerprint, label }: Named,
+): MethodOutcome | null {
+  const grants = asked.kind === 'hand-over' || (asked.kind === 'standby' && asked.add);
+  if (!grants || control.wasHeard(fingerprint)) return null;
+  // Other nodes, and the leader that names itself, have refusals that say more.
+  const status = control.status();
+  if (!status.is_member || status.role !== 'leader' || fingerprint === status.own_fp) return null;
+  return refuse(
+    'requirements_invalid',
+    `${label} has never had a link to a member, so it could not lead: let it join first, or use --force`,
+    { never_heard: fingerprint },
+  );
 }
 
 function successionOf({

@@ -18,12 +18,21 @@ export const successionMethods: readonly Method[] = [
   ...standbyMethods,
   defineMethod(
     '/grove/take-over',
-    () => z.strictObject({ recovery: recoverySchema.optional(), ...changeOptions }),
-    (call, { recovery, ...options }) => {
+    () =>
+      z.strictObject({
+        recovery: recoverySchema.optional(),
+        although_removed: z.boolean().optional(),
+        ...changeOptions,
+      }),
+    (call, { recovery, although_removed: althoughRemoved, ...options }) => {
       const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
       if (outdated !== null) return outdated;
-      const wanted: Change = { kind: 'take-over', ...(recovery === undefined ? {} : { recovery }) };
-      // A takeover is forced, because the other members may be unreachable.
+      const wanted: Change = {
+        kind: 'take-over',
+        ...(althoughRemoved === true ? { althoughRemoved } : {}),
+        ...(recovery === undefined ? {} : { recovery }),
+      };
+      // Forced, because the other members may be unreachable. The supervisor still listens to those that it reaches.
       return change(call, wanted, { ...options, force: true }, membership);
     },
   ),

@@ -8,6 +8,7 @@
  */
 
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
+import { isListed } from '../payload/member-list.ts';
 import { isLater, isSameLine } from '../payload/payload-order.ts';
 import type { HelloMessage, PushMode, Version, Writable } from '../types.ts';
 import { type Claim, helloFrom } from '../wire/hello-from.ts';
@@ -89,7 +90,8 @@ export interface TreeState {
   readonly announceFirstBytes: number;
   /** Null while the node is in no grove. */
   readonly claim: Claim | null;
-  readonly newest: Offer;
+  /** `unlisted`: members of the stored payload that a newer one removes, until the newest is stored. */
+  readonly newest: Offer & { readonly unlisted?: readonly string[] };
   /** In the order in which the links were opened. */
   readonly links: readonly TreeLink[];
   /** The eager link that is expected to deliver the next payload; null when no open link delivered the newest one. */
@@ -135,7 +137,7 @@ export type TreeEvent =
       readonly type: 'link.revoked';
       readonly linkId: string;
       readonly version: Version;
-      /** The peer was removed before the link came up: it is sent the payload whatever it holds. */
+      /** The peer was removed before the link came up: it is sent its removal unless it holds a later payload. */
       readonly isFormer?: boolean;
     }
   /** `linkId` and `boot` are null for our own payload and for one that had been set aside. */
@@ -500,7 +502,9 @@ class Turn {
     const before = version.seq - 1;
     const follows = link.theirs.seq === before || link.sent?.seq === before;
     const lacksIt = !sameVersion(link.sent, version) && !sameVersion(link.theirs, version);
-    if ((follows || isFormer) && lacksIt) this.#send(linkId, version);
+    if (!lacksIt || !(follows || (isFormer && isLater(version, link.theirs)))) return;
+    this.outputs.push(this.#sending(link, version));
+    this.#edit(link).sent = version;
   }
 
   // Payloads.
@@ -508,7 +512,9 @@ class Turn {
   // g[impl gossip.relay-before-store]
   #push(event: PayloadVerified): void {
     const { linkId, offer } = event;
+    const unlisted = [...new Set([...(this.state.newest.unlisted ?? []), ...event.membersRemoved])];
     if (!this.#takeOffer(offer)) return;
+    if (unlisted.length > 0) this.state.newest = { ...offer, unlisted };
     if (event.fingerprint !== this.state.fingerprint)
       this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
     for (const link of this.state.links) {
@@ -540,6 +546,8 @@ class Turn {
       claim,
       newest: isNewest && !isKnown ? { version: claim.version, lineBytes, patch: null } : newest,
     });
+    if (isKnown && newest.unlisted !== undefined)
+      this.state.newest = { version: newest.version, lineBytes: newest.lineBytes, patch: newest.patch };
     // After a fork the other payload with this number is no longer stored, so hellos must stop claiming it.
     const isReplaced =
       before?.version.seq === claim.version.seq && before.version.hash !== claim.version.hash;
@@ -829,9 +837,14 @@ class Turn {
     this.outputs.push({ do: 'say-hello', linkId, hello });
   }
 
-  #send(linkId: string, version: Version = this.state.newest.version): void {
+  // g[impl removal.sent-nothing-else]
+  /** Sends the newest payload, but never to a peer that it does not list, whatever that peer claims to hold. */
+  #send(linkId: string): void {
     const link = this.#link(linkId);
-    if (link === undefined) return;
+    const { claim, newest } = this.state;
+    if (link === undefined || newest.unlisted?.includes(link.fingerprint)) return;
+    if (claim?.members !== undefined && !isListed(claim.members, link.fingerprint)) return;
+    const { version } = newest;
     this.outputs.push(this.#sending(link, version));
     this.#edit(link).sent = version;
   }

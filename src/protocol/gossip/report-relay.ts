@@ -356,6 +356,7 @@ class Turn {
     if (direct !== undefined) this.#tellLeader(direct.linkId);
   }
 
+  // g[impl terms.keys-handed-on]
   /** The new leader needs the public keys of members that are off, and only their reports have them. */
   #handOnKnown({ leaderFingerprint }: RelayStanding): void {
     const authors = [...this.state.known].map(([author]) => author);
@@ -660,6 +661,7 @@ class Turn {
     });
   }
 
+  // g[impl removal.sent-nothing-else]
   /** A removed member may keep a link for a moment. It gets no reports, and is no way to the leader. */
   #isOfMember(link: RelayLink | undefined): boolean {
     const { standing } = this.state;

@@ -12,6 +12,8 @@ export interface Claim {
   readonly leaderKey: string | null;
   readonly role: Role;
   readonly version: Version;
+  /** Fingerprints of its members, ascending. The tree sends payloads to them alone. */
+  readonly members?: readonly string[];
 }
 
 // g[impl gossip.hello]

@@ -11,6 +11,7 @@ import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
 import { oneContentPerNumber } from './one-content-per-number.ts';
+import { removedStaysOut } from './removed-stays-out.ts';
 import { reportsAreGenuine } from './reports-are-genuine.ts';
 import { requestsAreAnswered } from './requests-are-answered.ts';
 import { revokedLinksClose } from './revoked-links-close.ts';
@@ -32,6 +33,7 @@ export function standardChecks(): readonly Check[] {
     secretOnlyForReaders(),
     trustIsMembership(),
     revokedLinksClose(),
+    removedStaysOut(),
     endedTokensStayEnded(),
     boundParamsFollow(),
     oneCommandAnApp(),

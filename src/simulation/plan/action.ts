@@ -33,7 +33,11 @@ export type Lie =
   /** Takes over with forged grants. */
   | 'usurp'
   /** Sends reports that other members never made, or made long ago. */
-  | 'misreport';
+  | 'misreport'
+  /** As a removed node, claims to hold nothing, or the version before the newest. */
+  | 'understate'
+  /** With the leader's key, signs a payload with an unknown field. */
+  | 'extend';
 
 /** Those of any member; only a leader can fork. */
 export const memberLies = [
@@ -51,7 +55,7 @@ export const memberLies = [
   'misreport',
 ] as const satisfies readonly Lie[];
 
-export const lies = [...memberLies, 'fork'] as const satisfies readonly Lie[];
+export const lies = [...memberLies, 'fork', 'understate', 'extend'] as const satisfies readonly Lie[];
 
 export type Deed =
   /** The leader sets a param. */
@@ -66,11 +70,13 @@ export type Deed =
     }
   | { readonly do: 'unset'; readonly name: string }
   | SecretDeed
-  | { readonly do: 'invite' | 'revoke'; readonly node: number }
+  | { readonly do: 'invite'; readonly node: number }
+  /** `by`: another node than the newest leader, which may believe that it leads. */
+  | { readonly do: 'revoke'; readonly node: number; readonly by?: number }
   | { readonly do: 'join'; readonly node: number; readonly through: readonly number[] }
   | { readonly do: 'leave'; readonly node: number }
   /** The leader names the node as a standby, or takes that back. */
-  | { readonly do: 'standby'; readonly node: number; readonly off?: boolean }
+  | { readonly do: 'standby'; readonly node: number; readonly off?: boolean; readonly by?: number }
   /** The leader gives the grove to the node. */
   | { readonly do: 'hand-over'; readonly node: number }
   /** The node takes the grove over, with its grant or with the recovery key. */

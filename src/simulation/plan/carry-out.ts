@@ -87,7 +87,7 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       world.leader.change({ kind: 'invite', member: { fp: fingerprint, label } });
       return;
     case 'revoke':
-      world.leader.change({ kind: 'revoke', fp: fingerprint });
+      world.nodes[action.by ?? world.leader.number]?.change({ kind: 'revoke', fp: fingerprint });
       return;
     case 'join':
       node.join(
@@ -99,7 +99,11 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       node.leave();
       return;
     case 'standby':
-      world.leader.change({ kind: 'standby', add: action.off !== true, fp: fingerprint });
+      world.nodes[action.by ?? world.leader.number]?.change({
+        kind: 'standby',
+        add: action.off !== true,
+        fp: fingerprint,
+      });
       return;
     case 'hand-over':
       world.leader.change({ kind: 'hand-over', fp: fingerprint });

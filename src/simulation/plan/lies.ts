@@ -8,6 +8,7 @@ import {
   encodeMessage,
   encodePatchLine,
   encodeVersionLine,
+  nilUuid,
   signGrant,
   signPayload,
   signRecovery,
@@ -58,6 +59,10 @@ export function lyingOf(how: Lie, world: World, node: SimulatedNode): Lying {
       return { spoil: expelling(world) };
     case 'usurp':
       return { spoil: honestly, unasked: () => [usurpation(world, node)] };
+    case 'understate':
+      return { spoil: understating(world) };
+    case 'extend':
+      return { spoil: honestly, unasked: extending(node) };
     case 'misreport':
       return { spoil: honestly, unasked: misreporting(world, node) };
   }
@@ -193,6 +198,40 @@ function flood(world: World, node: SimulatedNode): Uint8Array {
 function boast(world: World, node: SimulatedNode): Uint8Array {
   const ahead = world.random.pick([1, 2, 1_000, 2 ** 52]) ?? 1;
   return helloOf(node, { our_seq: (node.onDisk?.seq ?? 1) + ahead, our_payload_hash: someHash });
+}
+
+/** Claims on each link what would draw the newest payload: nothing, as a joining node does, or the version before it. */
+function understating(world: World): Tamper {
+  const claims = new WeakMap<VirtualLink, Partial<HelloMessage>>();
+  return (line, link) => {
+    const message = world.shared.read(line);
+    if (!message.ok || message.value.type !== 'hello') return [line];
+    const { seq = 2, line: terms } = world.leader.version ?? {};
+    const joining = { grove_id: nilUuid, our_seq: 0, our_payload_hash: '' };
+    const nearly = {
+      our_seq: seq - 1,
+      our_payload_hash: someHash,
+      ...(terms === undefined ? {} : { line: terms }),
+    };
+    const claim = claims.get(link) ?? (world.random.chance(0.5) ? joining : nearly);
+    claims.set(link, claim);
+    const { line: _own, ...hello } = message.value;
+    const greeting = encodeMessage({ ...hello, ...claim, push: 'version' });
+    // The second hello asks for what the first one was announced.
+    return [greeting, greeting];
+  };
+}
+
+/** Only the leader's key can: one more payload, with a field that no program knows and so none publishes on top of. */
+function extending(node: SimulatedNode): () => Uint8Array[] {
+  let line: Uint8Array | null = null;
+  return () => {
+    const held = node.store.membership();
+    if (held === null) return [];
+    const payload = { ...held.signed.payload, seq: held.current.seq + 1, ransom: 'pay first' };
+    line ??= encodeMessage({ type: 'version', ...signPayload(payload, node.signer).signed });
+    return [line];
+  };
 }
 
 /** A hello under somebody else's name, the leader's as often as not. */

@@ -32,6 +32,7 @@ import {
 import { powerCut, powerCutAndCommonStart, powerCutBeforeBackup, powerCutOfTheLeader } from './power-cuts.ts';
 import { publishStorm, starvedLinks } from './publishing.ts';
 import { relaysDie } from './relays.ts';
+import { patientThief, removedAsksOn } from './removals.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
@@ -83,6 +84,8 @@ export const scenarios: readonly Scenario[] = [
   fullDisks,
   slowDisks,
   ...leaderChanges,
+  removedAsksOn,
+  patientThief,
   secretsChange,
   ...liars,
   forkingLeader,

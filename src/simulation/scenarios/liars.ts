@@ -20,6 +20,8 @@ const words: { readonly [how in Lie]: string } = {
   expel: 'tell those who greet them that they were removed',
   usurp: 'make themselves the leader, with grants that nobody gave',
   misreport: 'forge reports of others, and send old ones again',
+  understate: 'claim older versions than they hold',
+  extend: 'sign a payload with an unknown field',
 };
 
 export const liars: readonly Scenario[] = memberLies.map((how) => ({

@@ -47,7 +47,7 @@ export interface Check {
   /** The same, only after steps that changed the node's supervisor, its payload in force or its trust gate. */
   afterChange?(world: World, node: SimulatedNode): string | null;
   /** A line leaves a node. */
-  sent?(world: World, node: SimulatedNode, message: GroveMessage): void;
+  sent?(world: World, node: SimulatedNode, message: GroveMessage, link: VirtualLink): void;
   /** A line reached one end of a link. */
   received?(world: World, link: VirtualLink, message: GroveMessage): void;
   /** A node reported an event. */
@@ -185,9 +185,9 @@ export class World implements NodeWorld {
     return this.nodes.filter(({ lies }) => lies === null);
   }
 
-  /** Where leaders can change, a member lets in whoever was one, to send it the payload in force. */
+  /** Where leaders can change, a node lets in its former members, because one of them may have recovered the grove. */
   formerMembersMayAsk({ context, store }: SimulatedNode, other: SimulatedNode): boolean {
-    if (context?.standing?.succession === undefined || context.revoked) return false;
+    if (context?.standing?.succession === undefined) return false;
     return store.formerMembers().some(({ fingerprint }) => fingerprint === other.fingerprint);
   }
 
@@ -298,7 +298,7 @@ export class World implements NodeWorld {
     const isUnknown = message.ok && message.value.type === 'unknown';
     assert(node.lies !== null || !isUnknown, 'honest nodes send messages they know, and patches that fit');
     if (message.ok && message.value.type !== 'unknown') {
-      for (const check of this.#sentChecks) check.sent?.(this, node, message.value);
+      for (const check of this.#sentChecks) check.sent?.(this, node, message.value, link);
     }
     this.trace.add({
       at: this.time.now,

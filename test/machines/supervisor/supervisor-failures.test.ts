@@ -55,7 +55,13 @@ describe('stopping', () => {
     expect(closing.value).toEqual({ stopping: 'closing' });
     const one = walk(supervisorMachine, closing, closed('1', second));
     expect(one.status).toBe('active');
-    expect(walk(supervisorMachine, one, closed('2', third))).toMatchObject({
+    expect(
+      walk(supervisorMachine, one, closed('2', third), {
+        type: 'xstate.done.actor.peer.2',
+        actorId: 'peer.2',
+        output: undefined,
+      }),
+    ).toMatchObject({
       value: 'stopped',
       status: 'done',
     });

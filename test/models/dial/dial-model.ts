@@ -224,7 +224,9 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     }),
   },
   statesMax: 6_000,
-  unreachable: {},
+  unreachable: Object.fromEntries(
+    ['dialLoop members.seek[0]', 'dialLoop always[0]'].map((name) => [name, 'this model has no takeover']),
+  ),
   mutants: [
     {
       mistake: 'whoever wants a dial is dialled while we seem to be revoked',

@@ -260,6 +260,8 @@ export function otherEvents(moment: SupervisorMoment): readonly SupervisorPossib
     possible('clock set', { type: 'world.changed', what: 'clock', ownAddresses: [] }),
   ];
   if (life === 'stopping' && !memory.flushed) may.push(possible('is flushed', { type: 'book.flushed' }));
+  if (life === 'stopping')
+    may.push(possible('is done', { type: 'xstate.done.actor.peer.1', actorId: 'peer.1', output: undefined }));
   for (const { source } of [...surroundings.children, ...surroundings.gone]) {
     if (source === 'join') may.push(...joinEvents(memory));
     if (source !== 'departGrove') continue;

@@ -28,11 +28,11 @@ const talks =
 const follows =
   /^(2 (is acc|greets|says)|1 (is acc|says)|applied another|leave|cannot|departed|departGrove breaks)/;
 const leads =
-  /^(publish|withdrawn|leave|1 is acc|applied (another|one without us)|forked|departed|cannot|publisher breaks|departGrove)/;
+  /^(publish|withdrawn|leave|1 is acc|1 ends|applied (another|one without us)|forked|departed|cannot|publisher breaks|departGrove)/;
 const breaks =
   /^(tree|endpoint|peer.1|publisher) breaks|^(a number is|an app is|planned|1 (is acc|greets)|publish$|found$|join$|members moved|leave$|shutdown)/;
 const ends =
-  /^(1 (is acc|greets|ends)|shutdown|is flushed|after|tree breaks|found$|join$|members moved|publish$|leave$|a number is)/;
+  /^(1 (is acc|greets|ends)|shutdown|is flushed|is done|after|tree breaks|found$|join$|members moved|publish$|leave$|a number is)/;
 
 /** Changes of leaders: the scenarios of `src/simulation/scenarios/leaders.ts` go through them. */
 const ofOtherLeaders = [
@@ -44,6 +44,8 @@ const ofOtherLeaders = [
   'member.following payload.applied[2]',
   'member.following payload.applied[3]',
   'member.following publish[0]',
+  'member.following publish[1]',
+  'member.following publish[2]',
   'member.following take-over.due[0]',
   'member.leading payload.applied[0]',
   'member.leading payload.applied[2]',
@@ -55,6 +57,12 @@ const ofOtherLeaders = [
   'member.takingOver payload.published[0]',
   'member.takingOver publish.refused[0]',
   'member.takingOver publish.refused[1]',
+  'member.takingOver publish.refused[2]',
+  'member.takingOver publish.unchanged[1]',
+  'member.takingOver publish[1]',
+  'member.takingOver members.sought[0]',
+  'member.takingOver peer.closed[0]',
+  'member.takingOver request.withdraw[0]',
   'member.takingOver publish.unchanged[0]',
   'member.takingOver publish[0]',
   'member.takingOver xstate.error.actor.publisher[0]',
@@ -77,6 +85,7 @@ const ofOtherLeaders = [
   'removed peer.hints[0]',
   'removed publish[0]',
   'removed publish[1]',
+  'removed publish[2]',
   'removed world.changed[0]',
 ];
 const oneLeader = 'this model has one leader for ever';

@@ -88,10 +88,19 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
       const link = links[event.linkId];
       const welcome = [...linkedLives, 'joining'].includes(life);
       if (link === undefined || !welcome) return memory;
-      const voices = memory.voices.filter((voice) => voice !== event.fingerprint || life === 'joining');
+      const isFormer = life !== 'joining' && !fellowsOf(memory).includes(event.fingerprint);
+      const isShownOut = (row: Row) => 'to' in row && 'code' in row.event && row.event.code === 4;
+      demand(rows.some(isShownOut) === isFormer, 'a former member is shown out, and no other peer');
+      const voices = memory.voices.filter(
+        (voice) => voice !== event.fingerprint || life === 'joining' || isFormer,
+      );
       const greeted = { ...links, [event.linkId]: { ...link, greeted: true, boot: event.boot } };
       const clones = clonesAfter(memory, event, rows);
-      return judgeDuplicates({ ...memory, voices, clones, links: greeted }, event, rows);
+      return judgeDuplicates(
+        { ...memory, voices, clones, links: greeted },
+        event,
+        rows.filter((row) => !isShownOut(row)),
+      );
     }
     case 'peer.cloned':
       return { ...memory, clones: clonesAfter(memory, event, rows) };
@@ -119,6 +128,12 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
     default:
       return fails(joined(memory, event, rows), event, after);
   }
+}
+
+/** A revoked node talks to its leader only. */
+function fellowsOf({ standing, revoked }: SupervisorMemory): readonly string[] {
+  if (standing === null) return [];
+  return revoked ? [standing.leaderFingerprint] : standing.members;
 }
 
 /** The link that the join reached is greeted, or closed if the join has ended meanwhile. */
@@ -186,7 +201,7 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
 /** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
 function voicesAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
   const { life, standing, voices } = memory;
-  if (life !== 'following' || event.by !== 'peer' || event.code !== 4) return voices;
+  if (!['following', 'leading'].includes(life) || event.by !== 'peer' || event.code !== 4) return voices;
   const seq = /^seq=(\d+)$/.exec(event.reason)?.[1];
   const counts =
     seq === undefined
@@ -265,6 +280,7 @@ function lifeAfter(before: SupervisorMemory, known: SupervisorMemory, { event }:
     case 'stopping':
       // The node first saves the address book, then stops when all links are closed or the time-out fires.
       if (event.type.startsWith('xstate.after.')) return 'stopped';
+      if (event.type !== 'book.flushed' && !event.type.startsWith('xstate.done.actor.peer.')) return life;
       return known.flushed && Object.keys(known.links).length === 0 ? 'stopped' : life;
     default:
       return life;

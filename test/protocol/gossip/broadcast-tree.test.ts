@@ -757,6 +757,12 @@ describe('a peer that a payload removes', () => {
     expect(outputs(behind, removal('a'))).toEqual([]);
     expect(outputs(behind, removal('unknown'))).toEqual([]);
   });
+
+  // g[verify removal.sent-nothing-else]
+  it('is sent no later payload while the removal is not stored yet, whatever it asks for', () => {
+    expect(outputs(removing, publishes('p7'))).not.toContainEqual(expect.stringMatching(/^a: p/));
+    expect(outputs(removing, opens('a2'), greets('a2', ''))).not.toContainEqual(expect.stringMatching(/: p/));
+  });
 });
 
 describe('a peer that brings another payload under our number', () => {

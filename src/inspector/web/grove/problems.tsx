@@ -10,6 +10,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'loopback-only': 'Nobody can reach this node',
   'store-degraded': 'The disk does not take the newest payload',
   revoked: 'This node was removed from the grove',
+  'removed-key-can-lead': 'A removed key can still lead',
   'key-mismatch': 'This node has another key than its grove knows',
   'suspected-revoked': 'This node was perhaps removed from the grove',
   'created-in-future': 'A payload is dated in the future',

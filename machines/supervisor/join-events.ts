@@ -1,0 +1,21 @@
+/** The events between a join and the supervisor. */
+import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
+
+/** A dial succeeded: the supervisor greets the peer. `address` is an IP address, also where the invite has a name. */
+export interface JoinReached {
+  readonly type: 'join.reached';
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly address: string;
+}
+
+/** The link will not make the node a member: the supervisor closes it. */
+export interface JoinDropped {
+  readonly type: 'join.dropped';
+  readonly linkId: string;
+  readonly reason: string;
+}
+
+export type JoinToSupervisor = JoinReached | JoinDropped;
+/** Events of the link that the join reached. */
+export type SupervisorToJoin = PeerAnswered | CandidateJudged | PeerClosed;

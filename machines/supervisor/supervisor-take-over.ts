@@ -1,0 +1,101 @@
+/** The supervisor and a takeover by this node: when it is refused, and whom it listens to before it publishes. */
+import type { Refusal } from '../../src/protocol/types.ts';
+import type { MembersSought } from '../dial/dial-events.ts';
+import type { Publish, Standing } from '../events.ts';
+import {
+  inSequence,
+  type SupervisorContext,
+  type SupervisorEffect,
+  type SupervisorEvent,
+  type SupervisorStep,
+  settle,
+} from './supervisor-context.ts';
+import { heardSoFar } from './supervisor-services.ts';
+
+export function isTakeOver(event: SupervisorEvent): event is Publish {
+  return event.type === 'publish' && event.change.kind === 'take-over';
+}
+
+/** The recovery key and `--although-removed` take the grove whatever the members hold and say. */
+export function overridesMembers({ change }: Publish): boolean {
+  return change.kind === 'take-over' && (change.recovery !== undefined || change.althoughRemoved === true);
+}
+
+// g[impl removal.no-take-over]
+/** One member's word is enough here: the operator can go past it, and a wrong takeover undoes the work of others. */
+export function knowsOfRemoval({ revoked, revocationVoices }: SupervisorContext): boolean {
+  return revoked || revocationVoices.length > 0;
+}
+
+export const removedRefusal: Refusal = {
+  code: 'requirements_invalid',
+  message:
+    'this node was removed from the grove, and a takeover would undo that and every change since. If a thief removed it, use --recovery-key FILE, or --although-removed',
+  details: { removed: true },
+};
+
+// g[impl terms.take-over] g[impl terms.listen-first]
+/** The node publishes its first payload as leader: from there on it leads. */
+export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
+  if (overridesMembers(event)) return begin(context, event, 'at-once');
+  const replacing = context.standing?.leaderFingerprint ?? null;
+  const seek: SupervisorEffect[] = [
+    { do: 'dialLoop', event: { type: 'wake' } },
+    { do: 'dialLoop', event: { type: 'members.seek', replacing } },
+  ];
+  return inSequence(begin(context, event, 'after-listening'), { changes: {}, effects: seek });
+}
+
+function begin(
+  context: SupervisorContext,
+  event: Publish,
+  term: 'at-once' | 'after-listening',
+): SupervisorStep {
+  return {
+    changes: { publishes: true, publishing: [event.requestId] },
+    effects: [
+      { do: 'spawn-service', name: 'publisher' },
+      ...heardSoFar(context),
+      { do: 'publisher', event: { ...event, term } },
+    ],
+  };
+}
+
+export function passSought(_context: SupervisorContext, event: MembersSought): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'publisher', event }] };
+}
+
+export function endSeeking(): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'members.seek', replacing: null } }] };
+}
+
+/** Whether the publisher's answer is that to the takeover. Other changes may wait behind it. */
+export function answersTakeOver({ publishing }: SupervisorContext, event: SupervisorEvent): boolean {
+  return 'requestId' in event && event.requestId === publishing[0];
+}
+
+// g[impl removal.no-take-over]
+/** The node learnt of its removal while it listened. */
+export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorStep {
+  const effects = publishing.map((requestId) => settle(requestId, { ok: false, reason: removedRefusal }));
+  return { changes: { publishing: [] }, effects };
+}
+
+/** The leader hands the grove over to this node. */
+export function isNext(standing: Standing | null, ownFingerprint: string): boolean {
+  return standing?.succession?.next === ownFingerprint;
+}
+
+// g[impl terms.hand-over]
+/** Takes over a grove that was handed to this node. It first waits for members like a leader after a start. */
+export function takeHandedOver(context: SupervisorContext): SupervisorStep {
+  const event: Publish = {
+    type: 'publish',
+    requestId: `hand-over.${context.standing?.version.seq ?? 0}`,
+    change: { kind: 'take-over' },
+    expectSeq: null,
+    force: false,
+    actor: { kind: 'node', id: context.input.ownFingerprint, display: 'hand-over' },
+  };
+  return begin(context, event, 'after-listening');
+}

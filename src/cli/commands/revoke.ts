@@ -1,0 +1,78 @@
+/** `grove revoke`: removes a member, and says what the removal does not end. */
+import type { Command } from 'commander';
+import * as z from 'zod';
+import type { Json } from '../../protocol/types.ts';
+import { countedAnswer, read } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { example, type Run } from '../help.ts';
+import { count, named, safe } from '../output.ts';
+import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
+import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
+
+const olderNamedMax = 10;
+
+const revokedAnswer = () =>
+  countedAnswer().extend({
+    recovered: z.boolean().default(false),
+    can_still_lead: z.string().optional(),
+    is_destroyed: z.boolean().default(false),
+    older_members: z.array(z.object({ label: z.string() })).default([]),
+  });
+
+export function addRevokeCommand(grove: Command, run: Run): void {
+  const revoke = grove
+    .command('revoke')
+    .description('put a member out of the grove (leader only)')
+    .argument('<member>', memberHelp)
+    .option(
+      '--recovery-key <file>',
+      'also end the right of its key to lead, if it was a leader or an earlier standby',
+    )
+    .option('--destroyed', 'its machine is destroyed, so that nobody can lead with its key')
+    .addHelpText(
+      'after',
+      example(
+        'seedling-ctl grove revoke clinic-7',
+        'seedling-ctl grove revoke head-office --recovery-key /media/stick/grove.key',
+      ),
+    );
+  addChangeOptions(revoke).action(run(revokeMember));
+}
+
+// g[impl removal.revoke]
+async function revokeMember(
+  context: CommandContext,
+  member: string,
+  options: ChangeOptions & RecoveryOption & { readonly destroyed?: true },
+): Promise<void> {
+  const { request, output } = context;
+  const recovery = await recoveryFor(context, options, null);
+  const answer = await request('/grove/revoke', {
+    fingerprint: member,
+    recovery: recovery as unknown as Json | undefined,
+    destroyed: options.destroyed,
+    ...changeParams(options),
+  });
+  output.result(answer);
+  if (output.json) return;
+  const { seq, members_count, recovered, can_still_lead, is_destroyed, older_members } = read(
+    revokedAnswer,
+    answer,
+  );
+  output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, seq ${seq}`);
+  if (recovered)
+    output.line('recovered the grove: no former leader and no earlier standby can lead it any more');
+  if (can_still_lead !== undefined && !is_destroyed) {
+    const right =
+      can_still_lead === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
+    output.line(
+      `its key can still take the grove ${right}. Only a recovery ends that: run this command again with --recovery-key FILE (\`grove recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
+    );
+  }
+  if (older_members.length === 0) return;
+  const names = older_members.slice(0, olderNamedMax).map(({ label }) => safe(label));
+  const more = older_members.length > names.length ? ` and ${older_members.length - names.length} more` : '';
+  output.line(
+    `members with an older program may still send it new settings until they are upgraded: ${names.join(', ')}${more}`,
+  );
+}

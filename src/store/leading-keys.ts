@@ -1,0 +1,66 @@
+/** `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their keys may still lead. */
+import type { GroveStore, LeadingKeyRow, StoredVersion } from '../ports/store.ts';
+import { compareLines, grantedLines, parseLine, payloadView } from '../protocol/index.ts';
+import type { Connection } from './database.ts';
+
+/** More than the leaders of a full chain with all their standbys. */
+const leadingKeysMax = 512;
+
+export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys' | 'markDestroyed'> {
+  /** Keeps the leader and the standbys of the last payload of a line; null: that payload is damaged. */
+  remember(last: StoredVersion | null): void;
+  /** A key that is removed again was in use after the operator had called it destroyed. */
+  forgetDestroyed(fingerprints: readonly string[]): void;
+  clear(): void;
+}
+
+export function leadingKeysTable(connection: Connection): LeadingKeysTable {
+  const select = connection.prepare<Omit<LeadingKeyRow, 'isDestroyed'> & { readonly isDestroyed: number }>(
+    'SELECT fingerprint, label, line, is_destroyed AS isDestroyed FROM grove_leading_keys',
+  );
+  const replace = connection.prepare(
+    'INSERT OR REPLACE INTO grove_leading_keys (fingerprint, label, line, is_destroyed) VALUES (?, ?, ?, 0)',
+  );
+  const mark = connection.prepare(
+    `INSERT INTO grove_leading_keys (fingerprint, is_destroyed) VALUES (?, 1)
+     ON CONFLICT (fingerprint) DO UPDATE SET is_destroyed = 1`,
+  );
+  const unmark = connection.prepare('UPDATE grove_leading_keys SET is_destroyed = 0 WHERE fingerprint = ?');
+  const prune = connection.prepare(
+    `DELETE FROM grove_leading_keys WHERE rowid IN
+       (SELECT rowid FROM grove_leading_keys ORDER BY rowid DESC LIMIT -1 OFFSET ${leadingKeysMax})`,
+  );
+  const clear = connection.prepare('DELETE FROM grove_leading_keys');
+
+  return {
+    leadingKeys: () => select.all().map((row) => ({ ...row, isDestroyed: row.isDestroyed === 1 })),
+    markDestroyed: (fingerprint) => {
+      connection.write(() => mark.run(fingerprint));
+    },
+    // g[impl removal.keys-that-lead]
+    remember: (last) => {
+      if (last === null) return;
+      const payload = payloadView(last.signed.payload);
+      const known = new Map(select.all().map(({ fingerprint, line }) => [fingerprint, line]));
+      for (const { fingerprint, line } of [
+        { fingerprint: payload.leader_fp, line: null },
+        ...grantedLines(payload),
+      ]) {
+        const label = payload.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
+        replace.run(fingerprint, label, betterLine(known.get(fingerprint) ?? null, line));
+      }
+      prune.run();
+    },
+    forgetDestroyed: (fingerprints) => {
+      for (const fingerprint of fingerprints) unmark.run(fingerprint);
+    },
+    clear: () => {
+      clear.run();
+    },
+  };
+}
+
+function betterLine(...lines: readonly (string | null)[]): string | null {
+  const valid = lines.flatMap((line) => (line === null || parseLine(line) === null ? [] : [line]));
+  return valid.toSorted(compareLines).at(-1) ?? null;
+}

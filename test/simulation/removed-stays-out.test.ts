@@ -1,0 +1,56 @@
+/** The check `removed-stays-out` finds planted mistakes. The library of scenarios plays the same grove without one. */
+import { expect, it } from 'vitest';
+import { providedSupervisor } from '../../actors/provide.ts';
+import { expectType } from '../../machines/changes.ts';
+import { welcomePeer } from '../../machines/supervisor/supervisor-links.ts';
+import { take } from '../../machines/supervisor/supervisor-machine.ts';
+import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { removedAsksOn } from '../../src/simulation/scenarios/removals.ts';
+import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
+
+/** What the check says of a grove whose supervisors do this when a peer greets. */
+function found(welcome: Parameters<typeof take>[0]): string {
+  const supervisor = providedSupervisor.provide({ actions: { welcomePeer: take(welcome) } });
+  const mistakes: Mistakes = { ports: (_node, ports) => ports, supervisor };
+  const { world, violations } = playScenario(removedAsksOn, {
+    seed: 1,
+    nodes: 6,
+    prepare: (made) => {
+      made.mistakes = mistakes;
+    },
+  });
+  world.close();
+  return violations
+    .flatMap(({ check, detail }) => (check === 'removed-stays-out' ? [detail] : []))
+    .join('\n');
+}
+
+// g[verify removal.sent-nothing-else]
+it('finds a member that sends the payload in force to a removed node that lies', () => {
+  const details = found((context, event) => {
+    const step = welcomePeer(context, expectType(event, 'peer.greeted'));
+    const { linkId } = expectType(event, 'peer.greeted');
+    const { version } = context.standing ?? {};
+    if (
+      version === undefined ||
+      !step.effects.some((effect) => effect.do === 'peer' && effect.event.type === 'peer.retire')
+    )
+      return step;
+    // Without `isFormer` the tree believes a peer that claims the version before.
+    return {
+      ...step,
+      effects: [{ do: 'tree', event: { type: 'link.revoked', linkId, version } }, ...step.effects],
+    };
+  });
+  expect(details).toMatch(/sent n4 payload \d+, which is later than its removal/);
+});
+
+it('finds a member that tells a removed node addresses', () => {
+  const details = found((context, event) => {
+    const greeted = expectType(event, 'peer.greeted');
+    const step = welcomePeer(context, greeted);
+    const say = { type: 'peer.say', message: { type: 'peers', entries: context.peerEntries } } as const;
+    return { ...step, effects: [...step.effects, { do: 'peer', linkId: greeted.linkId, event: say }] };
+  });
+  expect(details).toMatch(/sent peers to n[345]/);
+});
