@@ -4,6 +4,8 @@
  */
 import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
+import type { ToReports } from '../../machines/gossip-events.ts';
+import { reportsName, sendFrom } from '../../machines/index.ts';
 import type { TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
@@ -16,7 +18,7 @@ export function listenerActor({
   links,
   log,
 }: Needs<'links' | 'log', 'transport' | 'store' | 'clock' | 'host'>) {
-  return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack }) => {
+  return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const { transport, store } = ports;
     const tell = (event: LinkAccepted | WorldChanged) => sendBack(event);
 
@@ -31,6 +33,9 @@ export function listenerActor({
     });
     const stopWatching = watchWorld(ports, (what) => {
       tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
+      // A step forward looks like sleep.
+      if (what !== 'network')
+        sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
     });
 
     const stop = () => {

@@ -246,7 +246,7 @@ function assemble(
     uptimeSeconds,
     surroundings: () => ({
       carriers: unusedCarriers(options, endpoint),
-      leader_clock_ahead_secs: leaderClockAhead({ system, store }),
+      leader_clock_ahead_secs: leaderClockAhead({ system, store, clock: systemClock }),
     }),
     dialableAddresses: () => transport.addresses(),
     enrolments: store.enrolments,

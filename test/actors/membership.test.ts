@@ -146,12 +146,13 @@ describe('joining a grove', () => {
       'not_found',
       "another node answers at 10.0.0.1:7891: check the address and the inviter's fingerprint",
     ]);
-    joiner.clock.wallOffsetMs -= 3_600_000;
-    expect(await told(joiner.join(leader))).toEqual([
+    const strict = grove.node(9, { strictTimestampWindow: true });
+    await leader.change({ kind: 'invite', member: strict.member });
+    strict.clock.wallOffsetMs -= 3_600_000;
+    expect(await told(strict.join(leader))).toEqual([
       'requirements_invalid',
       'the payload is dated in the future: check the clocks of this node and of the leader',
     ]);
-    joiner.clock.wallOffsetMs += 3_600_000;
     await leader.stop();
     expect(await told(joiner.join(leader))).toEqual([
       'not_found',

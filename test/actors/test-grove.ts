@@ -65,6 +65,7 @@ export interface NodeOptions {
   /** Default: within the call, since nothing here may depend on other threads. */
   readonly flushFile?: FlushFile;
   readonly announceFirstBytes?: number;
+  readonly strictTimestampWindow?: boolean;
   /** Changes the store as the node sees it. */
   readonly wrapStore?: (store: GroveStore) => GroveStore;
   readonly wrapSigner?: (signer: Signer) => Signer;
@@ -187,6 +188,7 @@ export class TestNode {
       },
       log: { warn: (message) => this.warnings.push(message) },
       listensOnLoopback: false,
+      strictTimestampWindow: options.strictTimestampWindow ?? false,
       ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
       failed: (detail) => this.failures.push(detail),
     });

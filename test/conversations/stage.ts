@@ -28,6 +28,7 @@ export class Stage {
   readonly #grove = new TestGrove();
   readonly #recording = new Recording(() => this.#grove.manual.now());
   readonly #places = new Map<string, Place>();
+  #isStrict = false;
 
   readonly #commands: { readonly [word: string]: Command } = {
     /** `nodes a b c` starts nodes that are in no grove. */
@@ -92,6 +93,10 @@ export class Stage {
       rmSync(directory, { recursive: true });
       cpSync(backup, directory, { recursive: true });
     },
+    /** Nodes that start from now on have the strict timestamp window. */
+    strict: () => {
+      this.#isStrict = true;
+    },
     /** `clock a +10m` sets a node's wall clock forward. */
     clock: (name, by = '') => {
       const place = this.#placeOf(name);
@@ -154,6 +159,7 @@ export class Stage {
   #start(place: Place): TestNode {
     const options: NodeOptions = {
       directory: place.directory,
+      strictTimestampWindow: this.#isStrict,
       wrapTransport: (transport) => recordLinks(transport, this.#recording, place.name),
     };
     const node = this.#grove.node(place.number, options);

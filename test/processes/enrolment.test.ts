@@ -125,10 +125,10 @@ it('a node ends with a message when its token is mistyped, withdrawn, a day old,
   const [address = ''] = leader.listening;
   await leader.stop();
   const database = new SqliteDatabase(join(leader.dataDir, 'grove.db'));
-  database.exec("UPDATE enrolment_tokens SET expires_at = '2026-01-01T00:00:00Z'");
+  database.exec("UPDATE enrolment_tokens SET expires_at = strftime('%Y-%m-%dT%H:%M:%SZ', 'now', '-1 day')");
   database.close();
   const restarted = await place.start('leader', { listen: [address] });
-  expect(await startRefused('late', token)).toMatchObject(refusal(/expired at 2026-01-01.*token create/));
+  expect(await startRefused('late', token)).toMatchObject(refusal(/expired at .*token create/));
 
   // g[verify enrolment.leader-only]
   const former = await createToken(restarted);

@@ -1,6 +1,6 @@
 /** Access to the page of a real node: who may read and change, and that refused requests have no effect. */
 import { generateKeyPairSync } from 'node:crypto';
-import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -132,6 +132,24 @@ describe('the token', () => {
     expect((await ask(page, '/api/about', { headers: mine })).status).toBe(200);
     expect((await ask(page, '/session', { method: 'DELETE', headers: mine })).status).toBe(204);
     expect((await ask(page, '/api/about', { headers: mine })).status).toBe(401);
+  });
+
+  it('and its sessions read no key, and end when the token is replaced', async () => {
+    const argv = ['--inspect', '127.0.0.1:0'];
+    const first = await place.start('replaced', { argv });
+    const old = pageOf(first.dataDir);
+    const headers = await signIn(old);
+    for (const path of ['/oi.key', `/${'..%2f'.repeat(12)}${join(first.dataDir, 'oi.key')}`])
+      expect((await ask(old, path, { headers })).status, path).not.toBe(200);
+    const seed = readFileSync(join(first.dataDir, 'oi.key')).subarray(-32).toString('hex');
+    const debug = await call(old, headers, '/server/debug', { seconds: 0 });
+    expect(debug).toHaveProperty('result');
+    expect(JSON.stringify(debug)).not.toContain(seed);
+    await first.stop();
+    rmSync(join(first.dataDir, 'inspector.token'));
+    const fresh = pageOf((await place.start('replaced', { argv })).dataDir);
+    for (const stale of [headers, { authorization: `Bearer ${old.token}` }])
+      expect((await ask(fresh, '/api/about', { headers: stale })).status).toBe(401);
   });
 
   it('lets programs in by itself', async () => {

@@ -14,7 +14,7 @@ export interface NodeAnswers {
   readonly peers: z.infer<ReturnType<typeof peersAnswer>>;
 }
 
-/** Payloads dated more than five minutes ahead wait. Clocks that are set by a time server differ by much less than this. */
+/** Clocks that are set by a time server differ by much less than this. */
 const clockSecondsMax = 60;
 const namesMax = 5;
 

@@ -1,5 +1,5 @@
 /** Compares this node's clock with the leader's. Each report and each payload of the leader has the time of its clock. */
-import { parseTimestamp } from '../../protocol/index.ts';
+import { futureToleranceMs, parseTimestamp } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, knownReports } from '../control/grove-view.ts';
 import { futurePayload } from './future-payload.ts';
@@ -12,21 +12,31 @@ const reportAgeMsMax = 6 * 60_000;
  * Whole seconds, negative when the leader's clock is behind; 0 when the difference is below the precision of this
  * measurement. Null on the leader, outside a grove, and while nothing can be said.
  */
-export function leaderClockAhead({ system, store }: Pick<ControlSources, 'system' | 'store'>): number | null {
+export function leaderClockAhead({
+  system,
+  store,
+  clock,
+}: Pick<ControlSources, 'system' | 'store' | 'clock'>): number | null {
   const { standing } = system.supervisor.getSnapshot().context;
   if (standing === null || standing.role === 'leader') return null;
   const { leaderFingerprint: leader } = standing;
   const known = knownReports({ system }).known.get(leader);
+  const { startedMs, wallOffsetMs } = system.reporter;
+  const nowMs = clock.now();
+  // A clock that was set since the leader's last report shows first in a payload: one that waits, or the one in force.
   const waiting = futurePayload({ store });
-  // A clock that was set since the leader's last report shows first in the payload that waits.
-  if (waiting !== null && waiting.seq > (known?.report.seq ?? 0)) {
-    const createdMs = parseTimestamp(String(waiting.signed.payload['created_at']));
-    const parkedMs = parseTimestamp(waiting.parkedAt);
-    if (createdMs !== null && parkedMs !== null) return Math.round((createdMs - parkedMs) / 1_000);
-  }
+  const newest =
+    waiting === null
+      ? { seq: standing.version.seq, at: standing.createdAt }
+      : { seq: waiting.seq, at: String(waiting.signed.payload['created_at']) };
+  const payloadAheadMs = (parseTimestamp(newest.at) ?? 0) - nowMs;
+  if (newest.seq > (known?.report.seq ?? 0) && payloadAheadMs > futureToleranceMs)
+    return Math.round(payloadAheadMs / 1_000);
   const saidMs = parseTimestamp(known?.report.at ?? '');
   if (known === undefined || saidMs === null) return null;
-  const heardMs = known.heardMs + system.reporter.wallOffsetMs;
+  // A report from before the start was heard by a clock that may have been set since.
+  if (known.heardMs < startedMs) return saidMs > nowMs ? Math.round((saidMs - nowMs) / 1_000) : null;
+  const heardMs = known.heardMs + wallOffsetMs;
   const aheadMs = saidMs - heardMs;
   if (aheadMs > 0) return Math.round(aheadMs / 1_000);
   // An old report may have waited at another member, so only the leader's own link shows that its clock is behind.

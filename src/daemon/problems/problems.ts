@@ -12,6 +12,7 @@ import {
 } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
+import { clockProblems } from './clocks.ts';
 import { peersBehind } from './peers-behind.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
@@ -62,7 +63,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (standing === null) return problems;
   problems.push(...upgradeNeeded(parts));
   if (standing.role === 'leader') problems.push(...unfitParams(parts));
-  problems.push(...parkedPayloads(parked));
+  problems.push(...parkedPayloads(parked), ...clockProblems(parts));
   if (isForkFresh(evidence, parts, standing.version.seq)) {
     add(
       'fork',

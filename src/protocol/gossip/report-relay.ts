@@ -128,6 +128,8 @@ export type RelayEvent =
     }
   /** The apps or problems that a report lists may have changed. */
   | { readonly type: 'facts.changed' }
+  /** The wall clock was stepped: the date of the last report no longer says what this node's clock shows. */
+  | { readonly type: 'clock.moved' }
   | { readonly type: 'store.degraded' | 'store.recovered' }
   /**
    * `reports`: genuine reports that are newer than the known report of their author. `repeated`: authors in the message
@@ -297,6 +299,9 @@ class Turn {
         break;
       case 'watch.due':
         this.#watch();
+        break;
+      case 'clock.moved':
+        if (this.state.standing !== null) this.#owe('publish');
         break;
       case 'pulse.due':
         this.#owe('publish');

@@ -200,7 +200,8 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
-  if (now < until) {
+  // A date in the future means that the clock went back, which must not prolong the wait.
+  if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',
       `${labelOf(current, first.leader_fp)} is just taking over: it can be taken back after ${formatTimestamp(until)}`,

@@ -163,7 +163,7 @@ export interface VerifiedCandidate {
 export interface JudgeOptions {
   /** The receiver's wall clock, milliseconds since the epoch. */
   readonly now: number;
-  /** Refuses payloads older than five minutes, as the first draft of the protocol did. Default: age never matters. */
+  /** Refuses payloads older than five minutes, and parks those dated further ahead. Default: the date never matters. */
   readonly strictTimestampWindow?: boolean;
   /** The newest seq this node held of the grove it joins again; 0 when it held none. */
   readonly floorSeq?: number;
@@ -216,10 +216,12 @@ function judgeSameSeq(holding: Holding, judged: Judged): VerifiedVerdict {
 
 // g[impl payload.future] g[impl payload.age]
 function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): VerifiedVerdict | null {
+  // Dates order nothing, and the payload may name the time server that would set this node's clock.
+  if (options.strictTimestampWindow !== true) return null;
   const createdAt = parseTimestamp(payload.created_at) ?? 0;
   if (createdAt - options.now > futureToleranceMs)
     return { kind: 'park', why: 'created_in_future', ...judged };
-  if (options.strictTimestampWindow !== true || options.now - createdAt <= strictWindowMs) return null;
+  if (options.now - createdAt <= strictWindowMs) return null;
   const ageSeconds = Math.floor((options.now - createdAt) / 1000);
   return refuse(
     'version_too_old',

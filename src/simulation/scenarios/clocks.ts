@@ -26,7 +26,6 @@ export const clocksOff: Scenario = {
   },
 };
 
-/** The members park every payload of this leader until their clocks reach its date. */
 export const leaderClockAhead: Scenario = {
   name: 'leader-clock-ahead',
   about:

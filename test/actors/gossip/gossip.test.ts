@@ -198,9 +198,13 @@ describe('a payload', () => {
 
   // g[verify gossip.advice] g[verify gossip.refused]
   it('a payload from the future is parked, reported to its sender once and not requested again', async () => {
-    const { leader, nodes, played } = await groveWith(2, 3);
-    const [peer] = played;
-    const member = nodes[1] as TestNode;
+    const [leader, member] = (await grove.formed(2, () => ({ strictTimestampWindow: true }))) as [
+      TestNode,
+      TestNode,
+    ];
+    const peer = new HandMadePeer(grove, 3);
+    await leader.change({ kind: 'invite', member: { fp: peer.fingerprint, label: 'played' } });
+    grove.advance(1_000);
     grove.network.cut(leader.transport, member.transport);
     const { message, hash } = forged(member, { seq: 4, created_at: '2027-01-01T00:00:00Z' });
     peer.dial(member);

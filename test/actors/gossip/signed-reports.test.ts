@@ -54,7 +54,8 @@ it('a forged report, a stranger’s and an old one change nothing on the leader'
 
 // g[verify report.count]
 it('a member whose clock is an hour behind still reports, and the leader says what is wrong', async () => {
-  const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
+  const strict = (number: number) => ({ strictTimestampWindow: number === 2 });
+  const [leader, member] = (await grove.formed(2, strict)) as [TestNode, TestNode];
   const said = listen(member);
   await leader.set('greeting', 'kia ora');
   grove.advance(3_000);

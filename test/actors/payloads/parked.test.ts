@@ -10,6 +10,7 @@ import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 const minute = 60_000;
+const strict = { strictTimestampWindow: true };
 
 let grove: TestGrove;
 beforeEach(() => {
@@ -17,11 +18,11 @@ beforeEach(() => {
 });
 afterEach(() => grove.close());
 
-describe('a payload from the future', () => {
+describe('a payload from the future, in the strict window', () => {
   /** The leader's clock is ten minutes ahead: what it publishes is parked by its member. */
   async function parked(directory?: string) {
     const [leader, member] = (await grove.formed(2, (number) =>
-      number === 2 && directory !== undefined ? { directory } : {},
+      number === 2 ? { ...strict, ...(directory === undefined ? {} : { directory }) } : {},
     )) as [TestNode, TestNode];
     leader.clock.wallOffsetMs += 10 * minute;
     await leader.set('greeting', 'kia ora');
@@ -53,21 +54,10 @@ describe('a payload from the future', () => {
         next: 'set the clocks of this node and of the leader',
       },
     ]);
-    expect(leaderClockAhead(member)).toBe(10 * 60);
+    expect(leaderClockAhead(member)).toBe(10 * 60 - 1);
     member.clock.wallOffsetMs += 10 * minute;
     grove.advance(16_000);
     expect(rollout(member).sentences[0]?.text).toContain('Up to date');
-  });
-
-  // i[verify server.status]
-  it("shows that the member's own clock was set back since the leader's last report", async () => {
-    const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
-    grove.advance(6 * minute);
-    expect(leaderClockAhead(member)).toBe(0);
-    member.clock.wallOffsetMs -= 24 * 60 * minute;
-    await leader.set('greeting', 'kia ora');
-    grove.advance(1_000);
-    expect(leaderClockAhead(member)).toBe(24 * 60 * 60);
   });
 
   // g[verify membership.parked]
@@ -84,7 +74,7 @@ describe('a payload from the future', () => {
     const { leader, member } = await parked(directory);
     await leader.stop();
     await member.stop();
-    const again = grove.node(2, { directory });
+    const again = grove.node(2, { directory, ...strict });
     grove.advance(7 * minute);
     expect([again.seq, again.param('greeting')]).toEqual([3, 'kia ora']);
   });
@@ -134,10 +124,9 @@ describe('a payload that waits and was damaged on the disk', () => {
   // i[verify daemon.damage]
   it('an unreadable parked payload is skipped and reported, and the node continues', async () => {
     const directory = grove.directory();
-    const [leader, member] = (await grove.formed(2, (number) => (number === 2 ? { directory } : {}))) as [
-      TestNode,
-      TestNode,
-    ];
+    const [leader, member] = (await grove.formed(2, (number) =>
+      number === 2 ? { directory, ...strict } : {},
+    )) as [TestNode, TestNode];
     leader.clock.wallOffsetMs += 10 * minute;
     await leader.set('greeting', 'kia ora');
     grove.advance(1_000);
@@ -151,6 +140,7 @@ describe('a payload that waits and was damaged on the disk', () => {
     expect([again.context.restarts, again.failures]).toEqual([0, []]);
     expect(problemsOf(again)).toEqual([
       { code: 'damaged-rows', message: expect.stringContaining('1 row of grove_parked_payloads') },
+      { code: 'created-in-future', message: expect.stringContaining('10 min ahead') },
     ]);
     grove.advance(10 * minute);
     await leader.set('greeting', 'morena');

@@ -39,7 +39,7 @@ describe('a payload dated in the future', () => {
   ] as const)('is parked and told once: %s', (why, offered) => {
     const { version } = offered;
     const parks = keeps({ kind: 'park', version, why, fingerprint: second });
-    const parking = judged(offered);
+    const parking = judged(offered, started({ strictTimestampWindow: true }));
     expect(parking.out).toEqual([parks]);
     const parked = leadTo(parking.snapshot, { type: 'kept' });
     expect(parked.out).toEqual([
@@ -109,12 +109,13 @@ describe('a payload whose number is too far ahead', () => {
   // g[verify membership.accept-jump]
   it("stays parked after the operator's acceptance when it is also dated in the future", () => {
     const early = { ...far.verified, now: Date.UTC(2026, 4, 7, 11) };
-    const parking = leadTo(started(), accept, read, early);
+    const strict = started({ strictTimestampWindow: true });
+    const parking = leadTo(strict, accept, read, early);
     expect(parking.out).toEqual([parks('created_in_future')]);
     expect(leadTo(parking.snapshot, { type: 'kept' }).out).toEqual([
       settled(expect.objectContaining({ message: expect.stringContaining('future') })),
     ]);
-    const due = leadTo(started(), { type: 'parked.due' }, read, early, { type: 'kept' });
+    const due = leadTo(strict, { type: 'parked.due' }, read, early, { type: 'kept' });
     const waitsForOperator = leadTo(due.snapshot, { type: 'parked.due' }, read, far.verified);
     expect(waitsForOperator.out).toEqual([parks('seq_jump')]);
   });

@@ -146,7 +146,7 @@ function answers(
   return may;
 }
 
-const member = { ownFingerprint: own, standing: held, refused: [], strictTimestampWindow: false };
+const member = { ownFingerprint: own, standing: held, refused: [], strictTimestampWindow: true };
 
 export const applierModel: Model<ApplierMachine, ApplierMemory> = {
   machine: applierMachine,

@@ -28,8 +28,8 @@ type Change = { readonly [field: string]: Json };
 
 const withoutUs = example().members.filter(({ fp }) => fp !== own) as unknown as Json;
 const tomorrow = { created_at: '2026-05-08T12:00:00Z' };
-/** An hour after the payload dated in the future. */
-export const later = noon + 25 * 3_600_000;
+/** The date of the payload from the future. */
+export const later = noon + 24 * 3_600_000;
 
 function offered(name: string, change: Change, truth: Truth = {}): Offered {
   const { candidate, verified, version } = offer(change, { signatureValid: truth.genuine ?? true });

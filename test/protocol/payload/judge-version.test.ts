@@ -187,9 +187,13 @@ describe('judgeVerified', () => {
   });
 
   // g[verify payload.future]
-  it('parks what is dated more than five minutes ahead of our clock, and nothing nearer', () => {
-    expect(judge({}, { now: noon - 5 * minute })).toMatchObject({ kind: 'apply' });
-    expect(judge({}, { now: noon - 5 * minute - 1 })).toMatchObject({
+  it('parks what is dated more than five minutes ahead of our clock only when the strict window is on', () => {
+    expect(judge({}, { now: 0 })).toMatchObject({ kind: 'apply' });
+    expect(judge({}, { now: 0, ours: joining })).toMatchObject({ kind: 'apply' });
+    expect(judge({}, { now: noon - 5 * minute, strictTimestampWindow: true })).toMatchObject({
+      kind: 'apply',
+    });
+    expect(judge({}, { now: noon - 5 * minute - 1, strictTimestampWindow: true })).toMatchObject({
       kind: 'park',
       why: 'created_in_future',
     });

@@ -13,7 +13,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'removed-key-can-lead': 'A removed key can still lead',
   'key-mismatch': 'This node has another key than its grove knows',
   'suspected-revoked': 'This node was perhaps removed from the grove',
-  'created-in-future': 'A payload is dated in the future',
+  'created-in-future': 'The clocks of the leader and a member differ',
   'seq-jump': 'A payload is far ahead',
   fork: 'The leader signed one version twice',
   'identity-conflict': 'Two processes use one key',
