@@ -39,7 +39,7 @@ type RegistryNeeds = Needs<
 >;
 
 /** Apps that are woken in one turn of the event loop, so that a payload for a thousand apps keeps no link waiting. */
-const wokenAtOnceMax = 16;
+const wokenAtOnceMax = 8;
 
 export function registryActor(parts: RegistryNeeds) {
   return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack }) => {

@@ -6,6 +6,7 @@ import { startNode } from '../../dist/src/daemon/index.js';
 import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
 import {
   connectOperator,
+  packageVersion,
   readLocalOperatorKey,
   readNodeAddresses,
   readNodeFingerprint,
@@ -75,10 +76,18 @@ async function found(dataDir, member, signers) {
 /** The reports arrived over the last five minutes, as in a running grove. */
 function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_hash: hash }, signers) {
   const facts = { seq, hash, lost: [], problems: [], apps: { followed: 1, waiting: 0, failing: 0 } };
+  const details = {
+    program: packageVersion(),
+    boot: '1',
+    conflicts: [],
+    troubles: [],
+    follows: ['greeting'],
+    takesSeconds: 0,
+  };
   const rows = signers.map((signer, index) => {
     const count = Date.now() - (index % 300) * 1_000;
     const at = formatTimestamp(count);
-    const report = signReport(facts, { groveId, at, count }, signer);
+    const report = signReport(facts, { groveId, at, count }, signer, details);
     return { fingerprint: signer.fingerprint, report, heardAt: at, since: at };
   });
   const store = openStore({ directory: dataDir });

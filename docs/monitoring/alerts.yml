@@ -35,6 +35,14 @@ groups:
           summary: "Members with the newest version whose apps fail: {{ $value }}"
           description: "`seedling-ctl grove rollout` on {{ $labels.instance }} names them, and says what to do."
 
+      - alert: GroveMembersLost
+        expr: grove_rollout_lost_members > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Members lost after the newest version: {{ $value }}"
+          description: "The change is the likely cause. `seedling-ctl grove rollout` on {{ $labels.instance }} names both."
+
       - alert: GroveMembersOff
         expr: grove_rollout_members{state="off"} > 0
         for: 1h

@@ -4,7 +4,7 @@
  */
 
 import type { Registry } from 'prom-client';
-import type { GroveStatus } from '../operator/index.ts';
+import type { GroveStatus, Rollout } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { MetricsParts } from './registry.ts';
 
@@ -37,17 +37,28 @@ export function createMetrics(parts: MetricsParts): Metrics {
   const startedSeconds = Math.round(parts.clock.now() / 1_000 - parts.node.numbers().uptimeSeconds);
   let registry: Promise<Registry> | null = null;
   let lagSeconds = 0;
-  let scraped: GroveStatus | null = null;
-  const status = () => (scraped ??= parts.node.control.status());
-  const values = { counts, status, lag: () => lagSeconds, busyShare: () => busy.share, startedSeconds };
+  const { control } = parts.node;
+  let status: GroveStatus | null = null;
+  let rollout: Rollout | null = null;
+  const values = {
+    counts,
+    status: () => (status ??= control.status()),
+    rollout: () => (rollout ??= control.rollout()),
+    lag: () => lagSeconds,
+    busyShare: () => busy.share,
+    startedSeconds,
+  };
   return {
     render: async () => {
       registry ??= import('./registry.ts').then(({ createRegistry }) => createRegistry(parts, values));
       const made = await registry;
       // This wait also lets other work in between loading the library and reading the figures.
       lagSeconds = await eventLoopLag(parts.clock);
-      scraped = null;
-      return { text: `${await made.metrics()}\n${parts.publishTimes.text()}`, type: made.contentType };
+      try {
+        return { text: `${await made.metrics()}\n${parts.publishTimes.text()}`, type: made.contentType };
+      } finally {
+        [status, rollout] = [null, null];
+      }
     },
     health: () => {
       const { status } = (parts.node.supervisor as { getSnapshot(): { status: string } }).getSnapshot();

@@ -3,7 +3,7 @@
  * size of the grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { GroveState, GroveStatus, MemberStanding } from '../operator/index.ts';
+import type { GroveState, GroveStatus, MemberStanding, Rollout } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { PublishTimes } from './publish-times.ts';
@@ -18,8 +18,9 @@ export interface MetricsParts {
 
 export interface MetricValues {
   readonly counts: ReadonlyMap<string, number>;
-  /** Read once for each scrape: it asks the store, and lists every problem. */
+  /** Status and rollout are read once for each scrape. */
   readonly status: () => GroveStatus;
+  readonly rollout: () => Rollout;
   readonly lag: () => number;
   readonly busyShare: () => number;
   /** Since the Unix epoch. */
@@ -61,7 +62,7 @@ export function createRegistry(parts: MetricsParts, values: MetricValues): Regis
   addInfo(registry, parts, values);
   addGrove(gauge, values);
   addProblems(registry, values);
-  addRollout(registry, parts);
+  addRollout(registry, gauge, values);
   addNode(gauge, parts, values);
   addCounts(total, parts, values);
   addProcess(gauge, total, parts, values);
@@ -147,7 +148,22 @@ function addProblems(registry: Registry, { status }: MetricValues): void {
 
 // w[impl monitoring.rollout]
 /** On the leader only: other members know a part. No label names a member, so a grove of any size has as many series. */
-function addRollout(registry: Registry, { node }: MetricsParts): void {
+function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): void {
+  const count = (fits: (member: MemberStanding) => boolean) => () =>
+    rollout().is_complete ? rollout().members.filter(fits).length : 0;
+  gauge(
+    'grove_rollout_lost_members',
+    'Members that vanished before they confirmed the newest version; 0 on other nodes than the leader.',
+    count(({ lost }) => lost === true),
+  );
+  gauge(
+    'grove_rollout_older_members',
+    'Members that run an older program; 0 on other nodes than the leader.',
+    count(({ is_older }) => is_older === true),
+  );
+  gauge('grove_rollout_through', 'Whether this node leads and the newest version is through.', () =>
+    rollout().is_complete && rollout().is_through ? 1 : 0,
+  );
   new Gauge({
     name: 'grove_rollout_members',
     help: 'Members by how they stand towards the newest version, as the leader knows it.',
@@ -155,7 +171,7 @@ function addRollout(registry: Registry, { node }: MetricsParts): void {
     registers: [registry],
     collect() {
       this.reset();
-      const { is_complete, members } = node.control.rollout();
+      const { is_complete, members } = rollout();
       if (!is_complete) return;
       for (const state of Object.keys(standings)) this.set({ state }, 0);
       for (const { state } of members) this.inc({ state });

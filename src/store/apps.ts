@@ -147,7 +147,7 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
       failing.all().map(({ isHeld, installed, isUndone, ...row }) => {
         return { ...row, installed: installed === 1, held: isHeld === 1, isUndone: isUndone === 1 };
       }),
-    apps: () => all.all().map((row) => toApp(row, connection.path)),
+    apps: untilNextWrite(connection, () => all.all().map((row) => toApp(row, connection.path))),
     app: (name) => {
       const row = one.get(name);
       return row === undefined ? null : toApp(row, connection.path);
@@ -251,6 +251,21 @@ function filesTable(connection: Writer): Pick<AppStore, FileMethods> {
     forgetFilesSeen: () => {
       forget.run();
     },
+  };
+}
+
+/**
+ * Caches a read until any row changes: status, rollout and lists each need all apps, and a thousand take 12 ms. The garbage collector
+ * may take the result, so that a node at rest does not keep every template in memory. Not for reads inside a transaction.
+ */
+function untilNextWrite<Result extends object>(connection: Writer, read: () => Result): () => Result {
+  const writes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
+  let cached: { readonly count: number | undefined; readonly result: WeakRef<Result> } | null = null;
+  return () => {
+    const count = writes.get()?.count;
+    const result = (cached?.count === count ? cached?.result.deref() : undefined) ?? read();
+    cached = { count, result: new WeakRef(result) };
+    return result;
   };
 }
 

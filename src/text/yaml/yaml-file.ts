@@ -23,7 +23,7 @@ const problemCharactersMax = 512;
 const shownTextCharactersMax = 60;
 /** Nesting levels. The YAML library recurses, so deeper files would overflow the stack. */
 const depthMax = 32;
-/** Fields and items of lists. The largest app and the largest grove need less than half as many. */
+/** Fields and items of lists. The largest grove needs 4,000, and the largest app with its operations 12,000. */
 const entriesMax = 16_384;
 /** Words, marks, runs of blanks and line ends: the library keeps an object for each. */
 const lexemesMax = 12 * entriesMax;
