@@ -1,13 +1,14 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
 export { missingFollows, reportedApps } from './apps/app-summary.ts';
+export { foundAgain, joinInstead } from './change-groves.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export { relayStateOf } from './gossip/reports-actor.ts';
 export { treeStateOf } from './gossip/tree-actor.ts';
 export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
-export { lastListing } from './payloads/last-listing.ts';
+export { lastListing, namedVersion } from './payloads/last-listing.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';

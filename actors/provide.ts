@@ -31,6 +31,7 @@ import {
 } from './payloads/store-actor.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { actorWithParts, answerWithParts } from './per-node.ts';
+import { replacedActor } from './replaced/replaced-actor.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindParts`. */
 export const providedSupervisor = provideSupervisor();
@@ -72,6 +73,7 @@ function provideSupervisor() {
     actors: {
       endpoint: actorWithParts(listenerActor),
       bookkeeper: actorWithParts(bookkeeperActor),
+      replaced: actorWithParts(replacedActor),
       departGrove: actorWithParts(departGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt } }),
       dialLoop,

@@ -6,7 +6,7 @@
 import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
-import { reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
+import { replacedName, reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
@@ -34,6 +34,7 @@ import { prepareKeys } from './payloads/prepare-keys.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindParts } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
+import { concernsReplaced } from './replaced/replaced-actor.ts';
 
 export interface GroveSystemOptions {
   readonly ports: GrovePorts;
@@ -55,7 +56,10 @@ export interface GroveSystemOptions {
   readonly failed?: (detail: string) => void;
 }
 
-export type OperatorRequest = Exclude<OperatorToSupervisor, { type: 'shutdown' | 'request.withdraw' }>;
+export type OperatorRequest = Exclude<
+  OperatorToSupervisor,
+  { type: 'shutdown' | 'request.withdraw' | 'grove.resume' }
+>;
 
 /** What an operator asks of an app. Values in it stay out of events. */
 export interface AppAsked {
@@ -83,6 +87,10 @@ export interface GroveSystem {
   unreadableSecrets(payload: Payload): readonly string[];
   /** What a new grove led by `leader`, this node, takes over from the payload. */
   carryGrove(from: Payload, leader: Member): Verdict<CarriedGrove, Refusal>;
+  /** Returns to the grove in the store, after a `leave` that kept its rows. */
+  resumeGrove(actor: RequestActor): void;
+  /** Tells the members that an undone version was dismissed in the store. */
+  tellDismissed(): void;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
   ask(event: OperatorRequest, answer: (verdict: SettledRequest) => void, secret?: SecretInput): void;
   /** Like `ask`, as a promise that never rejects. `secretValue`: of a secret that is set; it stays out of events. */
@@ -133,6 +141,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     const { context } = supervisor.getSnapshot();
     if (event.type === 'grove.payload-applied') reporter.follow(context.standing, event.params_changed);
     events.append(event);
+    if (concernsReplaced(event)) sendFrom(supervisor, supervisor.system.get(replacedName), event);
     const trigger = reportNews(event, context);
     if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
@@ -181,6 +190,12 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     carryGrove: (from, leader) => carryGrove(parts, from, leader),
+    resumeGrove: (actor) => {
+      if (supervisor.getSnapshot().status !== 'active') return;
+      const { standing, revoked, companions = [], book, reports } = supervisorInput(options, parts);
+      supervisor.send({ type: 'grove.resume', actor, standing, revoked, companions, book, reports });
+    },
+    tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
     ask: askWithSecret,
     request: async (event, value) => {
       const preparing = event.type === 'publish' ? prepareKeys(ports, held(), event.change) : null;

@@ -7,6 +7,7 @@ export const supervisorName = 'supervisor';
 export const treeName = 'tree';
 export const applierName = 'applier';
 export const reportsName = 'reports';
+export const replacedName = 'replaced';
 export const actuatorName = 'paramActuator';
 
 export function peerName(linkId: string): string {

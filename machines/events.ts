@@ -2,7 +2,10 @@
  * The events between actors, each with one line of documentation. `machines/README.md` lists them with sender and
  * receiver; a test compares the two lists.
  */
+
+import type { SavedRow } from '../src/protocol/dialling/book.ts';
 import type { Offer } from '../src/protocol/gossip/broadcast-tree.ts';
+import type { RelayState } from '../src/protocol/gossip/report-relay.ts';
 import type { TermsPins } from '../src/protocol/leaders/terms.ts';
 import type {
   AbortReason,
@@ -274,9 +277,21 @@ export type AddressesLearn = {
 /** Leave the grove and keep its floor. */
 export type LeaveRequest = {
   readonly type: 'leave';
+  /** The store keeps the grove until the first payload of another one replaces it. */
+  readonly keepsRows?: true;
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly force: boolean;
+};
+/** Return to the grove that the store has kept: the join or the founding in its place has failed. */
+export type GroveResume = {
+  readonly type: 'grove.resume';
+  readonly actor: RequestActor;
+  readonly standing: Standing | null;
+  readonly revoked: boolean;
+  readonly companions: readonly string[];
+  readonly book: readonly SavedRow[];
+  readonly reports: RelayState['known'];
 };
 /** Close every link and stop. */
 export type Shutdown = { readonly type: 'shutdown' };
@@ -286,6 +301,7 @@ export type OperatorToSupervisor =
   | JoinRequest
   | AddressesLearn
   | LeaveRequest
+  | GroveResume
   | JumpAccept
   | RequestWithdraw
   | Shutdown;

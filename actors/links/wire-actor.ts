@@ -4,7 +4,7 @@
  */
 import { fromCallback } from 'xstate';
 import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom } from '../../machines/index.ts';
+import { replacedName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import {
@@ -14,11 +14,21 @@ import {
   leavingReason,
   type ProbeMessage,
 } from '../../src/protocol/index.ts';
-import type { HelloMessage, PatchMessage, ReportsMessage, Version } from '../../src/protocol/types.ts';
+import type {
+  HelloMessage,
+  PatchMessage,
+  ReplacedMessage,
+  ReportsMessage,
+  SetAsideMessage,
+  Version,
+} from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 
 type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes', 'clock'>;
+
+/** Messages that pass the peer actor by. */
+type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
@@ -68,7 +78,10 @@ export function wireActor(needs: WireNeeds) {
         if (event === null) return;
         if (event.type === 'version') tell(withLeaderKey(event, link));
         else if (event.type === 'probe') needs.probes.heard(link, event);
-        else if (event.type !== 'reports') pass(event);
+        else if (event.type === 'replaced' || event.type === 'set-aside') {
+          const heard = { type: 'replaced.heard', linkId: link.id, message: event };
+          if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
+        } else if (event.type !== 'reports') pass(event);
         else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
       },
       malformed: (detail) => {
@@ -128,11 +141,7 @@ function lossOf({ by, code, reason }: LinkClosed, sinceMs: number): Omit<LostLin
 }
 
 /** Turns a line into an event; null for lines that need no action. */
-function eventOf(
-  line: Uint8Array,
-  needs: WireNeeds,
-  now: () => string,
-): WireToPeer | ReportsMessage | ProbeMessage | null {
+function eventOf(line: Uint8Array, needs: WireNeeds, now: () => string): WireToPeer | SideMessage | null {
   const { work, counters } = needs;
   const message = work.parseMessage(line);
   if (!message.ok) {

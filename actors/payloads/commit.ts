@@ -16,8 +16,9 @@ import {
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
+import { heldFloor, replacedBy } from './what-ends.ts';
 
-export type CommitNeeds = Needs<'shelf' | 'work', 'store' | 'clock' | 'signer'>;
+export type CommitNeeds = Needs<'shelf' | 'work' | 'patches', 'store' | 'clock' | 'signer'>;
 
 export interface Committed {
   readonly standing: Standing;
@@ -84,6 +85,12 @@ function prepare(
     replacesSameSeq,
   };
   if (audit !== undefined) commit.audit = audit;
+  const isPatched = before !== null && needs.patches.get(shelved.signed.payload)?.base === before.hash;
+  const how = audit !== undefined ? 'published' : isPatched ? 'patched' : 'whole';
+  const replaced = before === null ? undefined : replacedBy(before, payload, how);
+  if (replaced !== undefined) commit.replaced = replaced;
+  const leaves = options.previous === null ? heldFloor(needs.ports.store) : null;
+  if (leaves !== null) commit.leaves = leaves;
   if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
   const params = [...diff.paramsSet, ...diff.paramsUnset].map(nameOf);
   const secrets = changedSecrets(before?.payload ?? null, payload);

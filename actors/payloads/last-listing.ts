@@ -1,7 +1,7 @@
-/** Finds the newest stored payload that lists a node. A removed node takes over from that payload. */
-import type { GroveStore } from '../../src/ports/index.ts';
+/** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
+import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
 import { payloadView, unknownParts } from '../../src/protocol/index.ts';
-import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Member, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
 
 /** Payloads read at a time: most removed nodes were in the one before the last. */
 const readAtOnce = 8;
@@ -9,20 +9,70 @@ const readAtOnce = 8;
 export interface LastListing {
   readonly version: Version;
   readonly payload: Payload;
+  /** The node as this payload lists it. */
+  readonly own: Member;
   /** Payload parts of a newer protocol version. */
   readonly unknown: readonly string[];
 }
 
 export function lastListing(store: GroveStore, fingerprint: string): LastListing | null {
-  let beforeSeq: number | undefined;
-  for (;;) {
-    const stored = store.history({ limit: readAtOnce, ...(beforeSeq === undefined ? {} : { beforeSeq }) });
-    for (const { version, signed } of stored) {
-      const payload = payloadView(signed.payload);
-      if (payload.members.some(({ fp }) => fp === fingerprint))
-        return { version, payload, unknown: unknownParts(signed.payload) };
-    }
-    beforeSeq = stored.at(-1)?.version.seq;
-    if (beforeSeq === undefined) return null;
+  for (const stored of storedVersions(store)) {
+    const listing = listingOf(stored, fingerprint);
+    if (listing !== null) return listing;
   }
+  return null;
+}
+
+/** The version that a recovery or a new grove goes on from: the one that `from` names, or else the last listing. */
+export function trustedVersion(
+  store: GroveStore,
+  fingerprint: string,
+  from: number | string | undefined,
+): Verdict<LastListing, Refusal> {
+  if (from === undefined) {
+    const listing = lastListing(store, fingerprint);
+    if (listing !== null) return { ok: true, value: listing };
+    const message = 'no version in the history lists this node: name a set-aside one with --from';
+    return { ok: false, reason: { code: 'not_found', message } };
+  }
+  const stored = namedVersion(store, from);
+  if (!stored.ok) return stored;
+  const listing = listingOf(stored.value, fingerprint);
+  if (listing !== null) return { ok: true, value: listing };
+  const message = `version ${from} does not list this node: name another one of \`grove history\``;
+  return { ok: false, reason: { code: 'requirements_invalid', message } };
+}
+
+// g[impl undone.readable]
+/** A number names the version of the history, or else a set-aside one. The beginning of a hash names a set-aside one. */
+export function namedVersion(store: GroveStore, name: number | string): Verdict<StoredVersion, Refusal> {
+  const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
+  if (stored !== null) return { ok: true, value: stored };
+  const message = `${typeof name === 'number' ? 'number' : 'version'} ${name} is not kept here: see \`grove history\``;
+  return { ok: false, reason: { code: 'not_found', message } };
+}
+
+/** From the history or set aside. */
+export function storedWithHash(store: GroveStore, { seq, hash }: Version): StoredVersion | null {
+  const stored = store.payloadAt(seq);
+  return stored?.version.hash === hash ? stored : store.setAsideAt(hash);
+}
+
+/** The history, newest first, read as far as the caller goes. `beforeSeq` is exclusive. */
+export function* storedVersions(store: GroveStore, beforeSeq?: number): Generator<StoredVersion> {
+  let before = beforeSeq;
+  do {
+    const stored = store.history({
+      limit: readAtOnce,
+      ...(before === undefined ? {} : { beforeSeq: before }),
+    });
+    yield* stored;
+    before = stored.at(-1)?.version.seq;
+  } while (before !== undefined);
+}
+
+function listingOf({ version, signed }: StoredVersion, fingerprint: string): LastListing | null {
+  const payload = payloadView(signed.payload);
+  const own = payload.members.find(({ fp }) => fp === fingerprint);
+  return own === undefined ? null : { version, payload, own, unknown: unknownParts(signed.payload) };
 }

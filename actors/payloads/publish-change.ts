@@ -5,21 +5,20 @@
 import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher-machine.ts';
 import {
   assert,
-  describeUnknownParts,
   draftPayload,
   formatTimestamp,
   type InitChange,
   isLater,
   shortFingerprint,
   signPayload,
-  unknownParts,
   versionOf,
 } from '../../src/protocol/index.ts';
-import type { Change, Payload, Refusal, Version } from '../../src/protocol/types.ts';
+import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
 import type { NodeResources } from '../node-resources.ts';
+import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { baseOfChange } from './base-of-change.ts';
 import { commitPayload } from './commit.ts';
-import { lastListing } from './last-listing.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { createSealer } from './secret-sealer.ts';
 
@@ -32,17 +31,16 @@ export function publishChange(parts: NodeResources) {
     if (refusal !== null) return { type: 'draft.refused', refusal };
     const before = current === null ? null : shelf.get(current);
     assert(current === null || before !== null, 'the payload in force is at hand');
-    const base =
-      before !== null && before === drafted
-        ? { payload: before.payload, unknown: [] }
-        : baseOf(request, before, ports);
-    if (base.unknown.length > 0) return { type: 'draft.refused', refusal: upgradeNeeded(base.unknown) };
+    const isPlain = before === null || (before === drafted && request.change.kind !== 'take-over');
+    const chosen = isPlain ? null : baseOfChange(request.change, before, ports);
+    if (chosen?.ok === false) return { type: 'draft.refused', refusal: chosen.reason };
+    const base = { payload: before?.payload ?? null, ...chosen?.value };
     // g[impl leader.lost-payload]
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
     if (isBehindLost && !request.force) return { type: 'draft.refused', refusal: lacksNewest(lost, current) };
     const now = ports.clock.now();
     const { value: secretValue, keys } = parts.secretInputs.get(request.requestId) ?? {};
-    const draft = draftPayload(base.payload, changeOf(request, ports), {
+    const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
       now,
       signer: ports.signer,
       limits: parts.work.limits,
@@ -54,6 +52,9 @@ export function publishChange(parts: NodeResources) {
     // g[impl leader.unchanged]
     if (draft.value.unchanged) return { type: 'draft.unchanged' };
     const { payload, json } = draft.value;
+    const { change } = request;
+    const leak = change.kind === 'secret' ? secretForReturned(ports.store, payload, change.name) : null;
+    if (leak !== null) return { type: 'draft.refused', refusal: leak };
     const { signed, digest } = signPayload(json, ports.signer);
     const shelved = shelf.put(signed, digest);
     drafted = shelved;
@@ -90,48 +91,13 @@ export function publishChange(parts: NodeResources) {
   };
 }
 
-// g[impl terms.removed]
-/**
- * The payload that a change builds on. A removed node takes over from the last payload that lists it. Of later
- * payloads only the number and, for a recovery or a former leader, the chain of leaders count.
- */
-function baseOf(
-  { change }: PublishRequest,
-  before: ShelvedPayload | null,
-  { store, signer }: NodeResources['ports'],
-): { readonly payload: Payload | null; readonly unknown: readonly string[] } {
-  if (before === null) return { payload: null, unknown: [] };
-  const held = before.payload;
-  const isListed = held.members.some(({ fp }) => fp === signer.fingerprint);
-  const listing = isListed || change.kind !== 'take-over' ? null : lastListing(store, signer.fingerprint);
-  if (listing === null || change.kind !== 'take-over')
-    return { payload: held, unknown: unknownParts(before.signed.payload) };
-  const { unknown, payload } = listing;
-  const { members, params, secrets } = payload;
-  // Only the chain in force names the grants that a former leader has to take back.
-  const hasLed =
-    payload.leader_fp === signer.fingerprint ||
-    (held.terms ?? []).some(({ leader_key }) => leader_key === signer.publicKey);
-  return change.recovery === undefined && !hasLed
-    ? { payload: { ...payload, seq: held.seq }, unknown }
-    : { payload: { ...held, members, params, secrets, standby: [] }, unknown };
-}
-
 const grantIsGone: Refusal = {
   code: 'requirements_invalid',
   message:
     'the grant of this node was taken back: only `grove take-over --recovery-key FILE` can end the term of the present leader',
 };
 
-// g[impl terms.understood]
-/** A payload is drafted from what this program knows of it: the rest would be lost. */
-export function upgradeNeeded(unknown: readonly string[]): Refusal {
-  return {
-    code: 'requirements_invalid',
-    message: `a newer program led this grove and its payload has parts that this one does not know (${describeUnknownParts(unknown)}): upgrade this node before it leads`,
-    details: { upgrade_needed: true },
-  };
-}
+export { upgradeNeeded } from './base-of-change.ts';
 
 /** Building on an older payload would undo the changes of the lost one, which members may still have. */
 function lacksNewest(lost: Version, current: Version): Refusal {
@@ -155,7 +121,9 @@ function unexpected({ expectSeq }: PublishRequest, currentSeq: number): Refusal 
 function changeOf(
   { change }: PublishRequest,
   { random, signer }: NodeResources['ports'],
+  after: Version | undefined,
 ): Change | InitChange {
+  if (change.kind === 'take-over' && after !== undefined) return { ...change, after };
   if (change.kind !== 'found') return change;
   const leader = { fp: signer.fingerprint, label: change.label };
   return { kind: 'init', groveId: random.uuid(), leader, ...(change.like ?? {}) };

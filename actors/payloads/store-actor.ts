@@ -10,17 +10,11 @@ import type {
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
 import type { DepartDone } from '../../machines/events.ts';
-import {
-  abortReasonText,
-  assert,
-  beginnersOf,
-  formatTimestamp,
-  readSuccession,
-  refusedPayloadMs,
-} from '../../src/protocol/index.ts';
+import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
+import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
 type NoEvent = { type: string };
@@ -120,20 +114,12 @@ export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
 // g[impl membership.floor]
 /** Ends the membership and stores the highest number seen, the floor. */
 export function departGroveActor({ ports }: Needs<never, 'store'>) {
-  return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
+  return fromCallback<NoEvent, { readonly keepsRows?: true }>(({ input, sendBack }) => {
     const { store } = ports;
     const done = whenStoreFails<DepartDone>(
       () => {
-        const membership = store.membership();
-        if (membership !== null) {
-          const { groveId, leaderFingerprint, current, signed } = membership;
-          const succession = readSuccession(signed.payload);
-          const [beginner = leaderFingerprint] = beginnersOf(
-            leaderFingerprint,
-            succession.ok ? succession.value : {},
-          );
-          store.leave({ groveId, leaderFingerprint: beginner, seqMax: current.seq });
-        }
+        const floor = input.keepsRows === true ? null : heldFloor(store);
+        if (floor !== null) store.leave(floor);
         return { type: 'grove.departed' };
       },
       (detail) => ({ type: 'depart.failed', detail }),

@@ -12,6 +12,7 @@ import {
   verifyTerms,
 } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
+import { heldFloor } from './what-ends.ts';
 
 export function verifyCandidate({
   ports,
@@ -52,9 +53,12 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
   const succession = readSuccession(payload);
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
     return null;
-  const floors = beginnersOf(leader_fp, succession.value).flatMap(
-    (beginner) => store.floor(grove_id, beginner) ?? [],
-  );
+  // During `join --instead` the old grove is still in the store.
+  const held = heldFloor(store);
+  const floors = beginnersOf(leader_fp, succession.value).flatMap((beginner) => {
+    const isHeld = held?.groveId === grove_id && held.leaderFingerprint === beginner;
+    return [store.floor(grove_id, beginner), isHeld ? held : null].filter((floor) => floor !== null);
+  });
   return (
     floors.sort((left, right) => compareLines(right.line, left.line) || right.seqMax - left.seqMax)[0] ?? null
   );

@@ -6,7 +6,9 @@ import type {
   HelloMessage,
   PeerEntry,
   PeersMessage,
+  ReplacedMessage,
   ReportsMessage,
+  SetAsideMessage,
   Version,
   VersionMessage,
 } from '../../src/protocol/types.ts';
@@ -62,7 +64,14 @@ export type TreeToWire = HelloMessage | SendVersion;
 /** Finish what is queued, then close. */
 export type WireClose = { readonly type: 'wire.close'; readonly code: number; readonly reason: string };
 /** The wire also takes the tree's messages and the reports. */
-export type PeerToWire = TreeToWire | ReportsMessage | PeersMessage | AbortMessage | WireClose;
+export type PeerToWire =
+  | TreeToWire
+  | ReportsMessage
+  | ReplacedMessage
+  | SetAsideMessage
+  | PeersMessage
+  | AbortMessage
+  | WireClose;
 
 // Peer → supervisor.
 /** Both nodes have sent their hello, and the link was accepted. */

@@ -166,6 +166,7 @@ export type ServiceName =
   | 'applier'
   | 'tree'
   | 'reports'
+  | 'replaced'
   | 'dialLoop'
   | 'bookkeeper'
   | 'publisher'

@@ -5,7 +5,14 @@
 
 import { enqueueActions, setup } from 'xstate';
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
-import { actuatorName, applierName, peerName, reportsName, treeName } from '../actor-of-node.ts';
+import {
+  actuatorName,
+  applierName,
+  peerName,
+  replacedName,
+  reportsName,
+  treeName,
+} from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { expectType, hasChanges } from '../changes.ts';
@@ -16,6 +23,7 @@ import type { LinkReject, TrustSet } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
+import type { ToReplaced } from '../replaced-events.ts';
 import { unprovidedActor, unprovidedLogic } from '../unprovided.ts';
 import { joinMachine } from './join-machine.ts';
 import {
@@ -45,7 +53,8 @@ export const base = setup({
   actors: {
     endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
     bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
-    departGrove: unprovidedActor<Record<never, never>>('departGrove'),
+    replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
+    departGrove: unprovidedActor<{ readonly keepsRows?: true }>('departGrove'),
     applier: applierMachine,
     tree: unprovidedLogic<TreeInput, SupervisorToTree>('tree'),
     reports: unprovidedLogic<ReportsInput, ToReports>('reports'),
@@ -253,6 +262,7 @@ export const supervisorMachine = base
       failJoin: on('xstate.done.actor.join', (context, { output }) => joins.failJoin(context, output)),
       withdrawJoin: take(joins.withdrawJoin),
       abandonJoin: take(joins.abandonJoin),
+      resumeGrove: on('grove.resume', services.resumeGrove),
       noteLeaving: on('leave', requests.noteLeaving),
       settleLeft: on('grove.departed', requests.settleLeft),
       settleLeaveFailed: on('depart.failed', (context, { detail }) =>
@@ -311,6 +321,7 @@ export const supervisorMachine = base
       },
       outside: {
         on: {
+          'grove.resume': { target: 'deciding', actions: 'resumeGrove' },
           found: { target: 'founding', actions: 'foundGrove' },
           join: { target: 'joining', actions: 'beginJoin' },
           'world.changed': { actions: 'passWorldChange' },
@@ -532,7 +543,11 @@ export const supervisorMachine = base
       // g[impl membership.leave-failed]
       // The membership is first ended in the store. If that fails, the node stays a member.
       leaving: {
-        invoke: { src: 'departGrove', id: 'departGrove', input: {} },
+        invoke: {
+          src: 'departGrove',
+          id: 'departGrove',
+          input: ({ event }) => (event.type === 'leave' && event.keepsRows ? { keepsRows: true } : {}),
+        },
         on: {
           ...linkEvents,
           'payload.applied': { actions: ['takeApplied', 'actuate'] },
@@ -620,6 +635,9 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
               break;
             case 'reports':
               enqueue.spawnChild('reports', { ...named(reportsName), input: services.reportsInput(after()) });
+              break;
+            case 'replaced':
+              enqueue.spawnChild('replaced', { ...named(replacedName), input: {} });
               break;
             case 'paramActuator':
               enqueue.spawnChild('paramActuator', { ...named(actuatorName), input: {} });

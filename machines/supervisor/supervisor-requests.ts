@@ -70,8 +70,13 @@ export function reportFounded(
   };
 }
 
-export function noteLeaving(_context: SupervisorContext, { requestId, actor }: LeaveRequest): SupervisorStep {
-  return { changes: { leaving: { requestId, actor } }, effects: [] };
+export function noteLeaving(
+  _context: SupervisorContext,
+  { requestId, actor, keepsRows }: LeaveRequest,
+): SupervisorStep {
+  // The node may return to this grove, and then reads the addresses from the store.
+  const effects: SupervisorEffect[] = keepsRows ? [{ do: 'dialLoop', event: { type: 'book.flush' } }] : [];
+  return { changes: { leaving: { requestId, actor } }, effects };
 }
 
 // g[impl membership.leave]

@@ -10,7 +10,7 @@ import type { Refusal } from '../../src/protocol/types.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { DialInput } from '../dial/dial-context.ts';
 import type { LinkDialled } from '../dial/dial-events.ts';
-import type { LinkAccepted, PayloadApplied } from '../events.ts';
+import type { GroveResume, LinkAccepted, PayloadApplied } from '../events.ts';
 import type { ReportsInput, TreeInput } from '../gossip-events.ts';
 import {
   type LinkRecord,
@@ -30,6 +30,7 @@ const services: readonly ServiceName[] = [
   'applier',
   'tree',
   'reports',
+  'replaced',
   'dialLoop',
   'paramActuator',
 ];
@@ -37,6 +38,25 @@ const services: readonly ServiceName[] = [
 export function startServices(context: SupervisorContext): SupervisorStep {
   const spawned = services.map((name): SupervisorEffect => ({ do: 'spawn-service', name }));
   return { changes: {}, effects: [...spawned, ...refusals(context)] };
+}
+
+// g[impl membership.instead]
+/** Goes on with the grove that the store has kept. The children that forgot it begin anew, as after a start. */
+export function resumeGrove(context: SupervisorContext, event: GroveResume): SupervisorStep {
+  const { actor, standing, revoked, companions, book, reports } = event;
+  if (standing === null) return { changes: {}, effects: [] };
+  const restarts = (['applier', 'tree', 'reports', 'dialLoop'] as const).flatMap(
+    (name): SupervisorEffect[] => [
+      { do: 'stop', id: name },
+      { do: 'spawn-service', name },
+    ],
+  );
+  const { groveId: grove_id, leaderFingerprint: leader_fp, version } = standing;
+  const joined = { type: 'grove.joined' as const, grove_id, leader_fp, seq: version.seq, actor };
+  return {
+    changes: { standing, revoked, companions, book, input: { ...context.input, reports } },
+    effects: [...restarts, ...refusals(context), { do: 'emit', event: joined }],
+  };
 }
 
 /** The refused payloads from the store, each for its remaining time. */

@@ -182,6 +182,7 @@ export const historyAnswer = () =>
       actor: z.object({ display: z.string() }).nullable().default(null),
       user: nullableText.default(null),
       set_aside_by: z.number().optional(),
+      hash: z.string().optional(),
       leader: namedMember().optional(),
       standbys: z.array(namedMember()).optional(),
       next_leader: namedMember().optional(),

@@ -82,7 +82,7 @@ export const commandGroups: readonly CommandGroup[] = [
   },
   {
     below: 'grove',
-    names: ['export', 'revert'],
+    names: ['export', 'revert', 'undone', 'dismiss'],
     load: async () => (await import('./commands/undo.ts')).addUndoCommands,
   },
   {

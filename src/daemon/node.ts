@@ -45,6 +45,7 @@ import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
 import { keysProblems } from './problems/operator-keys.ts';
+import { UnlistedMembers } from './problems/unlisted-members.ts';
 import { shareKeys } from './share-keys.ts';
 import { systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
@@ -201,7 +202,8 @@ function assemble(
   const hub = () => inspector?.hub ?? null;
   const { dataDir, log, advertise = [] } = options;
   const uptimeSeconds = countSeconds();
-  const transport = createGroveLinks(endpoint, { advertise });
+  const unlisted = new UnlistedMembers(store, systemClock);
+  const transport = unlisted.watching(createGroveLinks(endpoint, { advertise }));
   const { loopbackOnly, onLoopback } = reachOf(endpoint.listening, advertise);
   const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps);
   // Some happen while it starts.
@@ -224,6 +226,7 @@ function assemble(
     ...(enrolment?.problems() ?? []),
     ...keysProblems(keys),
     ...repairProblems(store, system),
+    ...unlisted.problems({ system, ownFingerprint: signer.fingerprint }),
   ];
   const carrierOf = (linkId: string) => endpoint.carrierOf(linkId);
   const own = {

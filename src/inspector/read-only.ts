@@ -16,6 +16,7 @@ const readingMethods: ReadonlySet<string> = new Set([
   '/grove/rollout',
   '/grove/history',
   '/grove/payload',
+  '/grove/undone',
   '/grove/mappings',
   '/grove/standby/list',
   '/apps/list',

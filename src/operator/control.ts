@@ -46,7 +46,16 @@ export type GroveCommand =
   /** Withdraws a waiting change or join. The answer’s `withdrawn` is false when the request was already carried out. */
   | { readonly type: 'withdraw'; readonly requestId: string }
   /** Leaves a grove that nobody can lead any more, and founds one with its members and params. */
-  | { readonly type: 'found-again' }
+  | {
+      readonly type: 'found-again';
+      /** The version to go on from, by number or hash. */
+      readonly from?: number | string | undefined;
+      readonly keepsLeader?: boolean | undefined;
+      /** Although the leader is heard. */
+      readonly force?: boolean | undefined;
+    }
+  /** Ends the problem about the undone version whose hash begins so. */
+  | { readonly type: 'dismiss'; readonly hash: string }
   /** Where a member can be reached now: `ip:port`, `[ip]:port` or `name:port`. */
   | { readonly type: 'add-address'; readonly fingerprint: string; readonly address: string }
   | { readonly type: 'leave'; readonly force?: boolean }
@@ -74,6 +83,8 @@ export type ProblemCode =
   | 'created-in-future'
   | 'seq-jump'
   | 'fork'
+  | 'changes-undone'
+  | 'unlisted-members'
   | 'identity-conflict'
   | 'damaged-rows'
   | 'store-repaired'
@@ -256,6 +267,8 @@ export interface HistoryEntry {
   readonly changes: readonly HistoryChange[];
   /** The number from which another leader's history replaced this version. */
   readonly set_aside_by?: number;
+  /** Of a set-aside version, whose number may be that of another one too. */
+  readonly hash?: string;
   /** Who leads from this version on, when that changed. */
   readonly leader?: NamedMember;
   /** The standbys from this version on, by rank, if this version changed them. */
@@ -266,6 +279,24 @@ export interface HistoryEntry {
   readonly names_recovery_key?: true;
   /** The version before is not stored here, so `changes` is empty. */
   readonly is_first_stored?: true;
+}
+
+/** A version that a member held, and those of its changes that are not in force. */
+export interface UndoneVersion {
+  readonly seq: number;
+  readonly hash: string;
+  readonly noticed_at: string;
+  /** The peer that told of it; null when this node held it. */
+  readonly heard_from: NamedMember | null;
+  /** False: a member's word, without the signed payload. The lists are empty then. */
+  readonly is_verified: boolean;
+  /** It had removed them. */
+  readonly members_back: readonly NamedMember[];
+  /** It had invited or renamed them. */
+  readonly members_lost: readonly NamedMember[];
+  readonly params: readonly string[];
+  readonly secrets: readonly string[];
+  readonly blocks_secrets: boolean;
 }
 
 export interface NamedMember {
@@ -301,7 +332,12 @@ export interface NodeControl {
     readonly limit?: number;
     readonly beforeSeq?: number;
   }): Promise<Verdict<readonly HistoryEntry[], Refusal>>;
-  payload(seq?: number): Verdict<{ payload: Json; signature: string; leader_key: string | null }, Refusal>;
+  /** Empty on a node that does not lead. */
+  undone(): Verdict<readonly UndoneVersion[], Refusal>;
+  /** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
+  payload(
+    seq?: number | string,
+  ): Verdict<{ payload: Json; signature: string; leader_key: string | null }, Refusal>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

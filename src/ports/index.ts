@@ -7,6 +7,7 @@ export type * from './enrolment-store.ts';
 export type * from './hook-runner.ts';
 export type * from './host.ts';
 export type * from './random.ts';
+export type * from './replaced-store.ts';
 export type * from './secret-box.ts';
 export type * from './signer.ts';
 export type * from './store.ts';

@@ -14,6 +14,7 @@ import type {
   Version,
 } from '../protocol/types.ts';
 import type { AppStore } from './app-store.ts';
+import type { ReplacedStore } from './replaced-store.ts';
 
 export type StoreErrorCode = 'disk_full' | 'busy' | 'corrupt' | 'newer_schema' | 'locked_by_process' | 'io';
 
@@ -75,6 +76,10 @@ export interface PayloadCommit {
    * set aside.
    */
   readonly sharedUpTo?: number;
+  /** The payload in force until now, if the leader has to hear of it. */
+  readonly replaced?: { readonly seq: number; readonly hash: string; readonly state: 'doubted' | 'left-out' };
+  /** The first payload of a grove that takes the place of the stored one: that one is left with this floor. */
+  readonly leaves?: GroveFloor;
   /** For leaders: what the operator asked for, in the audit log of the same transaction. */
   readonly audit?: AuditEntry;
 }
@@ -204,7 +209,7 @@ export interface LeadingKeyRow {
   readonly isDestroyed: boolean;
 }
 
-export interface GroveStore {
+export interface GroveStore extends ReplacedStore {
   membership(): Membership | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;
@@ -228,6 +233,8 @@ export interface GroveStore {
   payloadAt(seq: number): StoredVersion | null;
   /** Newest first. */
   setAside(): readonly SetAsideVersion[];
+  /** By number, the newest one; or by the beginning of its hash. */
+  setAsideAt(name: number | string): SetAsideVersion | null;
 
   /** Leaders and standbys of the terms that ended while this node held them. */
   leadingKeys(): readonly LeadingKeyRow[];

@@ -89,5 +89,5 @@ export interface LinkTransport {
     done: (isReached: boolean) => void,
   ): void;
   /** Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. */
-  setTrust(judge: (fingerprint: string) => TrustVerdict): void;
+  setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }

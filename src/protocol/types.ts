@@ -263,7 +263,39 @@ export interface AbortMessage {
   readonly reason: AbortReason;
 }
 
-export type GroveMessage = HelloMessage | VersionMessage | PeersMessage | ReportsMessage | AbortMessage;
+/** A member's word that it held this payload. */
+export interface ReplacedClaim {
+  readonly seq: number;
+  readonly hash: string;
+  /** The member knows that the grove went on without the payload. False: it cannot tell. */
+  readonly left_out: boolean;
+}
+
+/** The leader's answer to a claim. */
+export interface ReplacedVerdict extends ReplacedClaim {
+  readonly type: 'replaced';
+  readonly step: 'wanted' | 'undone' | 'settled';
+  /** By the leader, 128 hex digits. */
+  readonly signature: string;
+}
+
+export type ReplacedMessage =
+  | (ReplacedClaim & { readonly type: 'replaced'; readonly step: 'asked' | 'held' | 'told' })
+  | ReplacedVerdict;
+
+/** A replaced payload on its way to the leader that wanted it. */
+export interface SetAsideMessage extends SignedPayload {
+  readonly type: 'set-aside';
+}
+
+export type GroveMessage =
+  | HelloMessage
+  | VersionMessage
+  | PeersMessage
+  | ReportsMessage
+  | AbortMessage
+  | ReplacedMessage
+  | SetAsideMessage;
 
 /** A payload with what is needed to verify it and hand it on. Plain JSON. */
 export interface SignedPayload {
@@ -331,8 +363,17 @@ export type SuccessionChange =
   | { readonly kind: 'no-standby' }
   /** Hands the leadership over to this member. */
   | { readonly kind: 'hand-over'; readonly fp: string; readonly recovery?: Recovery }
-  /** Makes this node the leader. */
-  | { readonly kind: 'take-over'; readonly althoughRemoved?: boolean; readonly recovery?: Recovery }
+  /**
+   * Makes this node the leader. `from`: the version that a recovery goes on from, by number or hash. `after`: the stored payload that the
+   * content is taken from, if it is not the one in force.
+   */
+  | {
+      readonly kind: 'take-over';
+      readonly althoughRemoved?: boolean;
+      readonly from?: number | string;
+      readonly after?: Version;
+      readonly recovery?: Recovery;
+    }
   /** `key`: 64 hex digits. */
   | { readonly kind: 'recovery-key'; readonly key: string };
 

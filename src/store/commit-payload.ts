@@ -1,4 +1,5 @@
 /** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
+import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
@@ -16,6 +17,7 @@ import type { ParamsTable } from './params.ts';
 import type { ParkedPayloadsTable } from './parked-payloads.ts';
 import type { PeersTable } from './peers.ts';
 import type { RefusedPayloadsTable } from './refused-payloads.ts';
+import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
 
 export interface GroveTables {
@@ -31,6 +33,7 @@ export interface GroveTables {
   readonly parked: ParkedPayloadsTable;
   readonly refused: RefusedPayloadsTable;
   readonly evidence: ForkEvidenceTable;
+  readonly replaced: ReplacedTable;
   readonly floors: FloorsTable;
   readonly audit: AuditTable;
   /** The members the tables follow since the last commit of this process; null when not known. */
@@ -49,6 +52,8 @@ export function writePayload(
   assert(commit.version.hash === hash, 'the hash is that of the payload');
   const signature = hexToBytes(commit.signature, 64);
   const body = () => {
+    // g[impl membership.instead]
+    if (commit.leaves !== undefined) forgetGrove(tables, commit.leaves);
     const current = tables.membership.current();
     assertGoesForward(current, commit);
     if (current !== null && !isSameLine(current, commit.version))
@@ -62,6 +67,13 @@ export function writePayload(
     tables.mappings.markChanged(changed, commit.version.seq);
     followMembers(tables, commit);
     tables.parked.forgetOvertaken(commit.version);
+    if (commit.replaced !== undefined)
+      tables.replaced.put({
+        ...commit.replaced,
+        noticedAt: commit.receivedAt,
+        heardFrom: null,
+        undone: null,
+      });
     if (commit.audit !== undefined) tables.audit.append(commit.audit);
   };
   try {
@@ -105,36 +117,53 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
 /** Ends the membership. What belonged to the grove goes; the floor, the events and the audit log stay. */
 // g[impl store.leave]
 export function leave(connection: Connection, tables: GroveTables, floor: GroveFloor): void {
+  connection.write(() => forgetGrove(tables, floor));
+}
+
+function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.listed.members = null;
+  const current = tables.membership.current();
+  if (current !== null) {
+    const { seq, line } = current;
+    assert(floor.groveId === current.groveId, 'the floor is that of the grove to leave');
+    assert(
+      line !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
+      'the floor names the founder of the grove',
+    );
+    const { groveId, leaderFingerprint } = floor;
+    tables.floors.keep({
+      groveId,
+      leaderFingerprint,
+      seqMax: seq,
+      ...(line === undefined ? {} : { line }),
+    });
+  }
+  tables.floors.keep(floor);
+  tables.membership.clear();
+  tables.history.clear();
+  tables.params.clear();
+  tables.formerMembers.clear();
+  tables.leadingKeys.clear();
+  tables.peers.clear();
+  tables.reports.clear();
+  tables.parked.clear();
+  tables.refused.clear();
+  tables.evidence.clear();
+  tables.replaced.clear();
+  tables.mappings.clear();
+}
+
+export function noteReplaced(
+  connection: Connection,
+  tables: GroveTables,
+  row: ReplacedRow,
+  payload: HandedPayload | undefined,
+): void {
   connection.write(() => {
-    const current = tables.membership.current();
-    if (current !== null) {
-      const { seq, line } = current;
-      assert(floor.groveId === current.groveId, 'the floor is that of the grove to leave');
-      assert(
-        line !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
-        'the floor names the founder of the grove',
-      );
-      const { groveId, leaderFingerprint } = floor;
-      tables.floors.keep({
-        groveId,
-        leaderFingerprint,
-        seqMax: seq,
-        ...(line === undefined ? {} : { line }),
-      });
-    }
-    tables.floors.keep(floor);
-    tables.membership.clear();
-    tables.history.clear();
-    tables.params.clear();
-    tables.formerMembers.clear();
-    tables.leadingKeys.clear();
-    tables.peers.clear();
-    tables.reports.clear();
-    tables.parked.clear();
-    tables.refused.clear();
-    tables.evidence.clear();
-    tables.mappings.clear();
+    tables.replaced.put(row);
+    const untilSeq = tables.membership.current()?.seq;
+    if (payload !== undefined && untilSeq !== undefined)
+      tables.history.putAside(row.seq, payload, row.noticedAt, untilSeq);
   });
 }
 

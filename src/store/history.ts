@@ -1,6 +1,13 @@
-/** `grove_versions`: the newest payloads, byte for byte. */
-import type { GroveStore, PayloadCommit, StoredVersion, VersionHead } from '../ports/store.ts';
-import { readSuccession, versionOf } from '../protocol/index.ts';
+/** `grove_versions`: the newest payloads and the first of each recent day, byte for byte. */
+import type { HandedPayload } from '../ports/replaced-store.ts';
+import type {
+  GroveStore,
+  PayloadCommit,
+  SetAsideVersion,
+  StoredVersion,
+  VersionHead,
+} from '../ports/store.ts';
+import { formatTimestamp, parseTimestamp, readSuccession, versionOf } from '../protocol/index.ts';
 import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
@@ -14,8 +21,13 @@ interface VersionColumns {
   readonly received_at: string;
 }
 
+/** The first version of each of these last days stays, however many came after it. */
+const historyDays = 30;
+const dayMs = 24 * 60 * 60_000;
+const setAsideBytesMax = 8 * 1024 * 1024;
+
 export interface HistoryTable
-  extends Pick<GroveStore, 'history' | 'historyHeads' | 'payloadAt' | 'setAside'> {
+  extends Pick<GroveStore, 'history' | 'historyHeads' | 'payloadAt' | 'setAside' | 'setAsideAt'> {
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
@@ -23,6 +35,8 @@ export interface HistoryTable
    * payloads after it are set aside.
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
+  /** Sets aside a payload that a member handed over, or moves it there from the history. */
+  putAside(seq: number, payload: HandedPayload, receivedAt: string, untilSeq: number): void;
   /** Reads every version once, and returns the numbers of the damaged ones. */
   check(): readonly number[];
   /** Deletes all versions from this number on, and inserts this version. */
@@ -58,6 +72,10 @@ export function historyTable(
   const formerLeaders = formerLeadersTable(connection);
   const removeAfter = connection.prepare('DELETE FROM grove_versions WHERE seq > ?');
   const removeFrom = connection.prepare('DELETE FROM grove_versions WHERE seq >= ?');
+  const removeOne = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
+  const selectAfter = connection.prepare<VersionColumns>(
+    `SELECT ${columns} FROM grove_versions WHERE seq > ? ORDER BY seq DESC`,
+  );
   const seqs = connection.prepare<Pick<VersionColumns, 'seq'>>('SELECT seq FROM grove_versions');
   const aside = setAsideTable(connection, reading);
   const clear = connection.prepare('DELETE FROM grove_versions');
@@ -92,6 +110,14 @@ export function historyTable(
 
   return {
     setAside: aside.read,
+    setAsideAt: aside.find,
+    putAside: (seq, { canonical, signature, leaderKey }, received_at, untilSeq) => {
+      const { cell: payload, hash } = reading.cells.put(canonical);
+      aside.keep([{ seq, payload, signature: hexToBytes(signature, 64), received_at, leaderKey }], untilSeq);
+      if (payloadAt(seq)?.version.hash !== hash) return;
+      removeOne.run(seq);
+      pruner.recount();
+    },
     history: ({ limit, beforeSeq }) =>
       readBefore(beforeSeq ?? Number.MAX_SAFE_INTEGER + 1, boundedLimit(limit, historyVersionsMax)),
     historyHeads: headsReader(connection, damage),
@@ -106,17 +132,17 @@ export function historyTable(
     // g[impl store.byte-exact] g[impl store.fork-replaces]
     keep: (commit, cell, signature) => {
       const statement = commit.replacesSameSeq ? replace : insert;
+      const { seq } = commit.version;
+      const loser = commit.replacesSameSeq ? selectOne.get(seq) : undefined;
+      if (loser !== undefined) aside.keep([{ ...loser, leaderKey: commit.leaderKey }], seq);
       statement.run(commit.version.seq, cell, signature, commit.receivedAt);
       if (commit.replacesSameSeq) pruner.recount();
-      pruner.added(commit.canonical.length);
+      pruner.added(commit.canonical.length, commit.receivedAt);
     },
     endTerm: (sharedUpTo, untilSeq) => {
       const signedBy = (seq: number) => formerLeaders.keyAt(seq) ?? leaderKey();
-      const rows = select.all(Number.MAX_SAFE_INTEGER + 1, historyVersionsMax);
-      aside.keep(
-        rows.filter(({ seq }) => seq > sharedUpTo).map((row) => ({ ...row, leaderKey: signedBy(row.seq) })),
-        untilSeq,
-      );
+      const rows = selectAfter.all(sharedUpTo).map((row) => ({ ...row, leaderKey: signedBy(row.seq) }));
+      aside.keep(rows, untilSeq);
       formerLeaders.end(sharedUpTo, signedBy(sharedUpTo));
       removeAfter.run(sharedUpTo);
       pruner.recount();
@@ -199,31 +225,47 @@ interface SetAsideColumns extends VersionColumns {
 /** `grove_set_aside`: payloads that were in force here, and that the grove went on without. */
 function setAsideTable(connection: Connection, reading: HistoryReading) {
   const { cells, damage } = reading;
-  const select = connection.prepare<SetAsideColumns>(
-    `SELECT seq, payload, signature, received_at, leader_key, until_seq FROM grove_set_aside
-     ORDER BY sequence DESC`,
-  );
+  const selectWhere = (condition: string) =>
+    connection.prepare<SetAsideColumns>(
+      `SELECT seq, payload, signature, received_at, leader_key, until_seq FROM grove_set_aside ${condition}`,
+    );
+  const select = selectWhere('ORDER BY sequence DESC');
+  const selectBySeq = selectWhere('WHERE seq = ? ORDER BY sequence DESC LIMIT 1');
+  // Every hash that begins with these hex digits sorts before the same digits and a `g`.
+  const selectByHash = selectWhere("WHERE hash >= @hash AND hash < @hash || 'g' ORDER BY hash LIMIT 1");
   const insert = connection.prepare(
     `INSERT INTO grove_set_aside (seq, hash, payload, signature, leader_key, received_at, until_seq)
      VALUES (@seq, @hash, @payload, @signature, @leaderKey, @receivedAt, @untilSeq) ON CONFLICT (hash) DO NOTHING`,
   );
+  // The first one of each day stays here too: a stolen key can have the whole history set aside.
   const prune = connection.prepare(
     `DELETE FROM grove_set_aside WHERE sequence IN
-       (SELECT sequence FROM grove_set_aside ORDER BY sequence DESC LIMIT -1 OFFSET ${setAsideMax})`,
+       (SELECT sequence FROM
+         (SELECT sequence, count(*) OVER newer AS versions, sum(length(payload)) OVER newer AS bytes
+          FROM grove_set_aside WINDOW newer AS (ORDER BY sequence DESC))
+        WHERE versions > ${setAsideMax} OR bytes > ${setAsideBytesMax})
+     AND sequence NOT IN
+       (SELECT min(sequence) FROM grove_set_aside GROUP BY substr(received_at, 1, 10)
+        ORDER BY substr(received_at, 1, 10) DESC LIMIT ${historyDays + 1})`,
   );
   const clear = connection.prepare('DELETE FROM grove_set_aside');
 
+  const readable = (rows: readonly SetAsideColumns[]): SetAsideVersion[] =>
+    damage.readable(
+      'grove_set_aside',
+      rows,
+      ({ seq, until_seq }) => `${seq}, until ${until_seq}`,
+      (row) => {
+        const key = row.leader_key === null ? null : bytesToHex(row.leader_key);
+        return { ...storedVersion(row, reading, connection.path, key), untilSeq: row.until_seq };
+      },
+    );
+
   return {
-    read: () =>
-      damage.readable(
-        'grove_set_aside',
-        select.all(),
-        ({ seq, until_seq }) => `${seq}, until ${until_seq}`,
-        (row) => {
-          const key = row.leader_key === null ? null : bytesToHex(row.leader_key);
-          return { ...storedVersion(row, reading, connection.path, key), untilSeq: row.until_seq };
-        },
-      ),
+    read: () => readable(select.all()),
+    find: (name: number | string) =>
+      readable(typeof name === 'number' ? selectBySeq.all(name) : selectByHash.all({ hash: name }))[0] ??
+      null,
     /** `rows` are the newest first. */
     keep: (rows: readonly (VersionColumns & { readonly leaderKey: string | null })[], untilSeq: number) => {
       for (const row of [...rows].reverse()) {
@@ -245,26 +287,52 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
   };
 }
 
-// g[impl store.history-bound]
+interface Pruner {
+  added(bytes: number, receivedAt: string): void;
+  recount(): void;
+}
+
+interface DatedVersion {
+  readonly seq: number;
+  /** `YYYY-MM-DD`, in UTC. */
+  readonly day: string;
+}
+
+// g[impl store.history-bound] g[impl recovery.daily-versions]
 /** Counts what is kept instead of looking at it: reading the history with each commit costs more than the commit. */
-function historyPruner(connection: Connection): { added(bytes: number): void; recount(): void } {
+function historyPruner(connection: Connection): Pruner {
   const total = connection.prepare<{ readonly versions: number; readonly bytes: number | null }>(
     'SELECT count(*) AS versions, sum(length(payload)) AS bytes FROM grove_versions',
   );
-  const dropOldest = connection.prepare(
-    'DELETE FROM grove_versions WHERE seq = (SELECT min(seq) FROM grove_versions)',
+  const next = connection.prepare<DatedVersion>(
+    'SELECT seq, substr(received_at, 1, 10) AS day FROM grove_versions WHERE seq > ? ORDER BY seq LIMIT 1',
   );
+  const drop = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
   const sizes = connection.prepare<{ readonly seq: number; readonly bytes: number }>(
     'SELECT seq, length(payload) AS bytes FROM grove_versions ORDER BY seq DESC',
   );
   const dropUpTo = connection.prepare('DELETE FROM grove_versions WHERE seq <= ?');
 
-  /** `bytes` is an upper bound. Null: not known. */
-  let kept: { versions: number; bytes: number } | null = null;
+  /** `daily` are the oldest rows, and `versions` counts the others. `bytes` is an upper bound. Null: not known. */
+  let kept: { versions: number; bytes: number; daily: DatedVersion[] } | null = null;
 
-  function count(): { versions: number; bytes: number } {
+  function count(): NonNullable<typeof kept> {
     const { versions = 0, bytes = 0 } = total.get() ?? {};
-    return { versions, bytes: bytes ?? 0 };
+    return { versions, bytes: bytes ?? 0, daily: [] };
+  }
+
+  /**
+   * The oldest of the newest versions becomes a daily one or goes. Of the time before `firstDay` the last version stays:
+   * it was in force on that day, and in a quiet grove it is the only one from before a theft.
+   */
+  function retire(daily: DatedVersion[], firstDay: string): void {
+    const leaving = next.get(daily.at(-1)?.seq ?? 0);
+    if (leaving === undefined) return;
+    if (leaving.day >= firstDay && leaving.day === daily.at(-1)?.day) drop.run(leaving.seq);
+    else daily.push(leaving);
+    const old = daily.filter(({ day }) => day < firstDay).length;
+    for (const { seq } of daily.splice(0, Math.max(old - 1, daily.length - historyDays - 1, 0)))
+      drop.run(seq);
   }
 
   function dropBeyondBytes(): void {
@@ -278,9 +346,12 @@ function historyPruner(connection: Connection): { added(bytes: number): void; re
   }
 
   return {
-    added: (bytes) => {
-      kept = kept === null ? count() : { versions: kept.versions + 1, bytes: kept.bytes + bytes };
-      for (; kept.versions > historyVersionsMax; kept.versions -= 1) dropOldest.run();
+    added: (bytes, receivedAt) => {
+      kept = kept === null ? count() : { ...kept, versions: kept.versions + 1, bytes: kept.bytes + bytes };
+      for (; kept.versions > historyVersionsMax; kept.versions -= 1) {
+        const firstDay = formatTimestamp((parseTimestamp(receivedAt) ?? 0) - (historyDays - 1) * dayMs);
+        retire(kept.daily, firstDay.slice(0, 10));
+      }
       if (kept.bytes <= historyBytesMax) return;
       dropBeyondBytes();
       kept = count();

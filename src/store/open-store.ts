@@ -6,7 +6,7 @@ import type { GroveRepair, GroveStore } from '../ports/store.ts';
 import { appsTable } from './apps.ts';
 import { auditTable } from './audit.ts';
 import { authenticity, type VerifySignature } from './authentic.ts';
-import { type GroveTables, leave, writePayload } from './commit-payload.ts';
+import { type GroveTables, leave, noteReplaced, writePayload } from './commit-payload.ts';
 import { type DamageReport, damageReport } from './damage.ts';
 import { Connection, type Connections } from './database.ts';
 import { type PayloadCells, plainCells } from './encoding.ts';
@@ -29,6 +29,7 @@ import { parkedPayloadsTable } from './parked-payloads.ts';
 import { peersTable } from './peers.ts';
 import { refusedPayloadsTable } from './refused-payloads.ts';
 import { repairGrove } from './repair-grove.ts';
+import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
 import { StoreError } from './store-error.ts';
 
@@ -169,6 +170,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     parked: parkedPayloadsTable(durable, damage),
     refused: refusedPayloadsTable({ durable, relaxed }),
     evidence: forkEvidenceTable(durable, damage),
+    replaced: replacedTable(durable, damage),
     floors: floorsTable(durable),
     audit: auditTable(durable, damage),
     listed: { members: null },
@@ -215,6 +217,10 @@ function assemble(
     historyHeads: tables.history.historyHeads,
     payloadAt: tables.history.payloadAt,
     setAside: tables.history.setAside,
+    setAsideAt: tables.history.setAsideAt,
+    replacedPayloads: tables.replaced.replacedPayloads,
+    isReplacedClosed: tables.replaced.isReplacedClosed,
+    noteReplaced: (row, payload) => noteReplaced(durable, tables, row, payload),
     peers: tables.peers.peers,
     savePeers: tables.peers.savePeers,
     reports: tables.reports.reports,

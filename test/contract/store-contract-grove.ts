@@ -179,12 +179,13 @@ export function payloads(store: () => GroveStore): void {
   });
 
   // g[verify store.history-bound]
-  it('keeps the newest 200 versions', () => {
+  it('keeps the newest 200 versions, and the first of the day', () => {
     for (let seq = 1; seq <= 205; seq += 1) store().commitPayload(payloadCommit(seq));
     const kept = store().history({ limit: 1_000 });
     expect(kept.length).toBe(200);
     expect(kept[0]?.version.seq).toBe(205);
     expect(kept[199]?.version.seq).toBe(6);
+    expect(store().payloadAt(1)?.version.seq).toBe(1);
     expect(store().payloadAt(5)).toBeNull();
   });
 

@@ -93,6 +93,10 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
       return `abort ${abortReasonText(message.reason)}`;
     case 'unknown':
       return `unknown ${message.name}`;
+    case 'replaced':
+      return `replaced ${message.step} seq=${message.seq}`;
+    case 'set-aside':
+      return `set-aside seq=${String(message.payload.seq)}`;
     case 'reports':
     case 'probe':
       return message.type;

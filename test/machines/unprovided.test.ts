@@ -40,6 +40,7 @@ describe('a source that was not provided', () => {
       'paramActuator/app/stopLeftovers',
       'paramActuator/registry',
       'peer/wire',
+      'replaced',
       'reports',
       'tree',
     ]);

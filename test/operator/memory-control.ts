@@ -123,6 +123,10 @@ export class MemoryControl implements NodeControl {
     ]);
   }
 
+  undone() {
+    return { ok: true as const, value: [] };
+  }
+
   peers(): ReturnType<NodeControl['peers']> {
     return this.#read(() => this.linked);
   }
@@ -193,6 +197,7 @@ export class MemoryControl implements NodeControl {
         };
       case 'add-address':
         return { ok: true, value: {} };
+      case 'dismiss':
       case 'found-again':
         return refused('requirements_invalid', 'this node leads its grove');
       case 'leave':

@@ -446,6 +446,8 @@ describe('the table of methods', () => {
       '/grove/token/create',
       '/grove/token/list',
       '/grove/token/withdraw',
+      '/grove/undone',
+      '/grove/undone/dismiss',
       '/grove/unmap',
       '/grove/withdraw',
       '/keys/authorise',

@@ -7,6 +7,7 @@ import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { type Output, safe, short } from '../output.ts';
 import { valueChange } from '../value-change.ts';
+import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 
 export function addHistoryCommands(grove: Command, run: Run): void {
@@ -20,7 +21,12 @@ export function addHistoryCommands(grove: Command, run: Run): void {
   grove
     .command('payload')
     .description('a signed payload as it was published')
-    .addOption(new Option('--seq <n>', 'an earlier one (default: the current one)').argParser(wholeNumber))
+    .addOption(
+      new Option(
+        '--seq <n>',
+        'an earlier one; a set-aside one also by its hash (default: the current one)',
+      ).argParser(versionName),
+    )
     .addHelpText('after', example('seedling-ctl --json grove payload --seq 12'))
     .action(run(payload));
 }
@@ -36,13 +42,14 @@ async function history(
 
 type Version = z.infer<ReturnType<typeof historyAnswer>>[number];
 
-function showVersion(output: Output, version: Version): void {
-  const { seq, created_at, actor, user, changes, set_aside_by } = version;
+export function showVersion(output: Output, version: Version): void {
+  const { seq, created_at, actor, user, changes, set_aside_by, hash } = version;
   const asked = user ?? actor?.display ?? null;
   const who = asked === null ? '' : `  by ${safe(asked)}`;
   output.line(`${output.style.strong(`seq ${seq}`)}  ${safe(created_at)}${who}`);
-  if (set_aside_by !== undefined)
-    output.line('  set aside: the grove went on without it, under another leader');
+  const named =
+    hash === undefined ? '' : ` as ${safe(hash.slice(0, Math.max(12, hash.search(/[a-f]/) + 1)))}`;
+  if (set_aside_by !== undefined) output.line(`  set aside${named}: the grove went on without it`);
   const succession = describeSuccession(version);
   for (const line of succession) output.line(`  ${line}`);
   if (succession.length + changes.length === 0) output.line('  no change');
@@ -96,9 +103,9 @@ function describe(change: Change): readonly string[] {
 
 async function payload(
   { request, output }: CommandContext,
-  { seq }: { readonly seq?: number },
+  { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
-  const answer = await request('/grove/payload', { seq });
+  const answer = await request('/grove/payload', versionParams(seq));
   output.result(answer);
   if (output.json) return;
   const signed = read(payloadAnswer, answer);

@@ -18,7 +18,8 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, showWarnings, table, terminalText } from '../output.ts';
 import { readValue } from '../read-input.ts';
-import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
+import { type VersionName, versionName, versionParams } from '../version-name.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
 
 /** Help text on values, shared by `grove param set` and `apps param set`. */
@@ -47,7 +48,12 @@ export function addParamCommands(grove: Command, run: Run): void {
     .command('get')
     .description('print the value of a param, whole and as it is')
     .argument('<name>')
-    .addOption(new Option('--seq <n>', 'as it was at this version (default: now)').argParser(wholeNumber))
+    .addOption(
+      new Option(
+        '--seq <n>',
+        'as it was at this version; a set-aside one also by its hash (default: now)',
+      ).argParser(versionName),
+    )
     .addHelpText(
       'after',
       example(
@@ -128,7 +134,7 @@ function readersEnding({ for_all, reader_labels }: ParamAnswer): string {
 async function getParam(
   { request, output, io }: CommandContext,
   name: string,
-  { seq }: { readonly seq?: number },
+  { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
   const param = (await paramsAt(request, seq)).find((known) => known.name === name);
   if (param === undefined) {
@@ -159,10 +165,10 @@ interface ShownParam {
 /** The current params, or those of an earlier version, which have no secrets. */
 export async function paramsAt(
   request: CommandContext['request'],
-  seq: number | undefined,
+  seq: VersionName | undefined,
 ): Promise<readonly ShownParam[]> {
   if (seq === undefined) return read(paramsAnswer, await request('/grove/params'));
-  const { payload } = read(payloadAnswer, await request('/grove/payload', { seq }));
+  const { payload } = read(payloadAnswer, await request('/grove/payload', versionParams(seq)));
   return read(paramsOfPayload, payload as Json).params;
 }
 

@@ -2,11 +2,20 @@
 import type { Command } from 'commander';
 import * as z from 'zod';
 import type { Json } from '../../protocol/types.ts';
-import { countedAnswer, groveStatusAnswer, joinedAnswer, peersAnswer, read } from '../answers.ts';
+import {
+  countedAnswer,
+  groveStatusAnswer,
+  historyAnswer,
+  joinedAnswer,
+  peersAnswer,
+  read,
+} from '../answers.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short } from '../output.ts';
+import { type VersionName, versionName } from '../version-name.ts';
+import { showVersion } from './history.ts';
 import { addRecoveryKeyCommands, type RecoveryOption, recoveryFor } from './recovery-key.ts';
 import { addNextLeaderCommands } from './standbys.ts';
 
@@ -27,12 +36,35 @@ const foundAnswer = () =>
     secrets_to_set: secretsToSet().default([]),
   });
 
+const namedMembers = () => z.array(z.object({ fingerprint: z.string(), label: nullableText })).default([]);
+/** Earlier programs answer with none of these. */
+const trustAnswer = () =>
+  z.object({
+    from_seq: z.number().nullable().default(null),
+    standbys: namedMembers(),
+    dropped_standbys: namedMembers(),
+    members_back: namedMembers(),
+    left_out: namedMembers(),
+    dropped_parts: z.array(z.string()).default([]),
+    unreviewed: historyAnswer().default([]),
+  });
+
+const fromHelp = 'go on from this version of grove history, the last one that you trust';
+
+interface TakeOverOptions extends RecoveryOption {
+  readonly yes?: true;
+  readonly force?: true;
+  readonly althoughRemoved?: true;
+  readonly from?: VersionName;
+}
+
 export function addSuccessionCommands(grove: Command, run: Run): void {
   addNextLeaderCommands(grove, run);
   grove
     .command('take-over')
     .description('lead the grove from this node, because its leader is lost')
     .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
+    .option('--from <version>', `with the recovery key: ${fromHelp}`, versionName)
     .option('--force', 'although some members run a program that cannot follow')
     .option('--although-removed', 'although this node was removed from the grove; undoes all changes since')
     .option('--yes', 'do not ask')
@@ -41,6 +73,7 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
       example(
         'seedling-ctl grove take-over',
         'seedling-ctl grove take-over --recovery-key /media/stick/grove.key',
+        'seedling-ctl grove take-over --recovery-key /media/stick/grove.key --from 41',
       ),
     )
     .action(run(takeOver));
@@ -48,6 +81,9 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
   grove
     .command('found-again')
     .description('when nobody is left who may lead: a new grove with the members and params of this one')
+    .option('--from <version>', fromHelp, versionName)
+    .option('--keep-leader', 'list the lost leader as a member of the new grove')
+    .option('--force', 'although the leader is heard')
     .addHelpText('after', example('seedling-ctl grove found-again'))
     .action(run(foundAgain));
 }
@@ -56,13 +92,11 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
 /** Takes over the grove. On a terminal it first shows what is known about the leader and asks for confirmation. */
 async function takeOver(
   context: CommandContext,
-  {
-    yes,
-    force,
-    ...options
-  }: RecoveryOption & { readonly yes?: true; readonly force?: true; readonly althoughRemoved?: true },
+  { yes, force, from, ...options }: TakeOverOptions,
 ): Promise<void> {
   const { request, output, io } = context;
+  if (from !== undefined && options.recoveryKey === undefined)
+    throw usageError('--from needs --recovery-key FILE: a standby goes on from the newest version');
   const asks = io.stdin.isTTY === true && yes !== true && !output.json;
   if (asks && !(await isMeant(context)))
     throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was changed');
@@ -70,12 +104,18 @@ async function takeOver(
   const answer = await request('/grove/take-over', {
     force,
     although_removed: options.althoughRemoved,
+    from,
     recovery: recovery as unknown as Json | undefined,
   });
   output.result(answer);
   if (output.json) return;
   const { grove_id, seq } = read(joinedAnswer, answer);
   output.line(`this node leads grove ${safe(grove_id)} from seq ${seq} on`);
+  showTrusted(
+    output,
+    answer,
+    'if one is not yours, run this command again with --from and the version before it',
+  );
   output.line('next: seedling-ctl grove standby add MEMBER, so that another one can take over from it');
 }
 
@@ -99,14 +139,38 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
   return false;
 }
 
-async function foundAgain({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/found-again');
+/** Says what a recovery or a new grove has taken over and what not. `remedy` is for a version of the thief. */
+function showTrusted(output: CommandContext['output'], answer: Json, remedy: string): void {
+  const told = read(trustAnswer, answer);
+  if (told.from_seq === null) return;
+  const names = (members: typeof told.standbys) =>
+    members.map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
+  output.line(`it goes on from version ${told.from_seq}`);
+  const lists: readonly (readonly [string, readonly string[]])[] = [
+    ['left out', names(told.left_out)],
+    ['members again', names(told.members_back)],
+    ['no standbys any more', names(told.dropped_standbys)],
+    ['still standbys', names(told.standbys)],
+    ['dropped, because this program does not know them', told.dropped_parts.map((part) => safe(part))],
+  ];
+  for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
+  if (told.unreviewed.length === 0) return;
+  output.line(`unreviewed: a stolen key may have signed these recent versions; ${remedy}`);
+  for (const version of told.unreviewed) showVersion(output, version);
+}
+
+async function foundAgain(
+  { request, output }: CommandContext,
+  { from, keepLeader, force }: Omit<TakeOverOptions, 'yes'> & { readonly keepLeader?: true },
+): Promise<void> {
+  const answer = await request('/grove/found-again', { from, keep_leader: keepLeader, force });
   output.result(answer);
   if (output.json) return;
   const { grove_id, members_count, invite, secrets_to_set } = read(foundAnswer, answer);
   output.line(
     `this node leads the new grove ${safe(grove_id)}: ${count(members_count, 'member')}, with all params`,
   );
+  showTrusted(output, answer, 'revoke the members and set the params again that are not yours');
   if (invite === null)
     output.note('the node could not make an invite: it has no address that others can dial');
   else {

@@ -1,11 +1,13 @@
-/** `grove export` and `grove revert`: the params of a version, as a file and back in force. */
+/** `grove export` and `grove revert`: the params of a version, as a file and back in force. `grove undone` and `dismiss`: changes that were lost. */
 import { type Command, Option } from 'commander';
-import { paramsAnswer, read, revertAnswer } from '../answers.ts';
+import * as z from 'zod';
+import { paramsAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count } from '../output.ts';
+import { count, safe } from '../output.ts';
+import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { showDifference } from './apply.ts';
-import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { paramsAt } from './params.ts';
 import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
 
@@ -13,13 +15,22 @@ export function addUndoCommands(grove: Command, run: Run): void {
   grove
     .command('export')
     .description('print the params as a file that grove apply reads')
-    .addOption(new Option('--seq <n>', 'as they were at this version (default: now)').argParser(wholeNumber))
+    .addOption(
+      new Option(
+        '--seq <n>',
+        'as they were at this version; a set-aside one also by its hash (default: now)',
+      ).argParser(versionName),
+    )
     .addHelpText('after', example('seedling-ctl grove export > params.yaml'))
     .action(run(exportParams));
   const revert = grove
     .command('revert')
     .description('put params back to what they were at a version, in one publish (leader only)')
-    .argument('<version>', 'its number, as grove history shows it', wholeNumber)
+    .argument(
+      '<version>',
+      'its number, or the hash of a set-aside one, as grove history shows them',
+      versionName,
+    )
     .argument('[param...]', 'only these (default: all; params that came later are unset)')
     .option('--dry-run', 'show what would change and publish nothing')
     .addHelpText(
@@ -27,12 +38,25 @@ export function addUndoCommands(grove: Command, run: Run): void {
       example('seedling-ctl grove revert 12 --dry-run', 'seedling-ctl grove revert 12 greeting'),
     );
   addWaitOptions(addChangeOptions(revert)).action(run(revertParams));
+  grove
+    .command('undone')
+    .description('changes that members held, and that were lost in a takeover or a restore (leader only)')
+    .addHelpText('after', example('seedling-ctl grove undone'))
+    .action(run(listUndone));
+  grove
+    .command('dismiss')
+    .description(
+      'accept that the changes of a version stay undone, and that its removed members are back (leader only)',
+    )
+    .argument('<hash>', 'of the version, as grove status shows it')
+    .addHelpText('after', example('seedling-ctl grove dismiss 3fa2b1c409de'))
+    .action(run(dismiss));
 }
 
 // i[impl ctl.export]
 async function exportParams(
   { request, output, io }: CommandContext,
-  { seq }: { readonly seq?: number },
+  { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
   // The file is plain text, and the node shows no secrets.
   const params = (await paramsAt(request, seq)).filter(({ readers }) => readers === undefined);
@@ -48,14 +72,14 @@ interface RevertOptions extends ChangeOptions, WaitOptions {
 
 async function revertParams(
   context: CommandContext,
-  version: number,
+  version: VersionName,
   names: readonly string[],
   options: RevertOptions,
 ): Promise<void> {
   const { request, output } = context;
   const current = output.json ? [] : read(paramsAnswer, await request('/grove/params'));
   const answer = await request('/grove/revert', {
-    seq: version,
+    ...versionParams(version),
     names: names.length === 0 ? undefined : names,
     dry_run: options.dryRun,
     ...changeParams(options),
@@ -66,4 +90,41 @@ async function revertParams(
   if (set.length + unset.length > 0)
     output.line(`published ${count(set.length + unset.length, 'change')} as seq ${seq}`);
   await finishPublish(context, answer, seq, options);
+}
+
+const labelled = () => z.array(z.object({ label: z.string() }).transform(({ label }) => label));
+const undoneAnswer = () =>
+  z.array(
+    z.object({
+      seq: z.number(),
+      hash: z.string(),
+      is_verified: z.boolean(),
+      members_back: labelled(),
+      members_lost: labelled(),
+      params: z.array(z.string()),
+      secrets: z.array(z.string()),
+    }),
+  );
+
+async function listUndone({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/grove/undone');
+  output.result(answer);
+  if (output.json) return;
+  const versions = read(undoneAnswer, answer);
+  if (versions.length === 0) output.line('no change is known to be undone');
+  for (const { seq, hash, is_verified, members_back, members_lost, params, secrets } of versions) {
+    output.line(`${output.style.strong(`seq ${seq}`)}  ${safe(hash)}`);
+    if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
+    for (const label of members_back) output.line(`  removed, and a member again: ${safe(label)}`);
+    for (const label of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
+    for (const name of params) output.line(`  param ${safe(name)}`);
+    for (const name of secrets) output.line(`  secret ${safe(name)}`);
+  }
+}
+
+async function dismiss({ request, output }: CommandContext, hash: string): Promise<void> {
+  const answer = await request('/grove/undone/dismiss', { hash: hash.toLowerCase() });
+  output.result(answer);
+  if (!output.json)
+    output.line(`the grove stays without the changes of version ${read(seqAnswer, answer).seq}`);
 }

@@ -1,7 +1,7 @@
 /** Implements the operator interface of this node with its store and its running actors. */
 
 import { nanoid } from 'nanoid';
-import type { GroveSystem, SettledRequest } from '../../../actors/index.ts';
+import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
 import type {
   GroveCommand,
   GroveStatus,
@@ -20,11 +20,12 @@ import {
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
+import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
 import { findProblems } from '../problems/problems.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
-import { foundAgain, joinGrove } from './change-groves.ts';
+import { foundGroveAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
 import {
   connectedPeers,
@@ -69,15 +70,12 @@ export function createNodeControl(parts: ControlSources): NodeControl {
       system.events.flush();
       return { ok: true, value: await readHistory(parts, options) };
     },
+    undone: () => inGrove(() => undoneVersions(parts)),
     payload: (seq) => {
       const { standing } = system.supervisor.getSnapshot().context;
       if (standing === null) return notMember;
-      const stored = store.payloadAt(seq ?? standing.version.seq);
-      if (stored !== null) return { ok: true, value: { ...stored.signed } };
-      return {
-        ok: false,
-        reason: { code: 'not_found', message: `number ${seq} is not kept here: see \`grove history\`` },
-      };
+      const stored = namedVersion(store, seq ?? standing.version.seq);
+      return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
     },
     execute: (command, actor) =>
       command.type === 'withdraw'
@@ -162,7 +160,7 @@ async function execute(
       const addresses = invitersOf(command.invite)
         .map(({ address }) => address)
         .join(', ');
-      return audited('join', `join through ${addresses}`, () => joinGrove(parts, command, actor));
+      return audited('join', `join through ${addresses}`, () => joinGrove(parts, command, requestId, actor));
     }
     case 'add-address': {
       const { fingerprint, address } = command;
@@ -173,7 +171,11 @@ async function execute(
     }
     case 'found-again':
       return audited('found-again', 'found a grove with the members and params of the one before', () =>
-        foundAgain(parts, actor),
+        foundGroveAgain(parts, command, requestId, actor),
+      );
+    case 'dismiss':
+      return audited('dismiss', `dismiss the undone version ${command.hash}`, async () =>
+        dismissUndone(parts, command.hash),
       );
     case 'leave':
       return audited('leave', 'leave the grove', () =>

@@ -57,8 +57,10 @@ function withSetAside(
     const isOnPage = version.untilSeq >= oldest && version.untilSeq < beforeSeq;
     if (!isOnPage) return [];
     const next = aside[index + 1];
-    const before = next?.untilSeq === version.untilSeq ? next : versionBefore(store, version.version.seq);
-    return [{ ...entryOf(version, before), actor: null, set_aside_by: version.untilSeq }];
+    const { seq, hash } = version.version;
+    const isOfBranch = next?.untilSeq === version.untilSeq && next.version.seq < seq;
+    const before = isOfBranch ? next : versionBefore(store, seq);
+    return [{ ...entryOf(version, before), actor: null, set_aside_by: version.untilSeq, hash }];
   });
   if (newest === undefined) return entriesAside;
   // The replacing version may have been pruned or never received. Then the next newer stored version is used.

@@ -12,6 +12,7 @@ import {
 } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
+import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
 import { peersBehind } from './peers-behind.ts';
 import { removalProblems } from './removals.ts';
@@ -61,7 +62,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   problems.push(...damage(parts));
   problems.push(...appProblems(parts));
   if (standing === null) return problems;
-  problems.push(...upgradeNeeded(parts));
+  problems.push(...upgradeNeeded(parts), ...changesUndone(parts));
   if (standing.role === 'leader') problems.push(...unfitParams(parts));
   problems.push(...parkedPayloads(parked), ...clockProblems(parts));
   if (isForkFresh(evidence, parts, standing.version.seq)) {

@@ -50,7 +50,7 @@ const reportOfMember = fields({
 const peerEntry = fields({ ...plain('fingerprint', 'last_seen'), addresses: each('plain') });
 /** Any message of the wire. A `version` that is sent is named by number and hash. */
 const message = fields({
-  ...plain('type', 'leader_key', 'seq', 'hash', 'base'),
+  ...plain('type', 'leader_key', 'seq', 'hash', 'base', 'step', 'left_out'),
   ...hello,
   payload,
   entries: each(peerEntry),

@@ -44,7 +44,7 @@ export class TokenEnds {
   /** Stores a new token, and starts its time. Throws as `EnrolmentStore.addToken` does. */
   add(token: Omit<StoredToken, 'withdrawnAt'>): void {
     const { store, now, elapsedMs } = this.#options;
-    const leftMs = Math.max(1, (parseTimestamp(token.expiresAt) ?? 0) - now());
+    const leftMs = Math.max(1, Math.ceil((parseTimestamp(token.expiresAt) ?? 0) - now()));
     // The store makes room by the dates, so they have to be right.
     this.tokens();
     store.addToken({ ...token, leftMs });

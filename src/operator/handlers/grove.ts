@@ -35,6 +35,7 @@ import {
 } from '../schemas.ts';
 import { readersAnswer, watchReaders } from '../secret-readers.ts';
 import { whoAsked } from '../who-asked.ts';
+import { hashSchema } from './undone.ts';
 
 type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
 
@@ -120,12 +121,15 @@ const revertMethod = defineMethod(
   '/grove/revert',
   () =>
     z.strictObject({
-      seq: seqSchema,
+      seq: seqSchema.optional(),
+      hash: hashSchema.optional(),
       names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
       dry_run: z.boolean().optional(),
       ...changeOptions,
     }),
-  async (call, { seq, names, dry_run, ...options }) => {
+  async (call, { seq: number, hash, names, dry_run, ...options }) => {
+    const seq = hash ?? number;
+    if (seq === undefined) return refuse('invalid_request', 'seq: name the version', { field: 'seq' });
     const then = payloadOf(call, seq);
     if (!then.ok) return then;
     const now = payloadOf(call);
@@ -154,7 +158,7 @@ const revertMethod = defineMethod(
   },
 );
 
-function payloadOf({ control }: MethodCall, seq?: number): Verdict<Payload, Refusal> {
+function payloadOf({ control }: MethodCall, seq?: number | string): Verdict<Payload, Refusal> {
   const stored = control.payload(seq);
   if (!stored.ok) return stored;
   return { ok: true, value: payloadView(stored.value.payload as { readonly [key: string]: Json }) };
@@ -325,8 +329,8 @@ export const groveMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/payload',
-    () => z.strictObject({ seq: seqSchema.optional() }),
-    (call, { seq }) => call.control.payload(seq),
+    () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
+    (call, { seq, hash }) => call.control.payload(hash ?? seq),
   ),
 ];
 

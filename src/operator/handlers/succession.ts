@@ -1,13 +1,21 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
 import * as z from 'zod';
-import { encodeInvite, publicKeyRefusal } from '../../protocol/index.ts';
-import type { Change } from '../../protocol/types.ts';
+import { encodeInvite, isObject, payloadView, publicKeyRefusal, unknownParts } from '../../protocol/index.ts';
+import type { Change, Json, Payload } from '../../protocol/types.ts';
+import type { HistoryEntry } from '../control.ts';
+import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
-import { defineMethod, type Method } from '../method.ts';
+import { defineMethod, type Method, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { noParams } from '../schemas.ts';
+import { seqSchema } from '../schemas.ts';
 import { change, changeOptions, membership, numbered } from './grove.ts';
 import { recoverySchema, standbyMethods } from './standbys.ts';
+import { hashSchema, undoneMethods } from './undone.ts';
+
+/** A version by its number, or a set-aside one by its hash. */
+const fromSchema = z.union([seqSchema, hashSchema]);
+/** Versions that an answer lists for review. `grove history` has the earlier ones. */
+const unreviewedMax = 10;
 
 const recoveryKeySchema = z
   .string()
@@ -21,19 +29,27 @@ export const successionMethods: readonly Method[] = [
     () =>
       z.strictObject({
         recovery: recoverySchema.optional(),
+        from: fromSchema.optional(),
         although_removed: z.boolean().optional(),
         ...changeOptions,
       }),
-    (call, { recovery, although_removed: althoughRemoved, ...options }) => {
+    async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
+      if (from !== undefined && recovery === undefined)
+        return refuse('invalid_request', 'from: only together with the recovery key', { field: 'from' });
       const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
       if (outdated !== null) return outdated;
       const wanted: Change = {
         kind: 'take-over',
-        ...(althoughRemoved === true ? { althoughRemoved } : {}),
         ...(recovery === undefined ? {} : { recovery }),
+        ...(from === undefined ? {} : { from }),
+        ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
+      const before = call.control.payload();
       // Forced, because the other members may be unreachable. The supervisor still listens to those that it reaches.
-      return change(call, wanted, { ...options, force: true }, membership);
+      const outcome = await change(call, wanted, { ...options, force: true }, membership);
+      if (!outcome.ok || !before.ok || recovery === undefined) return outcome;
+      const told = await describeRecovery(call, viewOf(before.value), Number(outcome.value.seq), from);
+      return { ok: true, value: { ...outcome.value, ...told } };
     },
   ),
   defineMethod(
@@ -43,12 +59,73 @@ export const successionMethods: readonly Method[] = [
       outdatedMembers(call, options.force === true, 'follow another leader') ??
       change(call, { kind: 'recovery-key', key }, options, numbered),
   ),
-  defineMethod('/grove/found-again', noParams, async (call) => {
-    const outcome = await call.control.execute({ type: 'found-again' }, call.actor);
-    if (!outcome.ok) return outcome;
-    const { grove_id = null, seq = null, members_count = null, secrets_to_set = [] } = outcome.value;
-    const invite = buildInvite(call);
-    const text = invite.ok ? encodeInvite(invite.value) : null;
-    return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set } };
-  }),
+  defineMethod(
+    '/grove/found-again',
+    () =>
+      z.strictObject({
+        from: fromSchema.optional(),
+        keep_leader: z.boolean().optional(),
+        force: z.boolean().optional(),
+      }),
+    async (call, { from, keep_leader: keepsLeader, force }) => {
+      // The history ends with the old grove.
+      const recent = from === undefined ? await recentVersions(call) : [];
+      const command = { type: 'found-again', from, keepsLeader, force } as const;
+      const outcome = await call.control.execute(command, call.actor);
+      if (!outcome.ok) return outcome;
+      const { grove_id = null, seq = null, members_count = null, from_seq = null } = outcome.value;
+      const { secrets_to_set = [], left_out = [], dropped_parts = [] } = outcome.value;
+      const invite = buildInvite(call);
+      const text = invite.ok ? encodeInvite(invite.value) : null;
+      const unreviewed = recent.filter(({ seq }) => seq <= Number(from_seq)) as unknown as Json;
+      const told = { from_seq, left_out, dropped_parts, unreviewed };
+      return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...told } };
+    },
+  ),
+  ...undoneMethods,
 ];
+
+// i[impl grove.recovery-answer]
+/** What the recovery with the number `seq` went on from, and what it dropped. `before` was in force until then. */
+async function describeRecovery(
+  call: MethodCall,
+  before: Payload,
+  seq: number,
+  from: number | string | undefined,
+): Promise<{ readonly [key: string]: Json }> {
+  const published = call.control.payload(seq);
+  if (!published.ok) return {};
+  const { terms, standby = [], members } = viewOf(published.value);
+  const from_seq = terms?.[0].after?.seq ?? before.seq;
+  const base = call.control.payload(from ?? from_seq);
+  const named = (fingerprint: string) => {
+    return { fingerprint, label: before.members.find(({ fp }) => fp === fingerprint)?.label ?? null };
+  };
+  const kept = standby.map(({ leader_fp }) => leader_fp);
+  const dropped = (before.standby ?? [])
+    .map(({ leader_fp }) => leader_fp)
+    .filter((fp) => !kept.includes(fp) && fp !== viewOf(published.value).leader_fp);
+  const listed = new Set(before.members.map(({ fp }) => fp));
+  return {
+    from_seq,
+    standbys: kept.map(named),
+    dropped_standbys: dropped.map(named),
+    dropped_parts: base.ok && isObject(base.value.payload) ? unknownParts(base.value.payload) : [],
+    members_back: members
+      .filter(({ fp }) => !listed.has(fp))
+      .map(({ fp, label }) => ({ fingerprint: fp, label })),
+    unreviewed: (from === undefined ? await recentVersions(call, from_seq + 1) : []) as unknown as Json,
+  };
+}
+
+async function recentVersions({ control }: MethodCall, beforeSeq?: number): Promise<readonly HistoryEntry[]> {
+  const history = await control.history({
+    limit: unreviewedMax,
+    ...(beforeSeq === undefined ? {} : { beforeSeq }),
+  });
+  return history.ok ? history.value.filter(({ set_aside_by }) => set_aside_by === undefined) : [];
+}
+
+function viewOf({ payload }: { readonly payload: Json }): Payload {
+  return payloadView(payload as { readonly [key: string]: Json });
+}

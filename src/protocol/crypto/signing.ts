@@ -13,6 +13,7 @@ export const signatureDomains = {
   report: 'bes.grove/report/v1\0',
   term: 'bes.grove/term/v1\0',
   recovery: 'bes.grove/recovery/v1\0',
+  replaced: 'bes.grove/replaced/v1\0',
 } as const;
 export type SignatureDomain = (typeof signatureDomains)[keyof typeof signatureDomains];
 

@@ -144,7 +144,7 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 
 function takeOver(
   current: Payload,
-  { recovery }: Extract<SuccessionChange, { kind: 'take-over' }>,
+  { recovery, after }: Extract<SuccessionChange, { kind: 'take-over' }>,
   signer: TermsSigner,
   now: number,
 ): SuccessionVerdict {
@@ -152,25 +152,20 @@ function takeOver(
   if (recovery !== undefined) {
     const wrong = recoveryProblem(current, own, recovery, signer);
     if (wrong !== null) return wrong;
-    return begun(
-      current,
-      [recoveryTerm(current, recovery.number, recovery.grant, signer)],
-      undefined,
-      signer,
-    );
+    // g[impl recovery.standbys]
+    // The key that is ended may have named them.
+    const standby = current.leader_fp === own ? (current.standby ?? []) : [];
+    const term = recoveryTerm(after ?? baseOf(current), recovery.number, recovery.grant, signer);
+    return begun({ ...current, standby }, [term], null, signer);
   }
   if (current.leader_fp === own) return takeBackHandOver(current, signer, now);
   const granted = current.standby?.find(({ leader_fp }) => leader_fp === own);
+  const base = after ?? baseOf(current);
   if (granted?.recovery !== undefined)
-    return begun(
-      current,
-      [recoveryTerm(current, granted.recovery, granted.grant, signer)],
-      undefined,
-      signer,
-    );
-  if (granted !== undefined) return begin(current, granted, signer);
+    return begun(current, [recoveryTerm(base, granted.recovery, granted.grant, signer)], null, signer);
+  if (granted !== undefined) return begin(current, granted, base, signer);
   const former = (current.terms ?? []).map(({ leader_key }) => leader_key).lastIndexOf(signer.publicKey);
-  if (former >= 0) return leadAgain(current, former, signer);
+  if (former >= 0) return leadAgain(current, former, base, signer);
   return refuse(
     'requirements_invalid',
     'this node is no standby of its grove: run this on one of those in `grove standby list`, or with --recovery-key FILE',
@@ -178,22 +173,27 @@ function takeOver(
 }
 
 // g[impl terms.take-over]
-function begin(current: Payload, { rank, grant }: Standby, signer: TermsSigner): SuccessionVerdict {
+function begin(
+  current: Payload,
+  { rank, grant }: Standby,
+  after: Version,
+  signer: TermsSigner,
+): SuccessionVerdict {
   const { terms, issue = 1 } = current;
   assert(terms !== undefined, 'a leader that names standbys names the terms too');
   if (terms.length >= termsMax) return chainIsFull;
-  const next: NextTerm = { issue, rank, leader_key: signer.publicKey, grant, after: baseOf(current) };
+  const next: NextTerm = { issue, rank, leader_key: signer.publicKey, grant, after };
   const [first, ...others] = terms;
-  return begun(current, [first, ...others, next], undefined, signer);
+  return begun(current, [first, ...others, next], null, signer);
 }
 
 // g[impl terms.former-leader]
 /** A former leader ends all later terms by withdrawing the grant on which they are based. */
-function leadAgain(current: Payload, index: number, signer: TermsSigner): SuccessionVerdict {
+function leadAgain(current: Payload, index: number, after: Version, signer: TermsSigner): SuccessionVerdict {
   const [first, ...others] = current.terms ?? [];
   const successor = others[index];
   assert(first !== undefined && successor !== undefined, 'a former leader has a successor in the chain');
-  return begun(current, [first, ...others.slice(0, index)], successor.issue + 1, signer);
+  return begun(current, [first, ...others.slice(0, index)], { issue: successor.issue + 1, after }, signer);
 }
 
 function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): SuccessionVerdict {
@@ -214,21 +214,21 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
 function begun(
   current: Payload,
   terms: readonly [FirstTerm, ...NextTerm[]],
-  issue: number | undefined,
+  reissue: { readonly issue: number; readonly after: Version } | null,
   signer: TermsSigner,
 ): SuccessionVerdict {
   const { recovery_key, standby = [] } = current;
   const leading = { grove_id: current.grove_id, terms };
   const others = standby.filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== signer.fingerprint);
   const granted = others.map(({ rank, leader_fp }) =>
-    grantFor(leading, { issue: issue ?? 1, rank, fingerprint: leader_fp }, signer),
+    grantFor(leading, { issue: reissue?.issue ?? 1, rank, fingerprint: leader_fp }, signer),
   );
   return {
     ok: true,
     value: {
       leader_fp: signer.fingerprint,
       succession: {
-        ...(issue === undefined ? {} : { issue, after: baseOf(current) }),
+        ...reissue,
         ...(granted.length === 0 ? {} : { standby: granted }),
         terms,
         ...(recovery_key === undefined ? {} : { recovery_key }),
@@ -273,12 +273,12 @@ function chainOf({ terms }: Payload, { publicKey }: TermsSigner): readonly [Firs
 }
 
 function recoveryTerm(
-  current: Payload,
+  after: Version,
   recovery: number,
   grant: string,
   { publicKey }: TermsSigner,
 ): FirstTerm {
-  return { recovery, leader_key: publicKey, grant, after: baseOf(current) };
+  return { recovery, leader_key: publicKey, grant, after };
 }
 
 /** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */

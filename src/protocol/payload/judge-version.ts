@@ -120,7 +120,8 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the payload names another leader than the one this node follows';
   }
   const [first] = terms;
-  if (first.recovery !== undefined)
+  // A node that joins by address knows no recovery key: the leader that it was told has to be in the chain.
+  if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));
   if (isJoining)

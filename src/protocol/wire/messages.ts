@@ -6,13 +6,14 @@
 import { assert } from '../assert.ts';
 import { parseNamedAddress } from '../dialling/named-address.ts';
 import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
-import { canonicalBytes, rememberCanonical } from '../encoding/canonical.ts';
+import { canonicalBytes, canonicalText, rememberCanonical } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
 import { printable } from '../encoding/printable.ts';
 import { readCanonicalObject, readCompactObject } from '../encoding/read-canonical.ts';
 import { type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readReport, reportText } from '../gossip/report.ts';
+import { readReplaced, readSetAside } from '../leaders/replaced-messages.ts';
 import {
   addressBytesMax,
   addressesPerPeerMax,
@@ -77,8 +78,12 @@ const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
 // g[impl read.line-limits]
 /** How many bytes a line of this type may have, without its newline. */
 export function lineBytesMaxOf(type: string): number {
-  if (type === 'version') return versionLineBytesMax;
+  if (hasPayload(type)) return versionLineBytesMax;
   return type === 'peers' ? peersLineBytesMax : shortLineBytesMax;
+}
+
+function hasPayload(type: string): boolean {
+  return type === 'version' || type === 'set-aside';
 }
 
 // g[impl message.one-object-a-line]
@@ -97,7 +102,7 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
   const { value, nonce } = read.value;
   if (!isObject(value) || typeof value.type !== 'string')
     return refuse('not_a_message', 'no object with a type');
-  const bytesMax = value.type === 'version' ? limits.lineBytesMax : lineBytesMaxOf(value.type);
+  const bytesMax = hasPayload(value.type) ? limits.lineBytesMax : lineBytesMaxOf(value.type);
   if (line.length > bytesMax) return tooLong(line.length, bytesMax);
   switch (value.type) {
     case 'hello':
@@ -115,6 +120,17 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
       return probe === null
         ? refuse('field', 'the probe message is not as it must be')
         : { ok: true, value: probe };
+    }
+    case 'replaced': {
+      const replaced = readReplaced(value);
+      if (replaced === null) return badField('replaced', 'step, number, hash or signature');
+      return { ok: true, value: replaced === 'unknown' ? { type: 'unknown', name: 'replaced' } : replaced };
+    }
+    case 'set-aside': {
+      const setAside = readSetAside(value);
+      return setAside === null
+        ? badField('set-aside', 'payload or signature')
+        : { ok: true, value: setAside };
     }
     default:
       // g[impl message.unknown]
@@ -250,6 +266,12 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
     }
     case 'abort':
       return JSON.stringify({ type: 'abort', reason: message.reason });
+    case 'replaced':
+      return JSON.stringify(message);
+    case 'set-aside': {
+      const { payload, signature, leader_key } = message;
+      return `{"type":"set-aside","payload":${canonicalText(payload)},"signature":"${signature}","leader_key":"${leader_key}"}`;
+    }
   }
 }
 

@@ -53,9 +53,10 @@ export function appliedIsVerified(): Check {
 }
 
 function mayLead(world: World, payload: object, leaderKey: string): boolean {
-  const founder = world.node(0).signer;
-  const { terms } = payload as Payload;
+  const { terms, grove_id } = payload as Payload;
+  const founder = world.founders.get(grove_id)?.signer;
+  if (founder === undefined) return false;
   if (terms === undefined) return leaderKey === founder.publicKey;
   const pins = { founder: founder.fingerprint, recoveryKey: world.recovery.publicKey };
-  return terms.at(-1)?.leader_key === leaderKey && verifyTerms(world.groveId, terms, pins, verify);
+  return terms.at(-1)?.leader_key === leaderKey && verifyTerms(grove_id, terms, pins, verify);
 }

@@ -26,7 +26,9 @@ export function membersBehind(world: World): readonly SimulatedNode[] {
   const members = new Set(standing.members);
   return world.honest.filter((node) => {
     if (node.process === null || node.version?.hash === world.leader.version?.hash) return false;
-    return members.has(node.fingerprint) && isIn(node);
+    // A member of a grove that was founded again stays in the old one until an operator moves it.
+    const isElsewhere = (node.context?.standing?.groveId ?? standing.groveId) !== standing.groveId;
+    return members.has(node.fingerprint) && isIn(node) && !isElsewhere;
   });
 }
 

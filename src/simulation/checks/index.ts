@@ -7,6 +7,7 @@ import { claimsAreStored } from './claims-are-stored.ts';
 import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
 import { filesAreGood } from './files-are-good.ts';
+import { heldChangeStays } from './held-change-stays.ts';
 import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
@@ -31,6 +32,7 @@ export function standardChecks(): readonly Check[] {
     appliedIsVerified(),
     oneContentPerNumber(),
     secretOnlyForReaders(),
+    heldChangeStays(),
     trustIsMembership(),
     revokedLinksClose(),
     removedStaysOut(),

@@ -4,6 +4,7 @@
  */
 
 import type { CrashPoint } from '../world/simulated-disk.ts';
+import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
 
 /** How a lying member breaks the protocol. */
@@ -70,6 +71,7 @@ export type Deed =
     }
   | { readonly do: 'unset'; readonly name: string }
   | SecretDeed
+  | RescueDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
   | { readonly do: 'revoke'; readonly node: number; readonly by?: number }

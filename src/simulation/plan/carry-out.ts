@@ -12,6 +12,7 @@ import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
 import { carryOutOnApp } from './app-deeds.ts';
 import { lyingOf } from './lies.ts';
+import { carryOutRescue } from './rescue-deeds.ts';
 import { setSecret } from './secret-deeds.ts';
 import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
 
@@ -110,6 +111,12 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       return;
     case 'take-over':
       node.change(takeOver(world, node, action.recovery === true), () => {}, true);
+      return;
+    case 'found-again':
+    case 'join-instead':
+    case 'name-accomplice':
+    case 'sign-unknown':
+      carryOutRescue(world, action);
       return;
     case 'steal':
       node.becomeCopyOf(world.node(action.from));

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { isName } from '../../protocol/index.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
+import { rescueSchemas } from './rescue-deeds.ts';
 
 /** Actions of one plan. */
 const actionsMax = 100_000;
@@ -59,6 +60,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('recovery-key') }),
   action({ do: z.literal('steal'), node, from: node }),
   ofNode('remove-everybody'),
+  ...rescueSchemas,
   action({
     do: z.literal('crash'),
     node,

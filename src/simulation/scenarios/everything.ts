@@ -1,41 +1,76 @@
 /** A scenario with every kind of fault, in random order. */
 import { type Action, type Deed, memberLies } from '../plan/index.ts';
+import { someSecret } from '../plan/secret-deeds.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
-import type { Scenario } from './scenario.ts';
+import type { Scenario, Script } from './scenario.ts';
 import { everybody, minute, publishes, second } from './steps.ts';
 
-const deedsMin = 10;
-const deedsMax = 40;
-/** The deeds happen within this time. */
-const withinMs = 5 * minute;
+/** How much happens in a mix. */
+interface Mix {
+  readonly deedsMin: number;
+  readonly deedsMax: number;
+  readonly publishes: number;
+  /** The deeds begin within this time. */
+  readonly withinMs: number;
+  /** Between the steps of one deed. */
+  readonly pausesMs: readonly number[];
+  /** Share of the groves that change their leader. The payloads of the others have no terms. */
+  readonly changingLeaders: number;
+}
+
+const long: Mix = {
+  ...{ deedsMin: 10, deedsMax: 40, publishes: 20, withinMs: 5 * minute, changingLeaders: 0.5 },
+  pausesMs: [0, 100, 3 * second, 20 * second, 2 * minute],
+};
+const brief: Mix = {
+  ...{ deedsMin: 6, deedsMax: 12, publishes: 3, withinMs: 90 * second, changingLeaders: 1 },
+  pausesMs: [0, 100, 3 * second, 3 * second, 20 * second],
+};
 
 export const everything: Scenario = {
   name: 'everything',
-  about: 'A random mix of all faults, members that come and go, and one member that lies.',
+  about:
+    'A random mix of all faults with changes of leaders, secrets, tokens, restores, members that come and go, and one member that lies.',
   nodes: 10,
   nodesMin: 4,
-  write: (random, nodes) => {
-    const members = random.chance(0.3) ? Math.max(3, nodes - 2) : nodes;
-    const liar = random.chance(0.3) ? 1 + random.below(members - 1) : null;
-    const plan: Action[] = publishes(0, 20, withinMs / 20);
-    const how = random.pick(memberLies);
-    if (liar !== null && how !== undefined) plan.push({ at: second, do: 'lie', node: liar, how });
-    const count = deedsMin + random.below(deedsMax - deedsMin);
-    for (let index = 0; index < count; index += 1) {
-      let time = random.between(0, withinMs);
-      for (const deed of someDeeds(random, nodes)) {
-        plan.push({ ...deed, at: time });
-        time += random.pick([0, 100, 3 * second, 20 * second, 2 * minute]) ?? 0;
-      }
-    }
-    return {
-      members,
-      fillerBytes: random.pick([0, 0, 10_000]) ?? 0,
-      conditions: { loss: random.pick([0, 0, 0.1]) ?? 0, latencyMs: random.pick([10, 40, 200]) ?? 40 },
-      plan,
-    };
-  },
+  write: (random, nodes) => mixed(long, random, nodes),
 };
+
+export const everythingBriefly: Scenario = {
+  name: 'everything-briefly',
+  about:
+    'The same mix in a small grove and two minutes, always with changes of leaders: for thousands of seeds.',
+  nodes: 5,
+  nodesMin: 4,
+  write: (random, nodes) => mixed(brief, random, nodes),
+};
+
+function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
+  const { deedsMin, deedsMax, withinMs } = mix;
+  const members = random.chance(0.3) ? Math.max(3, nodes - 2) : nodes;
+  const liar = random.chance(0.3) ? 1 + random.below(members - 1) : null;
+  const plan: Action[] = publishes(0, mix.publishes, withinMs / mix.publishes);
+  const how = random.pick(memberLies);
+  if (liar !== null && how !== undefined) plan.push({ at: second, do: 'lie', node: liar, how });
+  const changesLeaders = random.chance(mix.changingLeaders);
+  if (changesLeaders && random.chance(0.6)) plan.push({ at: 0, do: 'recovery-key' });
+  if (random.chance(0.1)) plan.push(...foundingAgain(random, nodes, liar, withinMs));
+  const count = deedsMin + random.below(deedsMax - deedsMin);
+  for (let index = 0; index < count; index += 1) {
+    let time = random.between(0, withinMs);
+    const isSuccession = changesLeaders && random.chance(0.25);
+    for (const deed of isSuccession ? someSuccession(random, nodes, liar) : someDeeds(random, nodes)) {
+      plan.push({ ...deed, at: time });
+      time += random.pick(mix.pausesMs) ?? 0;
+    }
+  }
+  return {
+    members,
+    fillerBytes: random.pick([0, 0, 10_000]) ?? 0,
+    conditions: { loss: random.pick([0, 0, 0.1]) ?? 0, latencyMs: random.pick([10, 40, 200]) ?? 40 },
+    plan,
+  };
+}
 
 /** One random fault or operator command, with the action that ends it later. */
 function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
@@ -83,8 +118,75 @@ function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
       { do: 'restore', node },
       { do: 'start', node },
     ],
+    () => [
+      { do: 'backup', node: 0 },
+      { do: 'publish', name: `lost-${random.below(4)}`, value: `${random.uint32()}` },
+      { do: 'revoke', node: follower },
+      { do: 'crash', node: 0 },
+      { do: 'restore', node: 0 },
+      { do: 'start', node: 0 },
+    ],
+    () => [someSecret(random, nodes)],
+    () => [someSecret(random, nodes), { do: 'revoke', node: follower }, someSecret(random, nodes)],
+    () => {
+      const token = `token-${random.below(3)}`;
+      return [
+        { do: 'token', token, uses: 1 + random.below(3), seconds: random.pick([30, 300, 86_400]) ?? 300 },
+        ...(random.chance(0.3) ? [{ do: 'withdraw-token', token } as const] : []),
+        { do: 'enrol', token, node: nodes - 1 - random.below(2) },
+      ];
+    },
+    () => [{ do: 'join-instead', node, fails: random.chance(0.6) }],
   ];
   return random.pick(kinds)?.() ?? [];
+}
+
+/** A change of leaders. An operator does not give the grove to the member that lies. */
+function someSuccession(random: SeededRandom, nodes: number, liar: number | null): readonly Deed[] {
+  const node = someHonest(random, nodes, liar);
+  const change: Deed = { do: 'publish', name: `lost-${random.below(4)}`, value: `${random.uint32()}` };
+  const kinds: readonly (readonly Deed[])[] = [
+    [
+      { do: 'standby', node },
+      { do: 'take-over', node },
+    ],
+    [
+      { do: 'standby', node },
+      { do: 'standby', node, off: true },
+      { do: 'take-over', node },
+    ],
+    [
+      { do: 'standby', node },
+      { do: 'partition', parts: [[node]] },
+      change,
+      { do: 'revoke', node: random.below(nodes) },
+      { do: 'take-over', node },
+      { do: 'mend' },
+    ],
+    [{ do: 'hand-over', node }],
+    [{ do: 'take-over', node, recovery: true }],
+    [change, { do: 'take-over', node: 0 }],
+  ];
+  return random.pick(kinds) ?? [];
+}
+
+/** Late in the plan a member founds the grove again, and most of the others move to it. */
+function foundingAgain(
+  random: SeededRandom,
+  nodes: number,
+  liar: number | null,
+  withinMs: number,
+): readonly Action[] {
+  const at = random.between(withinMs / 2, withinMs);
+  const moving = everybody(nodes).filter(() => random.chance(0.9));
+  return [
+    { at, do: 'found-again', node: someHonest(random, nodes, liar) },
+    ...moving.map((node): Action => ({ at: at + random.between(second, minute), do: 'join-instead', node })),
+  ];
+}
+
+function someHonest(random: SeededRandom, nodes: number, liar: number | null): number {
+  return random.pick(everybody(nodes).filter((node) => node !== liar)) ?? 0;
 }
 
 function rejoin(random: SeededRandom, node: number, nodes: number): readonly Deed[] {

@@ -12,7 +12,7 @@ import { clocksOff, leaderClockAhead, leaderClockBehind } from './clocks.ts';
 import { coldStart } from './cold-start.ts';
 import { crashOfApps, crashOfFollowers, crashOfTheLeader } from './crashes.ts';
 import { fullDisks, slowDisks } from './disks.ts';
-import { everything } from './everything.ts';
+import { everything, everythingBriefly } from './everything.ts';
 import { joinThroughEveryMember, leaveAndRejoin } from './joins.ts';
 import { thousandNodes } from './large.ts';
 import { leaderChanges } from './leaders.ts';
@@ -90,6 +90,7 @@ export const scenarios: readonly Scenario[] = [
   ...liars,
   forkingLeader,
   everything,
+  everythingBriefly,
   thousandNodes,
 ];
 

@@ -194,7 +194,7 @@ export const groveOfTwo: Scenario = {
 export const thief: Scenario = {
   name: 'stolen-leader-key',
   about:
-    'A thief of the leader’s key removes everybody, publishes on and hands over to itself, before and after a recovery.',
+    'A thief of the leader’s key names a standby, removes everybody, signs unknown fields and publishes on, before and after a recovery.',
   nodes: 7,
   nodesMin: 5,
   write: (random, nodes) => {
@@ -210,7 +210,11 @@ export const thief: Scenario = {
         ...standbys,
         ...at(8 * second, { do: 'crash', node: 0 }, { do: 'steal', node: stolen, from: 0 }),
         ...publishesOf(stolen, 10 * second, random.below(4), 'thief'),
+        ...(random.chance(0.5)
+          ? at(11 * second, { do: 'name-accomplice', node: stolen, accomplice: 4 })
+          : []),
         ...removal,
+        ...(random.chance(0.5) ? at(18 * second, { do: 'sign-unknown', node: stolen }) : []),
         ...(random.chance(0.3) ? at(19 * second, { do: 'take-over', node: 1 }) : []),
         // A removed node restarts, and dials its former peers.
         ...(random.chance(0.5) ? at(19 * second, { do: 'crash', node: 4 }, { do: 'start', node: 4 }) : []),
@@ -218,6 +222,30 @@ export const thief: Scenario = {
         ...publishesOf(stolen, minute, random.below(4), 'thief after it'),
         ...at(2 * minute, { do: 'take-over', node: stolen }),
         ...publishes(3 * minute, 2, second, 'rescued'),
+      ],
+    };
+  },
+};
+
+export const foundedAgain: Scenario = {
+  name: 'founded-again',
+  about:
+    'The leader is lost without a standby. A member founds the grove again, and the others join it, after a join that fails.',
+  nodes: 6,
+  nodesMin: 4,
+  write: (random, nodes) => {
+    const others = Array.from({ length: nodes - 2 }, (_, index) => index + 2);
+    return {
+      mustBeIn: [1, ...others],
+      plan: [
+        ...publishes(0, 2, second, 'old'),
+        ...at(3 * second, { do: 'join-instead', node: random.below(nodes), fails: true }),
+        ...at(minute, { do: 'crash', node: 0 }),
+        ...at(2 * minute, { do: 'found-again', node: 1 }),
+        ...others.flatMap((node) =>
+          at(2 * minute + random.between(1, 20) * second, { do: 'join-instead', node }),
+        ),
+        ...publishes(3 * minute, 2, second, 'new'),
       ],
     };
   },
@@ -233,4 +261,5 @@ export const leaderChanges: readonly Scenario[] = [
   formerLeaderAgain,
   groveOfTwo,
   thief,
+  foundedAgain,
 ];

@@ -65,6 +65,11 @@ export function withBatchedWrites(store: NodeStore): NodeStore {
         if (row.report.count > (reports.get(row.fingerprint)?.report.count ?? -1))
           reports.set(row.fingerprint, row);
     }),
+    // Read after every payload. Few commits add a row.
+    replacedPayloads: () => {
+      if (commits.some(({ replaced }) => replaced !== undefined)) catchUp();
+      return store.replacedPayloads();
+    },
     parked: () => {
       hasNothingParked ||= store.parked().length === 0;
       return hasNothingParked ? [] : current.parked();

@@ -77,7 +77,7 @@ export interface NodeWorld {
   /** The node reported an event. */
   happened(node: SimulatedNode, event: GroveEvent): void;
   /** The node committed a payload. */
-  stored(node: SimulatedNode, version: Version, leaderFingerprint: string): void;
+  stored(node: SimulatedNode, version: Version, leaderFingerprint: string, groveId: string): void;
 }
 
 export class SimulatedNode {
@@ -118,6 +118,8 @@ export class SimulatedNode {
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
   #requests = 0;
+  /** Of the last payload that it stored. In another grove its numbers begin anew. */
+  #groveId: string;
   /** The supervisor's snapshot at the last call of `hasChanged`. */
   #seenSupervisor: unknown = null;
   #seenTrustChanges = 0;
@@ -131,6 +133,7 @@ export class SimulatedNode {
     own: { signer: Signer; address: string; store: NodeStore; losesPower: boolean },
   ) {
     this.#world = world;
+    this.#groveId = world.groveId;
     this.number = number;
     this.name = `n${number}`;
     this.signer = own.signer;
@@ -368,6 +371,11 @@ export class SimulatedNode {
     this.process.system.askApp(asked, answered);
   }
 
+  /** For a request that a plan makes by itself. */
+  answered(requestId: string, what: string) {
+    return this.#answered(requestId, what, () => {});
+  }
+
   #answered(requestId: string, what: string, answer: (verdict: SettledRequest) => void) {
     this.unanswered.set(requestId, what);
     return (verdict: SettledRequest) => {
@@ -457,12 +465,14 @@ export class SimulatedNode {
         isDead,
         isFull: () => this.diskIsFull,
         reach,
-        committed: ({ role, version, leaderFingerprint }) => {
+        committed: ({ role, version, leaderFingerprint, groveId }) => {
+          if (groveId !== this.#groveId) this.restores += 1;
+          this.#groveId = groveId;
           // A leader waits for its disk, and a member does not.
           if (this.commitMs > 0 && role === 'leader') clock.occupy(this.commitMs);
           this.onDisk = version;
           this.mayBeOutside = false;
-          world.stored(this, version, leaderFingerprint);
+          world.stored(this, version, leaderFingerprint, groveId);
         },
         left: () => {
           this.onDisk = null;

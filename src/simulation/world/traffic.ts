@@ -94,6 +94,10 @@ export class Traffic {
         return `reports ${value.entries.length} rank=${value.rank}${numbersOf(value)}`;
       case 'abort':
         return `abort ${JSON.stringify(value.reason)}`;
+      case 'replaced':
+        return `replaced ${value.step} seq=${value.seq} hash=${value.hash.slice(0, 8)} left_out=${value.left_out}`;
+      case 'set-aside':
+        return `set-aside seq=${String(value.payload.seq)} bytes=${line.length}`;
       case 'unknown':
         return `unknown ${value.name}`;
     }

@@ -89,7 +89,10 @@ export class World implements NodeWorld {
   /** The recovery key, which is on no node. */
   readonly recovery = simulatedSigner('recovery key', this.verdicts);
   readonly nodes: readonly SimulatedNode[];
-  readonly groveId: string;
+  /** Of the grove that was founded last. */
+  groveId: string;
+  /** By grove. */
+  readonly founders = new Map<string, SimulatedNode>();
   readonly trace: Trace;
   readonly traffic: Traffic;
   readonly spreads: SpreadBook;
@@ -150,6 +153,7 @@ export class World implements NodeWorld {
       const store = (options.batchesWrites ?? count > unbatchedNodesMax) ? withBatchedWrites(disk) : disk;
       return new SimulatedNode(this, number, { signer, address, store, losesPower: losePower.has(number) });
     });
+    this.founders.set(this.groveId, this.node(0));
     this.#checks = options.checks ?? [];
     this.#stepChecks = this.#checks.filter(({ afterStep }) => afterStep !== undefined);
     this.#changeChecks = this.#checks.filter(({ afterChange }) => afterChange !== undefined);
@@ -276,9 +280,20 @@ export class World implements NodeWorld {
     for (const check of this.#checks) check.heard?.(this, node, event);
   }
 
-  stored(node: SimulatedNode, version: Version, leaderFingerprint: string): void {
+  stored(node: SimulatedNode, version: Version, leaderFingerprint: string, groveId: string): void {
     const at = this.time.now;
-    if (node.lies === null && (this.#newest === null || isNewerByTheRules(version, this.#newest))) {
+    if (!this.founders.has(groveId)) {
+      this.founders.set(groveId, node);
+      this.groveId = groveId;
+      this.#newest = null;
+      // The new grove uses the numbers of the old one again.
+      this.expectsForks = true;
+    }
+    if (
+      node.lies === null &&
+      groveId === this.groveId &&
+      (this.#newest === null || isNewerByTheRules(version, this.#newest))
+    ) {
       this.#newest = version;
       this.#leads = this.byFingerprint(leaderFingerprint)?.number ?? this.#leads;
     }

@@ -37,6 +37,7 @@ const ends =
 /** Changes of leaders: the scenarios of `src/simulation/scenarios/leaders.ts` go through them. */
 const ofOtherLeaders = [
   'deciding always[0]',
+  'outside grove.resume[0]',
   'member payload.applied[0]',
   'member payload.applied[1]',
   'member payload.applied[2]',

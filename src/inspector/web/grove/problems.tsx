@@ -16,6 +16,8 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'created-in-future': 'The clocks of the leader and a member differ',
   'seq-jump': 'A payload is far ahead',
   fork: 'The leader signed one version twice',
+  'changes-undone': 'The grove went on without some changes',
+  'unlisted-members': 'Nodes that the backup does not list dial this leader',
   'identity-conflict': 'Two processes use one key',
   'damaged-rows': 'Part of the database cannot be read',
   'store-repaired': 'The disk damaged the stored grove',

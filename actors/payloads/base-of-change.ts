@@ -1,0 +1,59 @@
+/** Chooses the payload that a change builds on. It is the one in force, except for a recovery and for a removed node. */
+import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { GroveStore, Signer } from '../../src/ports/index.ts';
+import { describeUnknownParts, unknownParts, withoutUnknownParts } from '../../src/protocol/index.ts';
+import type { Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
+import { lastListing, trustedVersion } from './last-listing.ts';
+import type { ShelvedPayload } from './payload-shelf.ts';
+
+export interface ChangeBase {
+  readonly payload: Payload;
+  /** The stored payload that the content is taken from, if a new term has to name it. */
+  readonly after?: Version;
+}
+
+export function baseOfChange(
+  change: PublishRequest['change'],
+  before: ShelvedPayload,
+  { store, signer }: { readonly store: GroveStore; readonly signer: Signer },
+): Verdict<ChangeBase, Refusal> {
+  const held = before.payload;
+  if (change.kind === 'take-over' && change.recovery !== undefined) {
+    // g[impl recovery.from]
+    const trusted = trustedVersion(store, signer.fingerprint, change.from);
+    if (!trusted.ok) return trusted;
+    const { version, payload } = trusted.value;
+    const { members, params, secrets } = withoutUnknownParts(payload);
+    const standby = (held.standby ?? []).filter(({ leader_fp }) =>
+      members.some(({ fp }) => fp === leader_fp),
+    );
+    const after = { seq: version.seq, hash: version.hash };
+    return { ok: true, value: { payload: { ...held, members, params, secrets, standby }, after } };
+  }
+  const mayBeRemoved =
+    change.kind === 'take-over' && !held.members.some(({ fp }) => fp === signer.fingerprint);
+  const listing = mayBeRemoved ? lastListing(store, signer.fingerprint) : null;
+  const unknown = listing?.unknown ?? unknownParts(before.signed.payload);
+  if (unknown.length > 0) return { ok: false, reason: upgradeNeeded(unknown) };
+  if (listing === null) return { ok: true, value: { payload: held } };
+  // g[impl terms.removed]
+  // Of later payloads only the number counts, and for a former leader the chain: it names the grants to take back.
+  const { members, params, secrets, leader_fp } = listing.payload;
+  const hasLed =
+    leader_fp === signer.fingerprint ||
+    (held.terms ?? []).some(({ leader_key }) => leader_key === signer.publicKey);
+  const payload = hasLed
+    ? { ...held, members, params, secrets, standby: [] }
+    : { ...listing.payload, seq: held.seq };
+  return { ok: true, value: { payload, after: { seq: listing.version.seq, hash: listing.version.hash } } };
+}
+
+// g[impl terms.understood]
+/** A payload is drafted from what this program knows of it: the rest would be lost. */
+export function upgradeNeeded(unknown: readonly string[]): Refusal {
+  return {
+    code: 'requirements_invalid',
+    message: `a newer program led this grove and its payload has parts that this one does not know (${describeUnknownParts(unknown)}): upgrade this node before it leads`,
+    details: { upgrade_needed: true },
+  };
+}

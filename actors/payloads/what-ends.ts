@@ -1,0 +1,36 @@
+/** What the commit of a payload ends: a payload that the leader may have to hear of, or a whole grove. */
+import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
+import { beginnersOf, judgeDescent, lineOf, readSuccession } from '../../src/protocol/index.ts';
+import type { Payload } from '../../src/protocol/types.ts';
+import type { ShelvedPayload } from './payload-shelf.ts';
+
+// g[impl undone.noticed]
+/** `how`: this node published `next`, or received it as a patch of `held`, or whole. */
+export function replacedBy(
+  held: ShelvedPayload,
+  next: Payload,
+  how: 'published' | 'patched' | 'whole',
+): PayloadCommit['replaced'] {
+  // The sender of a patch held the same payload, and answers for it.
+  if (how !== 'whole' && lineOf(held.payload) === lineOf(next)) return undefined;
+  // The operator chose where a recovery goes on from.
+  if (how === 'published' && next.terms?.[0].grant !== held.payload.terms?.[0].grant) return undefined;
+  const state = judgeDescent(held.payload, held.hash, next);
+  if (state === 'built-on' || (state === 'doubted' && how !== 'whole')) return undefined;
+  return { seq: held.payload.seq, hash: held.hash, state };
+}
+
+// g[impl membership.floor]
+/** The floor that the grove in the store leaves behind; null without a grove. */
+export function heldFloor(store: GroveStore): GroveFloor | null {
+  const membership = store.membership();
+  if (membership === null) return null;
+  const { groveId, leaderFingerprint, current, signed } = membership;
+  const succession = readSuccession(signed.payload);
+  const [beginner = leaderFingerprint] = beginnersOf(
+    leaderFingerprint,
+    succession.ok ? succession.value : {},
+  );
+  const floor = { groveId, leaderFingerprint: beginner, seqMax: current.seq };
+  return current.line === undefined ? floor : { ...floor, line: current.line };
+}

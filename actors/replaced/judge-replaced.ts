@@ -1,0 +1,230 @@
+/** The leader's side of replaced payloads: it compares them with its history, and keeps the list of undone changes. */
+import type { GroveStore, ReplacedRow, StoredVersion } from '../../src/ports/index.ts';
+import {
+  countUndone,
+  createdMs,
+  fingerprintOfKey,
+  formatTimestamp,
+  type InForce,
+  isLater,
+  judgeDescent,
+  lastSharedSeq,
+  lineOf,
+  type PayloadDigest,
+  payloadView,
+  pinsOf,
+  returnedReaders,
+  shortHash,
+  stillUndone,
+  undoneChanges,
+  validatePayload,
+  verifyDigest,
+  verifyTerms,
+  versionOf,
+} from '../../src/protocol/index.ts';
+import type {
+  Payload,
+  Refusal,
+  ReplacedClaim,
+  ReplacedVerdict,
+  SignedPayload,
+} from '../../src/protocol/types.ts';
+import type { Needs } from '../node-resources.ts';
+import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
+
+export type JudgeNeeds = Needs<'work', 'store' | 'clock' | 'signer'>;
+
+// g[impl undone.judged]
+/** `current`: the leader's payload in force. `heardFrom`: the peer that passed the claim on. */
+export function judgeClaim(
+  needs: JudgeNeeds,
+  current: Payload,
+  claim: ReplacedClaim,
+  heardFrom: string,
+): ReplacedVerdict['step'] {
+  const { store, clock } = needs.ports;
+  const { seq, hash, left_out } = claim;
+  const known = verdictOnRow(store, hash);
+  if (known !== null) return known;
+  // Set aside here without a row: by the operator's recovery, or below a later payload that has its own row.
+  if (store.setAsideAt(hash) !== null) return 'settled';
+  const stored = store.payloadAt(seq);
+  const noticedAt = formatTimestamp(clock.now());
+  const row: ReplacedRow = { seq, hash, state: 'claimed', noticedAt, heardFrom, undone: null };
+  if (stored?.version.hash === hash) {
+    const payload = payloadView(stored.signed.payload);
+    // Only the terms count here: the dates may differ because the leader's clock was set back.
+    const isLeftOut =
+      lineOf(payload) !== lineOf(current) && judgeDescent(payload, hash, current) === 'left-out';
+    if (left_out && isLeftOut) noteUndone(needs, current, row, stored.signed);
+    return verdictOnRow(store, hash) ?? 'settled';
+  }
+  // The leader skipped this number or has pruned it, and nothing speaks against the payload.
+  if (stored === null && !left_out) return 'settled';
+  store.noteReplaced(row);
+  return 'wanted';
+}
+
+/** Null when the leader has no row for this hash. */
+export function verdictOnRow(store: GroveStore, hash: string): ReplacedVerdict['step'] | null {
+  const row = store.replacedPayloads().find((open) => open.hash === hash);
+  if (row !== undefined) return row.state === 'claimed' ? 'wanted' : 'undone';
+  return store.isReplacedClosed(hash) ? 'settled' : null;
+}
+
+// g[impl undone.verified]
+/** Takes a payload that the leader wanted. One that no leader of this grove signed leaves the claim as it is. */
+export function takeHanded(
+  needs: JudgeNeeds,
+  current: Payload,
+  signed: SignedPayload,
+  digest: PayloadDigest,
+): void {
+  const { store } = needs.ports;
+  const claimed = store.replacedPayloads().find(({ hash }) => hash === digest.hash);
+  const payload = claimed?.state === 'claimed' ? verified(needs, current, signed, digest) : null;
+  if (claimed === undefined || payload === null) return;
+  const row = { ...claimed, seq: payload.seq };
+  // A newer payload is not replaced: gossip brings it.
+  const isNewer = isLater(versionOf(payload, payload.seq, ''), versionOf(current, current.seq, ''));
+  if (isNewer) return;
+  const next = oldestFrom(store, payload.seq) ?? current;
+  const isLeftOut =
+    next.seq === payload.seq ||
+    [next, current].some((later) => judgeDescent(payload, digest.hash, later) === 'left-out');
+  if (isLeftOut) noteUndone(needs, current, row, signed);
+  else store.noteReplaced({ ...row, state: 'closed' });
+}
+
+function verified(
+  { ports: { signer, store }, work }: JudgeNeeds,
+  current: Payload,
+  { payload: json, signature, leader_key }: SignedPayload,
+  digest: PayloadDigest,
+): Payload | null {
+  if (!verifyDigest(digest, signature, leader_key, signer)) return null;
+  const valid = validatePayload(json, {
+    leaderFingerprint: fingerprintOfKey(leader_key),
+    groveId: current.grove_id,
+    canonicalBytes: digest.canonical.length,
+    limits: work.limits,
+  });
+  if (!valid.ok) return null;
+  const { leader_fp, terms } = valid.value;
+  const { founder } = pinsOf(leader_fp, valid.value);
+  if (founder !== null && founder !== founderOf(store, current)) return null;
+  if (terms === undefined) return valid.value;
+  const pins = { founder, recoveryKey: current.recovery_key ?? null };
+  const isGranted =
+    (founder ?? pins.recoveryKey) !== null &&
+    terms.at(-1)?.leader_key === leader_key &&
+    verifyTerms(current.grove_id, terms, pins, signer.verify);
+  return isGranted ? valid.value : null;
+}
+
+/** After a recovery only the history names the founder. */
+function founderOf(store: GroveStore, current: Payload): string | null {
+  const pinned = pinsOf(current.leader_fp, current).founder;
+  if (pinned !== null) return pinned;
+  for (const { signed } of storedVersions(store)) {
+    const payload = payloadView(signed.payload);
+    const { founder } = pinsOf(payload.leader_fp, payload);
+    if (founder !== null) return founder;
+  }
+  return null;
+}
+
+/** The payloads that this process published one after the other, up to the one with this hash. */
+export interface OwnRun {
+  readonly fromSeq: number;
+  readonly hash: string;
+}
+
+/**
+ * Judges the payloads that the leader itself replaced, and drops changes that the operator has made again. No payload
+ * from a member builds on `own`: only this process could have signed one.
+ */
+export function reviewRows(needs: JudgeNeeds, current: Payload, own: OwnRun | null): void {
+  const { store } = needs.ports;
+  for (const row of store.replacedPayloads()) {
+    if (row.state === 'claimed') continue;
+    if (row.undone !== null) {
+      const undone = stillUndone(row.undone, inForce(store, current));
+      if (countUndone(undone) === 0) store.noteReplaced({ ...row, state: 'closed', undone: null });
+      else if (countUndone(undone) < countUndone(row.undone)) store.noteReplaced({ ...row, undone });
+      continue;
+    }
+    const isOwn = own?.hash === row.hash;
+    const stored = storedWithHash(store, row);
+    if (row.state === 'doubted' && !isOwn) store.noteReplaced({ ...row, state: 'closed' });
+    else if (stored === null) store.noteReplaced({ ...row, state: 'claimed' });
+    else noteUndone(needs, current, row, stored.signed, isOwn ? own.fromSeq : row.seq);
+  }
+}
+
+/** `fromSeq`: no payload from this number on is common to both sides. */
+function noteUndone(
+  { ports: { store }, work }: JudgeNeeds,
+  current: Payload,
+  row: ReplacedRow,
+  { payload: json, signature, leader_key: leaderKey }: StoredVersion['signed'],
+  fromSeq = row.seq,
+): void {
+  const payload = payloadView(json);
+  const base = commonBase(store, payload, current, fromSeq);
+  const undone = undoneChanges(payload, base, inForce(store, current));
+  const { canonical } = work.digestPayload(json);
+  store.noteReplaced(
+    countUndone(undone) === 0 ? { ...row, state: 'closed' } : { ...row, state: 'undone', undone },
+    leaderKey === null ? undefined : { canonical, signature, leaderKey },
+  );
+}
+
+/** The stored payload on which the replaced one and the leader's history both build; null when none is stored. */
+function commonBase(store: GroveStore, replaced: Payload, current: Payload, fromSeq: number): Payload | null {
+  const next = oldestFrom(store, replaced.seq + 1) ?? current;
+  const shared = Math.min(...[next, current].map((later) => lastSharedSeq(replaced, later) ?? Infinity));
+  // A later payload in place of a skipped one names too much, and an earlier one could hide a removal.
+  if (shared < replaced.seq) return oldestFrom(store, shared);
+  // Within one term the sides come from a restore: the restored leader published after the other side had ended.
+  const endedMs = Math.min(createdMs(replaced), createdMs(next));
+  for (const { signed } of storedVersions(store, fromSeq)) {
+    const payload = payloadView(signed.payload);
+    if (createdMs(payload) <= endedMs) return payload;
+  }
+  return null;
+}
+
+/** The stored payload with this number, or else with the next higher one. */
+function oldestFrom(store: GroveStore, seq: number): Payload | null {
+  let oldest = store.payloadAt(seq);
+  for (const stored of oldest === null ? storedVersions(store) : []) {
+    if (stored.version.seq < seq) break;
+    oldest = stored;
+  }
+  return oldest === null ? null : payloadView(oldest.signed.payload);
+}
+
+function inForce(store: GroveStore, payload: Payload): InForce {
+  const setAt = new Map(store.params().map(({ name, version_seq }) => [name, version_seq]));
+  return { payload, paramSetAt: (name) => setAt.get(name) ?? null };
+}
+
+// g[impl undone.no-secrets]
+/** Why the drafted payload must not be published with this new secret; null when it may. */
+export function secretForReturned(store: GroveStore, drafted: Payload, name: string): Refusal | null {
+  for (const { seq, hash, undone } of store.replacedPayloads()) {
+    const readers = undone === null ? [] : returnedReaders(undone, drafted, name);
+    if (readers.length === 0) continue;
+    const labels = readers.slice(0, readersNamedMax).map(({ label }) => label);
+    const more = readers.length > labels.length ? ` and ${readers.length - labels.length} more` : '';
+    return {
+      code: 'requirements_invalid',
+      message: `${labels.join(', ')}${more} could open ${name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'} before it was undone: run \`grove revoke\` again, or confirm the membership with \`grove dismiss ${shortHash(hash)}\``,
+      details: { changes_undone: hash, members: readers.map(({ fp }) => fp) },
+    };
+  }
+  return null;
+}
+
+const readersNamedMax = 10;

@@ -1,0 +1,373 @@
+/**
+ * Carries word of replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so that no single
+ * member can hold it up; a wanted payload follows the path on which the claim came first.
+ */
+import { type AnyActorRef, fromCallback } from 'xstate';
+import type { Standing } from '../../machines/events.ts';
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import { sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
+import { type ReplacedNews, replacedNews, type ToReplaced } from '../../machines/replaced-events.ts';
+import type { LinkRecord, SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+import type { ReplacedRow } from '../../src/ports/index.ts';
+import { isListed, isVerdictOf, signVerdict } from '../../src/protocol/index.ts';
+import type {
+  Payload,
+  ReplacedClaim,
+  ReplacedMessage,
+  ReplacedVerdict,
+  SetAsideMessage,
+} from '../../src/protocol/types.ts';
+import type { Needs } from '../node-resources.ts';
+import { storedWithHash } from '../payloads/last-listing.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { judgeClaim, type OwnRun, reviewRows, takeHanded, verdictOnRow } from './judge-replaced.ts';
+
+/** Whether the actor has to hear of this event for operators. */
+export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
+  return replacedNews.some((type) => type === event.type);
+}
+
+type Message = ReplacedMessage | SetAsideMessage;
+type ReplacedNeeds = Needs<'shelf' | 'links' | 'work' | 'log', 'store' | 'clock' | 'signer'>;
+
+/** A claim waits this long, so that its lines do not compete with the payload that caused it. */
+const firstWaitMs = 2_000;
+/** The sender of the newer payload gets this long to say that it held the replaced one. */
+const askWaitMs = 5_000;
+/** A node passes a claim on at most once in this time, which ends a flood. */
+const roundMs = 10_000;
+/** The pause before a node tells its own claim again doubles between these bounds. */
+const retryMsMin = 15_000;
+const retryMsMax = 10 * 60_000;
+/** Longer than `retryMsMax`: a claim of another member stays while that member repeats it. */
+const relayedMs = 15 * 60_000;
+const claimsMax = 256;
+/** New claims taken from one peer while they are open, or within a round. */
+const claimsPerPeerMax = 32;
+/** Peers that the leader asks for one payload within a round. */
+const wantsPerRoundMax = 3;
+
+/** A claim of this node, or one that it passes on. Times are monotonic. */
+interface Claim extends ReplacedClaim {
+  /** When this node has to speak next; null for a claim of another member. */
+  dueMs: number | null;
+  retryMs: number;
+  /** The peer that sent the newer payload, and whether it was asked. */
+  sender: { readonly fingerprint: string; isAsked: boolean } | null;
+  /** Start of the present round. */
+  roundAtMs: number;
+  /** The peers that told it in this round, the first one first. They are sent the verdict. */
+  tellers: string[];
+  /** The peers that wanted the payload in this round. */
+  wanters: string[];
+  verdict: ReplacedVerdict | null;
+}
+
+export function replacedActor(needs: ReplacedNeeds) {
+  return fromCallback<ToReplaced, Record<never, never>>(({ receive, self }) => {
+    const relay = new ClaimRelay(needs, self);
+    const guarded = (work: () => void) =>
+      whenStoreFails<void>(work, (detail) => {
+        needs.log.warn('a replaced payload could not be read or stored: it is tried again', { detail });
+        relay.wakeIn(retryMsMin);
+      });
+    guarded(() => {
+      if (needs.ports.store.replacedPayloads().length > 0) relay.wakeIn(0);
+    });
+    receive((event) => guarded(() => relay.handle(event)));
+    return () => relay.stop();
+  });
+}
+
+class ClaimRelay {
+  readonly #needs: ReplacedNeeds;
+  readonly #self: AnyActorRef;
+  readonly #claims = new Map<string, Claim>();
+  #timer: { readonly handle: unknown; readonly atMs: number } | null = null;
+  #leader: string | null = null;
+  /** The peer that sent the last payload. */
+  #sender: string | null = null;
+  #published: OwnRun | null = null;
+
+  constructor(needs: ReplacedNeeds, self: AnyActorRef) {
+    this.#needs = needs;
+    this.#self = self;
+  }
+
+  handle(event: ToReplaced): void {
+    if (event.type === 'grove.payload-received') {
+      this.#sender = event.peer_fp;
+      return;
+    }
+    const { standing, revoked } = this.#context;
+    // A removed node keeps its rows, and tells them when it is listed again.
+    if (standing === null || revoked || event.type === 'grove.left') {
+      this.#claims.clear();
+      this.#published = null;
+      return;
+    }
+    if (standing.leaderFingerprint !== this.#leader) this.#claims.clear();
+    this.#leader = standing.leaderFingerprint;
+    if (event.type === 'replaced.heard') this.#hear(standing, event.linkId, event.message);
+    else if (event.type === 'grove.peer-connected') this.#welcome(standing, event.fp);
+    else this.#readRows(standing);
+    if (event.type === 'claims.due') this.#speak(standing);
+    if (event.type !== 'grove.payload-applied') return;
+    const { seq, hash } = standing.version;
+    this.#published = event.actor === undefined ? null : { fromSeq: this.#published?.fromSeq ?? seq, hash };
+  }
+
+  wakeIn(delayMs: number): void {
+    const atMs = this.#nowMs + delayMs;
+    if (this.#timer !== null && this.#timer.atMs <= atMs) return;
+    this.stop();
+    const handle = this.#needs.ports.clock.setTimeout(() => {
+      this.#timer = null;
+      sendFrom(this.#self, this.#self, { type: 'claims.due' } satisfies ToReplaced);
+    }, delayMs);
+    this.#timer = { handle, atMs };
+  }
+
+  stop(): void {
+    if (this.#timer !== null) this.#needs.ports.clock.clearTimeout(this.#timer.handle);
+    this.#timer = null;
+  }
+
+  /** A member makes claims of its rows. The leader judges its rows, and tells who waits for the result. */
+  #readRows(standing: Standing): void {
+    const { store } = this.#needs.ports;
+    const rows = store.replacedPayloads();
+    if (standing.role === 'leader') {
+      if (rows.length > 0) reviewRows(this.#needs, this.#payload(standing), this.#published);
+      for (const claim of this.#claims.values()) this.#followRow(standing, claim);
+      return;
+    }
+    const own = new Map(rows.filter(isToTell).map((row) => [keyOf(claimOf(row)), claimOf(row)]));
+    for (const [key, { dueMs }] of this.#claims)
+      if (dueMs !== null && !own.has(key)) this.#claims.delete(key);
+    for (const [key, told] of own) {
+      const claim = this.#claims.get(key) ?? this.#open(told);
+      if (claim.dueMs !== null) continue;
+      claim.dueMs = this.#nowMs + firstWaitMs;
+      if (!told.left_out && this.#sender !== null)
+        claim.sender = { fingerprint: this.#sender, isAsked: false };
+      this.wakeIn(firstWaitMs);
+    }
+  }
+
+  // g[impl undone.told]
+  #speak(standing: Standing): void {
+    const nowMs = this.#nowMs;
+    for (const claim of this.#claims.values()) {
+      if (claim.dueMs === null) continue;
+      if (claim.dueMs <= nowMs && claim.sender?.isAsked === false) {
+        claim.sender.isAsked = true;
+        claim.dueMs = nowMs + askWaitMs;
+        this.#send(standing, [claim.sender.fingerprint], wordOf(claim, 'asked'));
+      } else if (claim.dueMs <= nowMs) {
+        this.#beginRound(claim);
+        this.#tell(standing, claim);
+        claim.retryMs = Math.min(2 * claim.retryMs, retryMsMax);
+      }
+      this.wakeIn(claim.dueMs - nowMs);
+    }
+  }
+
+  /** A new link may be the way to the leader, and a leader that was restored has forgotten its verdicts. */
+  #welcome(standing: Standing, fingerprint: string): void {
+    if (standing.role === 'leader') return;
+    for (const claim of this.#claims.values()) {
+      const isOpen = claim.verdict === null || fingerprint === standing.leaderFingerprint;
+      if (!isOpen || this.#nowMs - claim.roundAtMs > relayedMs || claim.verdict?.step === 'settled') continue;
+      claim.wanters = [];
+      this.#send(standing, [fingerprint], wordOf(claim, 'told'));
+    }
+  }
+
+  #hear(standing: Standing, linkId: string, message: Message): void {
+    const peer = this.#context.links[linkId]?.fingerprint;
+    if (peer === undefined || !isListed(standing.members, peer)) return;
+    if (message.type === 'set-aside') {
+      this.#hearPayload(standing, message);
+      return;
+    }
+    const claim = this.#claims.get(keyOf(message));
+    if (message.step === 'asked') {
+      // This node has replaced the payload too, or will, and answers for it from then on.
+      const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
+      const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
+      if (hasHeld && !isLeftOut) this.#send(standing, [peer], wordOf(message, 'held'));
+    } else if (message.step === 'held') {
+      if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
+      this.#noteRow(claim, 'closed');
+      // Others may still need this node to pass their claim on.
+      Object.assign(claim, { dueMs: null, sender: null });
+      if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
+    } else if ('signature' in message) {
+      if (claim !== undefined) this.#hearVerdict(standing, claim, message, peer);
+    } else {
+      const told = claim ?? (this.#hasRoomFor(peer) ? this.#open(message) : null);
+      if (told !== null) this.#hearClaim(standing, told, peer);
+    }
+  }
+
+  #hearClaim(standing: Standing, claim: Claim, peer: string): void {
+    const isNewRound = this.#nowMs - claim.roundAtMs >= roundMs;
+    if (isNewRound) this.#beginRound(claim);
+    if (!claim.tellers.includes(peer)) claim.tellers.push(peer);
+    if (standing.role === 'leader' && (isNewRound || claim.verdict === null)) {
+      const current = this.#payload(standing);
+      reviewRows(this.#needs, current, null);
+      this.#decide(standing, claim, judgeClaim(this.#needs, current, claim, peer));
+    }
+    const { verdict, tellers } = claim;
+    if (verdict !== null && (verdict.step !== 'wanted' || tellers.length <= wantsPerRoundMax))
+      this.#send(standing, [peer], verdict);
+    if (standing.role !== 'leader' && isNewRound && verdict?.step !== 'settled') this.#tell(standing, claim);
+  }
+
+  #hearVerdict(standing: Standing, claim: Claim, verdict: ReplacedVerdict, peer: string): void {
+    const { leaderKey, groveId, role } = standing;
+    const { store, signer } = this.#needs.ports;
+    const isKnown =
+      verdict.step === 'wanted' ? claim.wanters.includes(peer) : verdict.step === claim.verdict?.step;
+    if (isKnown || claim.verdict?.step === 'settled' || role === 'leader' || leaderKey === null) return;
+    if (!isVerdictOf(leaderKey, groveId, verdict, signer)) return;
+    if (verdict.step === 'wanted') {
+      const signed = storedWithHash(store, claim)?.signed;
+      claim.wanters.push(peer);
+      if (signed !== undefined && signed.leader_key !== null)
+        this.#send(standing, [peer], { type: 'set-aside', ...signed, leader_key: signed.leader_key });
+      else if (claim.wanters.length === 1) this.#send(standing, claim.tellers.slice(0, 1), verdict);
+      return;
+    }
+    // The row stays until it is settled, so that the next leader hears of the payload too.
+    if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
+    claim.verdict = verdict;
+    this.#send(standing, claim.tellers, verdict);
+    if (verdict.step === 'settled') claim.dueMs = null;
+  }
+
+  // g[impl undone.handed]
+  #hearPayload(standing: Standing, message: SetAsideMessage): void {
+    const isWanted = ({ verdict, wanters }: Claim) => verdict?.step === 'wanted' || wanters.length > 0;
+    const wanted = [...this.#claims.values()].filter(isWanted);
+    if (wanted.length === 0) return;
+    const digest = this.#needs.work.digestPayload(message.payload);
+    for (const claim of wanted.filter(({ hash }) => hash === digest.hash)) {
+      if (standing.role === 'leader') {
+        takeHanded(this.#needs, this.#payload(standing), message, digest);
+        this.#followRow(standing, claim);
+      } else this.#send(standing, claim.wanters.splice(0), message);
+    }
+  }
+
+  /** The leader tells when its verdict on a claim has changed. */
+  #followRow(standing: Standing, claim: Claim): void {
+    if (claim.verdict === null || claim.verdict.step === 'settled') return;
+    const step = verdictOnRow(this.#needs.ports.store, claim.hash);
+    if (step === null || step === claim.verdict.step) return;
+    const peers = this.#peers(standing).map(({ fingerprint }) => fingerprint);
+    this.#send(standing, peers, this.#decide(standing, claim, step));
+  }
+
+  #decide({ groveId }: Standing, claim: Claim, step: ReplacedVerdict['step']): ReplacedVerdict {
+    if (claim.verdict?.step !== step)
+      claim.verdict = signVerdict(groveId, claim, step, this.#needs.ports.signer);
+    return claim.verdict;
+  }
+
+  #noteRow({ hash }: Claim, state: 'closed' | 'left-out'): void {
+    const { store } = this.#needs.ports;
+    const row = store.replacedPayloads().find((open) => open.hash === hash);
+    if (row === undefined || (state === 'left-out' && row.state !== 'doubted')) return;
+    store.noteReplaced({ ...row, state, undone: null });
+  }
+
+  #open({ seq, hash, left_out }: ReplacedClaim): Claim {
+    const claim: Claim = {
+      ...{ seq, hash, left_out, dueMs: null, retryMs: retryMsMin, sender: null },
+      ...{ roundAtMs: -Infinity, tellers: [], wanters: [], verdict: null },
+    };
+    this.#claims.set(keyOf(claim), claim);
+    return claim;
+  }
+
+  #beginRound(claim: Claim): void {
+    Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
+    // The round of another member that held the payload counts as this node's own.
+    if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
+  }
+
+  /** Forgets claims that nobody repeats, and counts the others. */
+  #hasRoomFor(peer: string): boolean {
+    let ofPeer = 0;
+    for (const [key, { dueMs, roundAtMs, verdict, tellers }] of this.#claims) {
+      const keptMs = verdict?.step === 'settled' ? roundMs : relayedMs;
+      if (dueMs === null && this.#nowMs - roundAtMs > keptMs) this.#claims.delete(key);
+      else if (tellers[0] === peer) ofPeer += 1;
+    }
+    return ofPeer < claimsPerPeerMax && this.#claims.size < claimsMax;
+  }
+
+  #tell(standing: Standing, claim: Claim): void {
+    const { leaderFingerprint } = standing;
+    const peers = this.#peers(standing).map(({ fingerprint }) => fingerprint);
+    const others = peers.filter((peer) => !claim.tellers.includes(peer));
+    this.#send(
+      standing,
+      peers.includes(leaderFingerprint) ? [leaderFingerprint] : others,
+      wordOf(claim, 'told'),
+    );
+  }
+
+  #send(standing: Standing, fingerprints: readonly string[], message: Message): void {
+    for (const fingerprint of new Set(fingerprints)) {
+      const link = this.#peers(standing).find((peer) => peer.fingerprint === fingerprint);
+      if (link === undefined) continue;
+      // A link with a backlog could overflow. The next round wants the payload again.
+      if (message.type === 'set-aside' && this.#needs.links.get(link.linkId)?.waitingBytes !== 0) continue;
+      sendFrom(this.#self, wireOfLink(this.#self.system, link.linkId), message);
+    }
+  }
+
+  /** Greeted links with members. */
+  #peers({ members }: Standing): readonly LinkRecord[] {
+    return Object.values(this.#context.links).filter(
+      ({ greetedAt, retiring, fingerprint }) =>
+        greetedAt !== null && !retiring && isListed(members, fingerprint),
+    );
+  }
+
+  #payload({ version }: Standing): Payload {
+    const shelved = this.#needs.shelf.get(version);
+    if (shelved === null) throw new Error('the payload in force is at hand');
+    return shelved.payload;
+  }
+
+  get #context(): SupervisorContext {
+    return this.#self.system.get(supervisorName).getSnapshot().context;
+  }
+
+  get #nowMs(): number {
+    return this.#needs.ports.clock.monotonicMs();
+  }
+}
+
+/** A former leader does not pass on a word for which it had no proof. */
+function isToTell({ state }: ReplacedRow): boolean {
+  return state !== 'claimed';
+}
+
+function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
+  return { seq, hash, left_out: state !== 'doubted' };
+}
+
+/** A verdict holds for exactly these three values, so that one on a false claim cannot end a true one. */
+function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
+  return `${seq} ${hash} ${left_out}`;
+}
+
+function wordOf({ seq, hash, left_out }: ReplacedClaim, step: 'asked' | 'held' | 'told'): ReplacedMessage {
+  return { type: 'replaced', step, seq, hash, left_out };
+}

@@ -1,0 +1,26 @@
+/** The events of the actor that tells the leader of replaced payloads. */
+import type { ReplacedMessage, SetAsideMessage } from '../src/protocol/types.ts';
+import type { GroveEvent } from './grove-events.ts';
+
+/** The events for operators that the actor hears too. */
+export const replacedNews = [
+  'grove.payload-received',
+  'grove.payload-applied',
+  'grove.peer-connected',
+  'grove.joined',
+  'grove.left',
+] as const;
+export type ReplacedNews = Extract<GroveEvent, { readonly type: (typeof replacedNews)[number] }>;
+
+/** A link delivered a claim, a verdict or a set-aside payload. */
+export type ReplacedHeard = {
+  readonly type: 'replaced.heard';
+  readonly linkId: string;
+  readonly message: ReplacedMessage | SetAsideMessage;
+};
+/** The operator dismissed an undone version. */
+export type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
+/** A claim of this node has to be told, or told again. */
+export type ClaimsDue = { readonly type: 'claims.due' };
+
+export type ToReplaced = ReplacedNews | ReplacedHeard | ReplacedDismissed | ClaimsDue;

@@ -1,0 +1,59 @@
+/** The messages with which members tell their leader of a replaced payload: `replaced` and `set-aside`. */
+import { type PayloadVerifier, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { isHex } from '../encoding/hex.ts';
+import { isObject, isSeq } from '../payload/payload.ts';
+import type { Json, ReplacedClaim, ReplacedMessage, ReplacedVerdict, SetAsideMessage } from '../types.ts';
+import type { GrantSigner } from './terms.ts';
+
+const memberSteps = ['asked', 'held', 'told'] as const;
+const leaderSteps = ['wanted', 'undone', 'settled'] as const;
+
+type JsonObject = { readonly [key: string]: Json };
+
+// g[impl message.replaced]
+/** Null for a malformed message; `unknown` for a step of a newer program. */
+export function readReplaced(value: JsonObject): ReplacedMessage | 'unknown' | null {
+  const { seq, hash, left_out, signature } = value;
+  if (typeof value.step !== 'string') return null;
+  const step = [...memberSteps, ...leaderSteps].find((known) => known === value.step);
+  if (step === undefined) return 'unknown';
+  if (!isSeq(seq) || typeof hash !== 'string' || !isHex(hash, 32) || typeof left_out !== 'boolean')
+    return null;
+  if (step === 'asked' || step === 'held' || step === 'told')
+    return { type: 'replaced', step, seq, hash, left_out };
+  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
+  return { type: 'replaced', step, seq, hash, left_out, signature };
+}
+
+/** Null for a malformed message. */
+export function readSetAside({ payload, signature, leader_key }: JsonObject): SetAsideMessage | null {
+  if (!isObject(payload) || typeof signature !== 'string' || typeof leader_key !== 'string') return null;
+  if (!isHex(signature, 64) || !isHex(leader_key, 32)) return null;
+  return { type: 'set-aside', payload, signature, leader_key };
+}
+
+export function signVerdict(
+  groveId: string,
+  { seq, hash, left_out }: ReplacedClaim,
+  step: ReplacedVerdict['step'],
+  signer: GrantSigner,
+): ReplacedVerdict {
+  const verdict = { type: 'replaced' as const, step, seq, hash, left_out };
+  return { ...verdict, signature: signBytes(signatureDomains.replaced, bytesOf(groveId, verdict), signer) };
+}
+
+/** Only the leader may end a claim: the member that came back could otherwise silence it. */
+export function isVerdictOf(
+  leaderKey: string,
+  groveId: string,
+  verdict: ReplacedVerdict,
+  verifier: Pick<PayloadVerifier, 'verify'>,
+): boolean {
+  const bytes = signedBytes(signatureDomains.replaced, bytesOf(groveId, verdict));
+  return verifier.verify(verdict.signature, bytes, leaderKey);
+}
+
+function bytesOf(groveId: string, { step, seq, hash, left_out }: Omit<ReplacedVerdict, 'signature'>) {
+  return canonicalBytes({ grove_id: groveId, step, seq, hash, left_out });
+}

@@ -1,0 +1,28 @@
+/** The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier payload. */
+import { isParamKind } from '../payload/names.ts';
+import type { Payload, SecretEntry } from '../types.ts';
+
+// g[impl recovery.unknown-parts]
+/** Drops kinds and fields that the typed view still has. With them the new leader could not publish. */
+export function withoutUnknownParts(payload: Payload): Payload {
+  const params = payload.params.filter(({ kind }) => isParamKind(kind));
+  const secrets = payload.secrets.map((entry): SecretEntry => {
+    if ('keys' in entry) return { name: entry.name, keys: entry.keys };
+    const { name, kind, seq, value } = entry;
+    const readers = entry.for?.map(({ fp, key }) => ({ fp, key }));
+    return { name, kind, seq, value, ...(readers === undefined ? {} : { for: readers }) };
+  });
+  return { ...payload, params, secrets };
+}
+
+/** The payload without these members. The grove key is wrapped in the order of the members, so its list shrinks too. */
+export function withoutListing(payload: Payload, gone: readonly string[]): Payload {
+  const stays = payload.members.map(({ fp }) => !gone.includes(fp));
+  return {
+    ...payload,
+    members: payload.members.filter((_, index) => stays[index]),
+    secrets: payload.secrets.map((entry) =>
+      'keys' in entry ? { name: entry.name, keys: entry.keys.filter((_, index) => stays[index]) } : entry,
+    ),
+  };
+}

@@ -1,0 +1,192 @@
+/**
+ * Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. The check
+ * knows what the nodes cannot: which payload each one was built on.
+ */
+import { payloadView } from '../../protocol/index.ts';
+import type { Payload, Version } from '../../protocol/types.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check, World } from '../world/world.ts';
+
+const name = 'held-change-stays';
+export const namedWithinMs = 60_000;
+const lookEveryMs = 5_000;
+
+interface Published {
+  readonly version: Version;
+  readonly payload: Payload;
+  readonly parent: Published | null;
+}
+
+/** A payload that the grove went on without. */
+interface Loss {
+  readonly lost: Published;
+  /** The nodes that replaced it, with the state of their disks then. */
+  readonly holders: Map<SimulatedNode, number>;
+  /** Removed members that are listed again, and params with the value that took the place of the lost one. */
+  membersBack: readonly string[];
+  params: readonly { readonly name: string; readonly instead: string | undefined }[];
+  /** Since when the holders are linked with this leader. */
+  linked: { readonly leader: SimulatedNode; readonly starts: number; readonly sinceMs: number } | null;
+}
+
+export function heldChangeStays(): Check {
+  const published = new Map<string, Published>();
+  const held = new Map<SimulatedNode, { readonly published: Published; readonly restores: number }>();
+  const losses = new Map<Published, Loss>();
+  const judged = new Set<Published>();
+
+  /** A payload is stored first by its leader, whose history has the payload that it builds on right below it. */
+  function learn(node: SimulatedNode, version: Version): Published | null {
+    const known = published.get(version.hash);
+    if (known !== undefined) return known;
+    const [newest, below] = node.store.history({ limit: 2 });
+    if (newest?.version.hash !== version.hash) return null;
+    const parent = published.get(below?.version.hash ?? '') ?? null;
+    const learnt = { version, payload: payloadView(newest.signed.payload), parent };
+    published.set(version.hash, learnt);
+    for (const loss of losses.values()) forgetRedone(loss, learnt.payload);
+    return learnt;
+  }
+
+  function look(world: World, loss: Loss): void {
+    const { leader } = world;
+    const isLinked = areLinked(world, loss);
+    const isSame = loss.linked?.leader === leader && loss.linked.starts === leader.starts;
+    if (!isLinked || !isSame)
+      loss.linked = isLinked ? { leader, starts: leader.starts, sinceMs: world.time.now } : null;
+    const current = published.get(leader.version?.hash ?? '');
+    if (
+      loss.linked === null ||
+      current === undefined ||
+      world.time.now - loss.linked.sinceMs < namedWithinMs
+    ) {
+      world.later(lookEveryMs, () => look(world, loss));
+      return;
+    }
+    losses.delete(loss.lost);
+    judged.add(loss.lost);
+    const missing = unnamed(leader, loss, current, published);
+    if (missing.length > 0)
+      world.violate(
+        name,
+        leader,
+        `does not name as undone, of ${loss.lost.version.seq}: ${missing.join(', ')}`,
+      );
+  }
+
+  return {
+    name,
+    begin: (world) => {
+      for (const node of world.nodes) {
+        const first = node.onDisk === null ? null : learn(node, node.onDisk);
+        if (first !== null) held.set(node, { published: first, restores: 0 });
+      }
+    },
+    stored: (world, node, version) => {
+      const next = learn(node, version);
+      const before = held.get(node);
+      if (next === null) return;
+      held.set(node, { published: next, restores: node.restores });
+      if (before?.restores !== node.restores) return;
+      const lost = before.published;
+      if (lost.payload.grove_id !== next.payload.grove_id || judged.has(lost) || buildsOn(next, lost)) return;
+      const loss = losses.get(lost) ?? lossOf(lost, next);
+      if (loss.holders.size === 0) world.later(lookEveryMs, () => look(world, loss));
+      losses.set(lost, loss);
+      loss.holders.set(node, node.restores);
+    },
+  };
+}
+
+function buildsOn(later: Published, earlier: Published): boolean {
+  for (let step: Published | null = later; step !== null; step = step.parent)
+    if (step === earlier) return true;
+  return false;
+}
+
+function lossOf(lost: Published, next: Published): Loss {
+  let base = lost.parent;
+  while (base !== null && !buildsOn(next, base)) base = base.parent;
+  const before = (base ?? lost).payload;
+  const names = new Set([...before.params, ...lost.payload.params].map((param) => param.name));
+  const isLost = (param: string) =>
+    [before, next.payload].every((other) => valueIn(other, param) !== valueIn(lost.payload, param));
+  return {
+    lost,
+    holders: new Map(),
+    membersBack: before.members
+      .map(({ fp }) => fp)
+      .filter((fp) => !lists(lost.payload, fp) && lists(next.payload, fp)),
+    params: [...names]
+      .filter(isLost)
+      .map((param) => ({ name: param, instead: valueIn(next.payload, param) })),
+    linked: null,
+  };
+}
+
+/** What an operator has decided again since need not be named. */
+function forgetRedone(loss: Loss, payload: Payload): void {
+  loss.membersBack = loss.membersBack.filter((fp) => lists(payload, fp));
+  loss.params = loss.params.filter((param) => valueIn(payload, param.name) === param.instead);
+}
+
+/** Every holder still has its disk, follows the leader, and reaches it over honest members. */
+function areLinked(world: World, { holders, lost }: Loss): boolean {
+  const { leader } = world;
+  const isSound = (node: SimulatedNode) =>
+    node.lies === null &&
+    !node.diskIsFull &&
+    node.context?.revoked === false &&
+    node.context.standing?.groveId === lost.payload.grove_id &&
+    node.context.standing.leaderFingerprint === leader.fingerprint;
+  const reached = new Set(isSound(leader) ? [leader] : []);
+  for (const node of reached) {
+    for (const link of node.process?.transport.links ?? []) {
+      const peer = world.node(link.peer.node);
+      if (!link.other.isOver && isSound(peer)) reached.add(peer);
+    }
+  }
+  return [...holders].every(([node, restores]) => reached.has(node) && node.restores === restores);
+}
+
+function unnamed(
+  { store }: SimulatedNode,
+  loss: Loss,
+  current: Published,
+  published: ReadonlyMap<string, Published>,
+): readonly string[] {
+  const { lost } = loss;
+  const { seq, hash, line } = lost.version;
+  if (buildsOn(current, lost)) return [];
+  forgetRedone(loss, current.payload);
+  const rows = store.replacedPayloads();
+  const hasRow = rows.some((row) => row.hash === hash) || store.isReplacedClosed(hash);
+  // The leader has set it aside itself: in a recovery, or below a later payload of the same side.
+  if (!hasRow && store.setAsideAt(hash) !== null) return [];
+  // Within one term, a leader that skipped the number or held the payload itself has nothing to compare it with.
+  const atNumber = store.payloadAt(seq)?.version.hash ?? hash;
+  const isOwn = lost.payload.leader_fp === current.payload.leader_fp && line === current.version.line;
+  const isOfTerm = [...published.values()].some(
+    (other) => other.version.line === line && other.version.seq >= seq && buildsOn(current, other),
+  );
+  if (isOfTerm && !isOwn && atNumber === hash) return [];
+  const named = rows
+    .filter((row) => buildsOn(published.get(row.hash) ?? current, lost))
+    .flatMap(({ undone }) => (undone === null ? [] : [undone]));
+  return [
+    ...loss.membersBack
+      .filter((fp) => !named.some(({ membersBack }) => membersBack.some((member) => member.fp === fp)))
+      .map((fp) => `the removal of ${current.payload.members.find((member) => member.fp === fp)?.label}`),
+    ...loss.params
+      .map((param) => param.name)
+      .filter((param) => !named.some(({ params }) => params.some((undone) => undone.name === param))),
+  ];
+}
+
+function lists({ members }: Payload, fingerprint: string): boolean {
+  return members.some(({ fp }) => fp === fingerprint);
+}
+
+function valueIn({ params }: Payload, param: string): string | undefined {
+  return params.find((known) => known.name === param)?.value;
+}

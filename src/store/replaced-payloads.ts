@@ -1,0 +1,62 @@
+/** `grove_replaced`: payloads that the grove may have gone on without, until the leader has dealt with them. */
+import type { ReplacedRow, ReplacedState, ReplacedStore } from '../ports/replaced-store.ts';
+import type { UndoneChanges } from '../protocol/index.ts';
+import type { DamageReport } from './damage.ts';
+import type { Connection } from './database.ts';
+import { damagedRow } from './encoding.ts';
+
+/** By state, so that words without proof cannot push out what was verified. */
+const rowsMax: { readonly [State in ReplacedState]: number } = {
+  doubted: 16,
+  'left-out': 16,
+  claimed: 16,
+  undone: 64,
+  closed: 256,
+};
+
+interface ReplacedColumns extends Omit<ReplacedRow, 'undone'> {
+  readonly undoneJson: string | null;
+}
+
+export interface ReplacedTable extends Omit<ReplacedStore, 'noteReplaced'> {
+  /** Part of the caller's transaction. */
+  put(row: ReplacedRow): void;
+  clear(): void;
+}
+
+export function replacedTable(connection: Connection, damage: DamageReport): ReplacedTable {
+  const select = connection.prepare<ReplacedColumns>(
+    `SELECT seq, hash, state, noticed_at AS noticedAt, heard_from AS heardFrom, undone_json AS undoneJson
+     FROM grove_replaced WHERE state <> 'closed' ORDER BY sequence`,
+  );
+  const selectClosed = connection.prepare("SELECT 1 FROM grove_replaced WHERE hash = ? AND state = 'closed'");
+  const insert = connection.prepare(
+    `INSERT OR REPLACE INTO grove_replaced (seq, hash, state, noticed_at, heard_from, undone_json)
+     VALUES (@seq, @hash, @state, @noticedAt, @heardFrom, @undoneJson)`,
+  );
+  const prune = connection.prepare(
+    `DELETE FROM grove_replaced WHERE sequence IN
+       (SELECT sequence FROM grove_replaced WHERE state = ? ORDER BY sequence DESC LIMIT -1 OFFSET ?)`,
+  );
+  const clear = connection.prepare('DELETE FROM grove_replaced');
+
+  function toRow({ undoneJson, ...row }: ReplacedColumns): ReplacedRow {
+    try {
+      return { ...row, undone: undoneJson === null ? null : (JSON.parse(undoneJson) as UndoneChanges) };
+    } catch {
+      throw damagedRow(connection.path, 'the undone changes are not JSON');
+    }
+  }
+
+  return {
+    replacedPayloads: () => damage.readable('grove_replaced', select.all(), ({ hash }) => hash, toRow),
+    isReplacedClosed: (hash) => selectClosed.get(hash) !== undefined,
+    put: ({ undone, ...row }) => {
+      insert.run({ ...row, undoneJson: undone === null ? null : JSON.stringify(undone) });
+      prune.run(row.state, rowsMax[row.state]);
+    },
+    clear: () => {
+      clear.run();
+    },
+  };
+}

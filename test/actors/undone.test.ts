@@ -1,0 +1,164 @@
+/** Changes that the grove went on without: how they reach the leader, and what it does about them. */
+import { cpSync } from 'node:fs';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { namedVersion } from '../../actors/index.ts';
+import { dismissUndone, undoneVersions } from '../../src/daemon/problems/changes-undone.ts';
+import { parseMessage, shortHash } from '../../src/protocol/index.ts';
+import { forged, HandMadePeer } from './hand-made-peer.ts';
+import { problemsOf, signerOf, TestGrove, type TestNode } from './test-grove.ts';
+
+let grove: TestGrove;
+beforeEach(() => {
+  grove = new TestGrove();
+});
+afterEach(() => grove.close());
+
+const force = { force: true };
+const gone = { fp: signerOf(9).fingerprint, label: 'gone' };
+
+function sources({ system, store, clock, fingerprint: ownFingerprint }: TestNode) {
+  return { system, store, clock, ownFingerprint, startedMs: 0, loopbackOnly: false };
+}
+
+const undoneOn = (node: TestNode) => undoneVersions(sources(node));
+
+function setSecret(node: TestNode, readers: readonly string[] | null = null) {
+  const change = { kind: 'secret', name: 'vault', secretKind: 'password', for: readers } as const;
+  return node.change(change, { secretValue: `hunter${node.seq}`, force: true });
+}
+
+/** Node 2 takes over without a revocation, a param and a secret that node 3 holds. Then node 3 returns. */
+async function afterBlindTakeOver() {
+  const directories = [grove.directory(), grove.directory(), grove.directory()] as const;
+  const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
+  const [old, behind, holder] = (await grove.formed(3, options)) as [TestNode, TestNode, TestNode];
+  await old.change({ kind: 'invite', member: gone });
+  await old.change({ kind: 'standby', add: true, fp: behind.fingerprint });
+  grove.advance(5_000);
+  await behind.stop();
+  await old.change({ kind: 'revoke', fp: gone.fp });
+  await old.set('motd', 'lost');
+  await setSecret(old);
+  grove.advance(1_000);
+  const lost = { seq: holder.seq, hash: holder.hash };
+  await old.stop();
+  await holder.stop();
+  const leader = grove.node(2, options(2));
+  await leader.change({ kind: 'take-over' }, force);
+  const member = grove.node(3, options(3));
+  grove.advance(60_000);
+  return { leader, member, lost };
+}
+
+describe('after a takeover by a standby that was behind', () => {
+  // g[verify undone.named] g[verify undone.handed] g[verify undone.readable]
+  it('the leader names the member that came back, the param and the secret, and has the lost version', async () => {
+    const { leader, lost } = await afterBlindTakeOver();
+    expect(undoneOn(leader)).toMatchObject([
+      { ...lost, members_back: [{ label: 'gone' }], members_lost: [], params: ['motd'], secrets: ['vault'] },
+    ]);
+    expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toMatch(
+      new RegExp(`gone.*motd.*vault.*grove dismiss ${shortHash(lost.hash)}`),
+    );
+    expect(leader.context.standing?.members).toContain(gone.fp);
+    for (const name of [shortHash(lost.hash), lost.seq])
+      expect(namedVersion(leader.store, name)).toMatchObject({ value: { version: lost } });
+  });
+
+  // g[verify undone.no-secrets] g[verify undone.ends]
+  it('secrets that the member could open are refused until it is revoked, and each change made again is struck off', async () => {
+    const { leader, member } = await afterBlindTakeOver();
+    const { seq } = leader;
+    expect(await setSecret(leader)).toMatchObject({ reason: { details: { members: [gone.fp] } } });
+    expect(leader.seq).toBe(seq);
+    expect(await setSecret(leader, [member.fingerprint])).toMatchObject({ ok: true });
+    await leader.change({ kind: 'revoke', fp: gone.fp });
+    expect(undoneOn(leader)).toMatchObject([{ members_back: [], params: ['motd'], secrets: [] }]);
+    await leader.set('motd', 'another');
+    await leader.change({ kind: 'invite', member: gone });
+    expect(undoneOn(leader)).toEqual([]);
+    expect(await setSecret(leader)).toMatchObject({ ok: true });
+  });
+
+  // g[verify undone.told]
+  it.each([
+    ['names it too', false, 1],
+    ['does not name what was dismissed', true, 0],
+  ])('the next leader %s', async (_title, dismisses, count) => {
+    const { leader, member, lost } = await afterBlindTakeOver();
+    if (dismisses) expect(dismissUndone(sources(leader), shortHash(lost.hash))).toMatchObject({ ok: true });
+    grove.advance(1_000);
+    await leader.change({ kind: 'hand-over', fp: member.fingerprint }, force);
+    grove.advance(60_000);
+    expect(member.state).toEqual({ member: 'leading' });
+    expect(undoneOn(member)).toHaveLength(count);
+    expect((await setSecret(member)).ok).toBe(dismisses);
+  });
+});
+
+// g[verify undone.noticed]
+it('a restored leader names what it published alone, when a member brings a higher number', async () => {
+  const directory = grove.directory();
+  const [leader, member] = (await grove.formed(2, (number) => (number === 1 ? { directory } : {}))) as [
+    TestNode,
+    TestNode,
+  ];
+  await leader.stop();
+  const backup = grove.directory();
+  cpSync(directory, backup, { recursive: true });
+  const first = grove.node(1, { directory });
+  for (const value of ['1', '2', '3', '4']) await first.set('release', value);
+  grove.advance(1_000);
+  await first.crash();
+  const restored = grove.node(1, { directory: backup });
+  await Promise.all([restored.set('one', 'alone', force), restored.set('two', 'alone', force)]);
+  grove.advance(60_000);
+  expect(restored.hash).toBe(member.hash);
+  expect(undoneOn(restored)).toMatchObject([{ params: ['one', 'two'] }]);
+});
+
+it('a member that was off for some versions causes no problem, and forgets the one it replaced', async () => {
+  const directory = grove.directory();
+  const nodes = await grove.formed(3, (number) => (number === 3 ? { directory } : {}));
+  const [leader, , away] = nodes as [TestNode, TestNode, TestNode];
+  await away.stop();
+  for (const value of ['1', '2', '3']) await leader.set('release', value);
+  const back = grove.node(3, { directory });
+  grove.advance(60_000);
+  expect([back.hash, undoneOn(leader), back.store.replacedPayloads()]).toEqual([leader.hash, [], []]);
+});
+
+// g[verify undone.verified]
+it('a word without a payload of a leader raises the problem and blocks nothing', async () => {
+  const [leader] = (await grove.formed(1)) as [TestNode];
+  const liar = new HandMadePeer(grove, 2);
+  await leader.change({ kind: 'invite', member: { fp: liar.fingerprint, label: 'liar' } });
+  liar.dial(leader);
+  liar.hello(leader);
+  const own = { leader_fp: liar.fingerprint, members: [{ fp: liar.fingerprint, label: 'liar' }] };
+  const { hash, message } = forged(leader, own, signerOf(2));
+  liar.say({ type: 'replaced', step: 'told', seq: leader.seq, hash, left_out: true });
+  expect(liar.received.at(-1)).toMatchObject({ type: 'replaced', step: 'wanted', hash });
+  liar.say({ ...message, type: 'set-aside' });
+  grove.advance(6_000);
+  expect(undoneOn(leader)).toMatchObject([{ hash, is_verified: false, heard_from: { label: 'liar' } }]);
+  expect(leader.store.setAside()).toEqual([]);
+  expect(await setSecret(leader)).toMatchObject({ ok: true });
+  dismissUndone(sources(leader), hash);
+  expect(undoneOn(leader)).toEqual([]);
+});
+
+// g[verify message.replaced]
+it('only the leader can settle a claim', async () => {
+  const { member, leader, lost } = await afterBlindTakeOver();
+  const returned = new HandMadePeer(grove, 9);
+  returned.dial(member);
+  returned.hello(member, { protocol_version: 2, line: member.context.standing?.version.line ?? '' });
+  const settled = { type: 'replaced', step: 'settled', ...lost, left_out: true };
+  returned.say({ ...settled, signature: signerOf(9).sign(Buffer.from('settled')) });
+  expect(returned.end).toBeNull();
+  expect([member.store.replacedPayloads().length, undoneOn(leader).length]).toEqual([1, 1]);
+  const read = (message: object) => parseMessage(Buffer.from(JSON.stringify(message)));
+  expect(read(settled)).toMatchObject({ ok: false });
+  expect(read({ ...settled, step: 'newer' })).toMatchObject({ value: { type: 'unknown' } });
+});

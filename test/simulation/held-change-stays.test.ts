@@ -1,0 +1,69 @@
+/** The check `held-change-stays`: quiet in the three ways in which a change is lost, and loud with a planted mistake. */
+import { describe, expect, it } from 'vitest';
+import type { GroveStore } from '../../src/ports/index.ts';
+import { type Plan, play } from '../../src/simulation/plan/index.ts';
+import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
+
+const lostChanges = (from: number) =>
+  at(from, { do: 'revoke', node: 4 }, { do: 'publish', name: 'motd', value: 'lost' });
+const later = publishes(4 * minute, 1, second);
+
+const plans: { readonly [title: string]: Plan } = {
+  'a standby that was behind takes over': [
+    ...at(0, { do: 'standby', node: 1 }),
+    ...at(2 * second, { do: 'partition', parts: [[1]] }),
+    ...lostChanges(3 * second),
+    ...at(5 * second, { do: 'take-over', node: 1 }),
+    ...at(minute, { do: 'mend' }),
+    ...later,
+  ],
+  'a restored leader publishes alone': [
+    ...at(0, { do: 'backup', node: 0 }),
+    ...lostChanges(3 * second),
+    ...at(10 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }),
+    ...at(11 * second, { do: 'partition', parts: [[0]] }, { do: 'start', node: 0 }),
+    ...publishes(50 * second, 3, second),
+    ...at(minute, { do: 'mend' }),
+    ...later,
+  ],
+  'a grant was taken back': [
+    ...at(0, { do: 'standby', node: 1 }),
+    ...at(2 * second, { do: 'partition', parts: [[0]] }),
+    ...at(3 * second, { do: 'standby', node: 1, off: true }, { do: 'take-over', node: 1 }),
+    ...at(40 * second, { do: 'publish', node: 1, name: 'motd', value: 'lost' }),
+    ...at(minute, { do: 'mend' }),
+    ...later,
+  ],
+};
+
+function failedChecks(plan: Plan, mistake: (store: GroveStore) => GroveStore): readonly string[] {
+  const { world, violations } = play({
+    seed: 3,
+    nodes: 5,
+    plan,
+    prepare: (made) => {
+      made.mistakes = { ports: (_node, ports) => ({ ...ports, store: mistake(ports.store) }) };
+    },
+  });
+  world.close();
+  return [...new Set(violations.map(({ check }) => check))];
+}
+
+/** Members forget which payloads they replaced. */
+function forgetful(store: GroveStore): GroveStore {
+  return {
+    ...store,
+    commitPayloadUnflushed: ({ replaced: _, ...commit }) => store.commitPayloadUnflushed(commit),
+  };
+}
+
+// g[verify undone.noticed] g[verify undone.told] g[verify undone.judged]
+describe.each(Object.entries(plans))('when %s', (_title, plan) => {
+  it('the leader names what is undone', () => {
+    expect(failedChecks(plan, (store) => store)).toEqual([]);
+  });
+
+  it('the check finds members that keep quiet', () => {
+    expect(failedChecks(plan, forgetful)).toEqual(['held-change-stays']);
+  });
+});
