@@ -212,6 +212,7 @@ const ordinaryPayloadExports = [
  * @type {{ readonly [released: string]: { readonly why: string, readonly exports?: readonly string[] } }}
  */
 export const gone = {
+  'machines/parent-of': { why: 'it read a private field of XState; `toSupervisor` finds the parent by name' },
   'actors/app-values': {
     why: 'the port for changes of apps makes its own requests',
     exports: ['renderRequest', 'runningRow', 'unitRequest'],
