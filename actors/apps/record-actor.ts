@@ -2,7 +2,9 @@
 
 import { fromCallback } from 'xstate';
 import type { RecordDone, RunInput } from '../../machines/apps/app-context.ts';
+import type { WorldChanged } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
+import { sendFrom, supervisorName } from '../../machines/index.ts';
 import { beginProbation, beginUndo, endUndo } from '../../src/apps/rules/index.ts';
 import type { AppRow, OperationRow, SafetyChange } from '../../src/ports/index.ts';
 import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
@@ -13,7 +15,7 @@ import { courseOf, storedApp } from './app-values.ts';
 import { cancelledDetail } from './operation-actor.ts';
 import { operationFinished, paramsApplied, rolledBack } from './operator-events.ts';
 
-type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock'>;
+type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock' | 'transport'>;
 
 /** Largest part of an operation's output that is stored, taken from its end. */
 const outputCharactersMax = 4_096;
@@ -21,7 +23,7 @@ const detailCharactersMax = 512;
 
 export function recordOperationActor(needs: RecordNeeds) {
   const { outcomes, log } = needs;
-  return fromCallback<{ type: string }, RunInput>(({ input, sendBack }) => {
+  return fromCallback<{ type: string }, RunInput>(({ input, sendBack, self, system }) => {
     const outcome = outcomes.get(input.operation.id);
     assert(outcome !== undefined, 'an operation is recorded after it ended');
     const done = whenStoreFails<RecordDone>(
@@ -30,6 +32,16 @@ export function recordOperationActor(needs: RecordNeeds) {
     );
     if (done.type === 'operation.recorded') outcomes.delete(input.operation.id);
     else log.warn('how an operation ended could not be stored', { app: input.app, detail: done.detail });
+    // g[impl change.undo]
+    // The change may have cut the node off for minutes, and the back-off of its dials has grown meanwhile.
+    if (input.operation.isUndo && outcome.isTouched) {
+      const ownAddresses = needs.ports.transport.addresses();
+      sendFrom(self, system.get(supervisorName), {
+        type: 'world.changed',
+        what: 'network',
+        ownAddresses,
+      } satisfies WorldChanged);
+    }
     sendBack(done);
   });
 }

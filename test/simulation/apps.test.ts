@@ -95,8 +95,12 @@ it('after a kill or a power cut at any step of a change or an undo, an app has c
       story.some(
         ({ event, at }) => event === 'crashed' && Math.floor((at - firstRoundAt(run)) / 5_000) === round,
       );
-    // The last round of the good and of the wrong values reaches no further step, so every step was tried.
-    expect([0, 10, 20, 42, 72, 79].map(diesIn)).toEqual([true, true, false, true, true, false]);
+    // The last round of the good values and that of the wrong ones find no further step, so every step was tried.
+    expect(
+      Array.from({ length: 81 }, (_, round) => round).filter(
+        (round) => !diesIn(round) && (round < 22 || round > 43),
+      ),
+    ).toEqual([21, 80]);
   }
 });
 

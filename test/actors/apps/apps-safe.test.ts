@@ -242,6 +242,21 @@ describe('a change with a link probe', () => {
     },
   );
 
+  // g[verify change.undo]
+  it('that cut the node off for an hour is followed by a link at once, and by the next value', async () => {
+    member.hooks.manner = ({ environment }) => {
+      grove.network[environment.PARAM_GREETING === 'cut' ? 'cut' : 'mend'](
+        member.transport,
+        leader.transport,
+      );
+      return {};
+    };
+    await begin({ confirm: { ...linked, within_ms: 3_600_000 } });
+    await publish('cut', 3_599_000);
+    await publish('better', 3_000);
+    expect(received()).toEqual(['good', 'cut', 'good', 'better']);
+  });
+
   // g[verify change.link-before]
   it('waits and says why while the probe fails before it', async () => {
     await begin({ confirm: linked });
