@@ -170,6 +170,9 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'machines/supervisor-requests': {
+    'machines/supervisor/supervisor-take-over': ['isNext', 'takeHandedOver', 'takeOver'],
+  },
   'actors/operation-actor': { 'actors/apps/record-actor': ['recordOperationActor'] },
   'actors/parts': { 'actors/apps/app-resources': ['type OperationOutcome', 'type OperationOutcomes'] },
   'machines/index': {

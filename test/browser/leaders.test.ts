@@ -50,7 +50,7 @@ describe('the page of a grove whose leader changes', () => {
   });
 
   // w[verify view.actions] w[verify view.dangerous]
-  it('removes a standby, keeps none at all, and hands the grove over to another member', async ({
+  it('removes a standby, keeps none at all, hands the grove over, and warns before the former leader is removed', async ({
     place,
     browser,
   }) => {
@@ -68,6 +68,17 @@ describe('the page of a grove whose leader changes', () => {
     await press(page, 'Hand over to clinic-2');
     await page.locator('.top .chip', { hasText: 'following' }).waitFor();
     expect(await statusOf(member)).toMatchObject({ role: 'leader', leader_fp: member.fingerprint });
+    await page.close();
+
+    const next = await browser.open(member);
+    await act(next, 'clinic-1', 'Remove clinic-1');
+    await next.getByText('Its key can still take the grove as a former leader').waitFor();
+    await next.getByRole('checkbox', { name: 'Its machine is destroyed' }).check();
+    await press(next, 'Remove clinic-1');
+    await next.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(await member.ask('grove', 'standby', 'list')).toMatchObject({
+      can_still_lead: [{ is_member: false, is_destroyed: true }],
+    });
   });
 
   // w[verify view.recovery-key]

@@ -5,8 +5,9 @@ import { expectType } from '../../machines/changes.ts';
 import { welcomePeer } from '../../machines/supervisor/supervisor-links.ts';
 import { take } from '../../machines/supervisor/supervisor-machine.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
-import { removedAsksOn } from '../../src/simulation/scenarios/removals.ts';
+import { patientThief, removedAsksOn } from '../../src/simulation/scenarios/removals.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
+import { variations } from '../long-run.ts';
 
 /** What the check says of a grove whose supervisors do this when a peer greets. */
 function found(welcome: Parameters<typeof take>[0]): string {
@@ -54,3 +55,12 @@ it('finds a member that tells a removed node addresses', () => {
   });
   expect(details).toMatch(/sent peers to n[345]/);
 });
+
+it.each(variations(2, 3, 4, 5))(
+  'neither the thief nor its standby leads after the recovery, with the seed %i',
+  (seed) => {
+    const { world, violations } = playScenario(patientThief, { seed, nodes: 6 });
+    expect([violations, world.leader.name]).toEqual([[], 'n3']);
+    world.close();
+  },
+);

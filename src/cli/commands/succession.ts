@@ -10,6 +10,7 @@ import {
   peersAnswer,
   read,
 } from '../answers.ts';
+import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -104,6 +105,7 @@ async function takeOver(
   const answer = await request('/grove/take-over', {
     force,
     although_removed: options.althoughRemoved,
+    request_id: requestId(),
     from,
     recovery: recovery as unknown as Json | undefined,
   });

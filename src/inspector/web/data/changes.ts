@@ -31,6 +31,7 @@ const withdrawable: ReadonlySet<string> = new Set([
   '/grove/standby/remove',
   '/grove/standby/none',
   '/grove/hand-over',
+  '/grove/take-over',
   '/grove/recovery-key/create',
   '/grove/params/set',
   '/grove/params/unset',

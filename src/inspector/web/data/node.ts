@@ -51,6 +51,8 @@ export interface Succession {
   readonly recovery_key: string | null;
   /** The number that the next grant of the recovery key has to bear. */
   readonly next_recovery: number;
+  /** Keys that can take the grove until a recovery. */
+  readonly can_still_lead?: readonly { readonly fingerprint: string; readonly why: string }[];
 }
 
 export interface ServerStatus {

@@ -15,7 +15,7 @@ export interface OldValue {
 /** The dialogs of `dialogs-succession.tsx`. */
 export type SuccessionDialog =
   | { readonly kind: 'leaders' | 'no-standby' | 'take-over' | 'found-again' | 'recovery-key' }
-  | { readonly kind: 'standby' | 'hand-over'; readonly member: Member };
+  | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member };
 
 export type OpenDialog =
   | SuccessionDialog
@@ -31,7 +31,7 @@ export type OpenDialog =
         | 'invite'
         | 'several';
     }
-  | { readonly kind: 'revoke' | 'rename' | 'invitation' | 'add-address'; readonly member: Member }
+  | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member }
   | { readonly kind: 'set'; readonly param: Param | null }
   | { readonly kind: 'put-back'; readonly old: OldValue }
   | { readonly kind: 'unset'; readonly param: Param }

@@ -1,4 +1,4 @@
-/** Founding, leaving, removing, renaming, and a member's address. */
+/** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
 import { about, type Member, members, status } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
@@ -99,27 +99,6 @@ export function AddAddressDialog({ member: { fingerprint, label } }: { readonly 
         required
         monospaced
       />
-    </ChangeDialog>
-  );
-}
-
-export function RevokeDialog({ member }: { readonly member: Member }) {
-  return (
-    <ChangeDialog
-      title={`Remove ${member.label}`}
-      method="/grove/revoke"
-      params={() => ({ fingerprint: member.fingerprint })}
-      submit={`Remove ${member.label}`}
-      dangerous
-      said={(seq) => `${member.label} is removed, as of version ${seq}.`}
-    >
-      <p>
-        Every member closes its links with <strong>{member.label}</strong> and refuses it from then on. It
-        keeps the parameters it has, and gets no new ones. To let it in again it has to be invited again.
-      </p>
-      <p>
-        <code class="wrap">{member.fingerprint}</code>
-      </p>
     </ChangeDialog>
   );
 }

@@ -15,6 +15,7 @@ import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { ChangeDialog, type ChangeDialogProps } from './change-dialog.tsx';
+import { RevokeDialog } from './dialog-revoke.tsx';
 import { closeDialog, openDialog, type SuccessionDialog } from './dialog-state.ts';
 import { leads } from './leader-only.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-key.tsx';
@@ -31,6 +32,8 @@ export function SuccessionDialogs() {
       return <NoStandbyDialog />;
     case 'hand-over':
       return <HandOverDialog member={open.member} />;
+    case 'revoke':
+      return <RevokeDialog member={open.member} />;
     case 'take-over':
       return <TakeOverDialog />;
     case 'found-again':
@@ -224,6 +227,7 @@ function HandOverDialog({ member: { fingerprint, label } }: { readonly member: M
 }
 
 function TakeOverDialog() {
+  const [althoughRemoved, setAlthoughRemoved] = useState(false);
   const [key, setKey] = useState('');
   const known = status.value;
   if (known?.is_member !== true) return null;
@@ -235,7 +239,10 @@ function TakeOverDialog() {
     <LeaderChangeDialog
       title="Take over"
       method="/grove/take-over"
-      params={() => recoveryParams(key, known.own_fp)}
+      params={() => ({
+        ...recoveryParams(key, known.own_fp),
+        ...(althoughRemoved ? { although_removed: true } : {}),
+      })}
       submit="Take over"
       dangerous
       expects={false}
@@ -243,9 +250,20 @@ function TakeOverDialog() {
       said={(seq) => `This node leads the grove, as of version ${seq}. Choose a standby for it next.`}
     >
       <p>
-        This node leads the grove from then on. Members that are linked follow at once, the others when they
-        hear of it. When {leader} comes back, it follows too, and what only it had published is set aside.
+        This node first hears what the members that it reaches hold, for 30 seconds at most, and then leads
+        the grove. Members that are linked follow at once, the others when they hear of it. When {leader}{' '}
+        comes back, it follows too, and what only it had published is set aside.
       </p>
+      {(known.state === 'revoked' || known.state === 'suspected-revoked') && (
+        <>
+          <p class="warning">This node was removed. A takeover undoes that, and every change since.</p>
+          <Tick
+            text="Take over although this node was removed"
+            value={althoughRemoved}
+            change={setAlthoughRemoved}
+          />
+        </>
+      )}
       {peer?.connected === true ? (
         <p class="warning">
           {leader} counts as linked with this node, as a machine does for half a minute after it lost its

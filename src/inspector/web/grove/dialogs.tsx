@@ -6,7 +6,7 @@ import { JoinDialog } from './dialog-join.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './dialogs-apps.tsx';
 import { MapDialog, UnmapDialog } from './dialogs-mappings.tsx';
-import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog, RevokeDialog } from './dialogs-members.tsx';
+import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from './dialogs-members.tsx';
 import { SetDialog, UnsetDialog } from './dialogs-params.tsx';
 import { InvitationDialog, InviteDialog } from './invite-dialog.tsx';
 
@@ -37,8 +37,6 @@ function dialogOf(open: OpenDialog) {
       return <InviteDialog />;
     case 'invitation':
       return <InvitationDialog member={open.member} />;
-    case 'revoke':
-      return <RevokeDialog member={open.member} />;
     case 'add-address':
       return <AddAddressDialog member={open.member} />;
     case 'rename':
