@@ -59,7 +59,12 @@ const programs = [
     ],
   },
   // These export nothing and find other files beside themselves, so they stay whole and in their places.
-  ...['src/simulation/program/grove-sim', 'src/simulation/program/worker', 'src/demo/main'].map((path) => ({
+  ...[
+    'src/simulation/program/grove-sim',
+    'src/simulation/program/worker',
+    'src/helper/seedling-helper',
+    'src/demo/main',
+  ].map((path) => ({
     entries: { [path]: path },
     groups: [],
   })),

@@ -4,22 +4,14 @@
  * that a machine needs neither npm nor a compiler.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { bashCompletion, fishCompletion, manualPage, zshCompletion } from './command-pages.mjs';
+import { bundledLicences, removeForeignBinaries } from './package-contents.mjs';
 import { compilerPrefixes, compileSqlite, fetchNode, installModules } from './packaged-node.mjs';
 
 const usage = `npm run package -- [options]
@@ -34,10 +26,14 @@ const libstdcxxReleases = { 28: 10, 29: 11, 30: 12, 31: 13, 32: 13, 33: 14, 34: 
 
 /** @typedef {keyof typeof debianNames} Processor */
 
+const maintainer = 'The Grove maintainers <maintainers@grove-node.invalid>';
+const units = ['seedlingd.service', 'seedling-helper.service', 'seedling-helper.socket'];
+
 const options = readOptions();
 checkNeeds();
 execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-stale'], { stdio: 'inherit' });
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+process.umask(0o022);
 mkdirSync(options.out, { recursive: true });
 for (const processor of options.processors) await build(processor);
 
@@ -87,15 +83,18 @@ async function build(processor) {
   const tree = join(place, name);
   try {
     const binaries = copyPrograms(join(tree, 'lib/grove'), processor);
-    writeLaunchers(join(tree, 'bin'));
+    writeLaunchers(tree);
     await writePages(join(tree, 'share'));
-    copyDocuments(join(tree, 'share/doc/grove-node'));
-    copyInto(join(tree, 'lib/systemd/system'), 'packaging/seedlingd.service');
+    copyDocuments(tree, processor);
+    for (const unit of units) copyInto(join(tree, 'lib/systemd/system'), `packaging/${unit}`);
+    // Root runs the helper from these files, whatever the umask of this build was.
+    execFileSync('chmod', ['--recursive', 'u+w,go-w,a+rX', tree]);
+    console.log(buildDebian(place, tree, processor, binaries));
+    write(join(tree, 'install-service'), readFileSync(join(root, 'packaging/install-service.sh')), 0o755);
     const archive = join(options.out, `${name}.tar.gz`);
     const owner = ['--owner=0', '--group=0', '--numeric-owner', '--sort=name'];
     execFileSync('tar', ['--create', '--gzip', '--file', archive, ...owner, '--directory', place, name]);
     console.log(archive);
-    console.log(buildDebian(place, tree, processor, binaries));
   } finally {
     rmSync(place, { recursive: true, force: true });
   }
@@ -113,7 +112,6 @@ function copyPrograms(target, processor) {
   const compiled = join(sqlite, 'build/Release/better_sqlite3.node');
   mkdirSync(dirname(node), { recursive: true });
   cpSync(join(fetchNode(processor), 'bin/node'), node);
-  cpSync(join(fetchNode(processor), 'LICENSE'), join(target, 'bin/LICENSE'));
   for (const part of ['dist', 'migrations', 'package.json'])
     cpSync(join(root, part), join(target, part), { recursive: true });
   cpSync(installModules(processor), join(target, 'node_modules'), {
@@ -124,31 +122,34 @@ function copyPrograms(target, processor) {
   for (const part of ['deps', 'src', 'build']) rmSync(join(sqlite, part), { recursive: true, force: true });
   mkdirSync(dirname(compiled), { recursive: true });
   cpSync(compileSqlite(processor), compiled);
-  removeOtherLibsodiumBuilds(join(target, 'node_modules/sodium-native/prebuilds'), processor);
-  return [node, compiled];
+  // Modules also bring their authors' settings and links to programs. Only Node is ever executed.
+  execFileSync('find', [
+    join(target, 'node_modules'),
+    '-name',
+    '.*',
+    '-prune',
+    '-exec',
+    'rm',
+    '-r',
+    '{}',
+    '+',
+  ]);
+  execFileSync('find', [target, '-type', 'f', '!', '-path', node, '-exec', 'chmod', '644', '{}', '+']);
+  const binaries = [node, ...removeForeignBinaries(join(target, 'node_modules'), processor)];
+  execFileSync(`${compilerPrefixes[processor]}-strip`, ['--strip-unneeded', ...binaries]);
+  return binaries;
 }
 
-/**
- * `sodium-native` contains a build for every system and runtime that it supports.
- *
- * @param {string} builds
- * @param {Processor} processor
- */
-function removeOtherLibsodiumBuilds(builds, processor) {
-  const ours = `linux-${processor}`;
-  for (const system of readdirSync(builds))
-    if (system !== ours) rmSync(join(builds, system), { recursive: true });
-  rmSync(join(builds, ours, 'sodium-native.bare'));
-}
-
-/** @param {string} target */
-function writeLaunchers(target) {
+/** @param {string} tree */
+function writeLaunchers(tree) {
   const launcher = readFileSync(join(root, 'packaging/launcher.sh'), 'utf8');
-  mkdirSync(target, { recursive: true });
-  for (const [name, program] of Object.entries(manifest.bin)) {
-    writeFileSync(join(target, name), launcher.replace('PROGRAM', program));
-    chmodSync(join(target, name), 0o755);
-  }
+  const programs = [
+    ...Object.entries(manifest.bin).map(([name, program]) => [`bin/${name}`, program]),
+    ['libexec/seedling-helper', 'dist/src/helper/seedling-helper.js'],
+  ];
+  for (const [name, program] of programs)
+    write(join(tree, name), launcher.replace('PROGRAM', program), 0o755);
+  write(join(tree, 'libexec/seedling-set-up'), readFileSync(join(root, 'packaging/set-up.sh')), 0o755);
 }
 
 /**
@@ -165,17 +166,25 @@ async function writePages(share) {
       .filter((other) => other.command !== command)
       .map((other) => `${other.command.name()}(${other.section})`);
     const page = manualPage(command, { section, version: manifest.version, seeAlso });
-    write(join(share, `man/man${section}/${name}.${section}.gz`), gzipSync(page));
+    write(join(share, `man/man${section}/${name}.${section}.gz`), gzipSync(page, { level: 9 }));
     write(join(share, `bash-completion/completions/${name}`), bashCompletion(command));
     write(join(share, `zsh/vendor-completions/_${name}`), zshCompletion(command));
     write(join(share, `fish/vendor_completions.d/${name}.fish`), fishCompletion(command));
   }
 }
 
-/** @param {string} target */
-function copyDocuments(target) {
+/**
+ * @param {string} tree
+ * @param {Processor} processor
+ */
+function copyDocuments(tree, processor) {
+  const target = join(tree, 'share/doc/grove-node');
   for (const name of ['README.md', 'CHANGELOG.md', 'docs']) copyInto(target, name);
-  write(join(target, 'copyright'), readFileSync(join(root, 'LICENSE'), 'utf8'));
+  const others =
+    'The package bundles Node.js and modules of other authors. Their licences are in\nbundled-licences.txt, beside this file.';
+  write(join(target, 'copyright'), `${readFileSync(join(root, 'LICENSE'), 'utf8')}\n${others}\n`);
+  const licences = bundledLicences(join(tree, 'lib/grove/node_modules'), fetchNode(processor));
+  write(join(target, 'bundled-licences.txt'), licences);
 }
 
 /**
@@ -195,6 +204,14 @@ function buildDebian(place, tree, processor, binaries) {
     copyInto(control, `packaging/debian/${script}`);
     chmodSync(join(control, script), 0o755);
   }
+  const date = new Date().toUTCString().replace('GMT', '+0000');
+  const changelog = `grove-node (${version}) stable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- ${maintainer}  ${date}\n`;
+  write(join(staged, 'usr/share/doc/grove-node/changelog.Debian.gz'), gzipSync(changelog, { level: 9 }));
+  const overrides = readFileSync(join(root, 'packaging/debian/lintian-overrides'));
+  write(join(staged, 'usr/share/lintian/overrides/grove-node'), overrides);
+  execFileSync('sh', ['-c', 'find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums'], {
+    cwd: staged,
+  });
   const kilobytes = execFileSync('du', ['--summarize', '--apparent-size', '--block-size=1024', staged], {
     encoding: 'utf8',
   }).split('\t')[0];
@@ -202,18 +219,18 @@ function buildDebian(place, tree, processor, binaries) {
     Package: 'grove-node',
     Version: version,
     Architecture: architecture,
-    Maintainer: 'The Grove maintainers <grove-node@localhost>',
+    Maintainer: maintainer,
     'Installed-Size': kilobytes,
     Depends: ['passwd', ...systemLibraries(binaries)].join(', '),
     Section: 'net',
     Priority: 'optional',
-    Description: `shares signed settings between small servers\n ${manifest.description}.`,
+    Description: `shares signed settings between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.`,
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   write(join(control, 'control'), lines.join(''));
   const file = join(options.out, `grove-node_${version}_${architecture}.deb`);
-  // Unpacks on every system that has the libraries, several times as fast as xz.
-  execFileSync('dpkg-deb', ['--root-owner-group', '-Zzstd', '-z9', '--build', staged, file], {
+  // Debian allows no zstd. A higher level of xz takes minutes.
+  execFileSync('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', staged, file], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   return file;
@@ -250,9 +267,10 @@ function copyInto(directory, source) {
 /**
  * @param {string} file
  * @param {string | Uint8Array} content
+ * @param {number} mode
  */
-function write(file, content) {
+function write(file, content, mode = 0o644) {
   if (existsSync(file)) throw new Error(`${file} would be written twice`);
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, content);
+  writeFileSync(file, content, { mode });
 }

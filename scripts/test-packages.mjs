@@ -1,61 +1,74 @@
 #!/usr/bin/env node
 /**
- * `npm run test:packages`: builds the packages and takes the one for x64 through its life in a Debian of its own: installed as
- * the released version, with data; started by the unit's own command as its user; upgraded; removed; purged. The programs for
- * 64-bit Arm run under emulation. Everything runs in a network namespace, so nothing of it reaches another machine, and port
- * 7891 may be taken here.
+ * `npm run test:packages`: builds the packages, and tries the one for x64 on machines that boot a real systemd. They have a
+ * network of their own, so nothing reaches another machine, and port 7891 may be taken here.
  *
  * It needs root, and on Debian for x64:
- *   apt-get install debootstrap g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
+ *   apt-get install debootstrap systemd-container iproute2 lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
  * The first run fetches Debian and compiles SQLite; both are kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { readContainerfile } from './containerfile.mjs';
+import { tryFirewall } from './package-tests/firewall.mjs';
+import { tryInstallPage } from './package-tests/install-page.mjs';
+import { Site, say } from './package-tests/machines.mjs';
+import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
+
+const usage = `npm run test:packages -- [--packages DIR] [PART...]
+  --packages DIR   try these packages, and build none
+  lint             lintian has no errors
+  install          every command of docs/install.md, the unit and the sandbox
+  recipes          every recipe, judged by its service
+  firewall         ten members that one value cuts off
+  container        the entry point of the Containerfile
+  arm              the programs for 64-bit Arm, under emulation`;
+const allParts = ['lint', 'install', 'recipes', 'firewall', 'container', 'arm'];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const cache = join(root, 'node_modules/.cache/packages');
-const cleanDebian = join(cache, 'debian');
 const release = 'bookworm';
-/** What the package depends on, and the shells whose completions are tried. */
-const included = 'libatomic1,zsh,fish';
-const released = join(root, 'test/released/seedlingd-f6b46d1.tar.gz');
+/** What the package depends on, the shells whose completions are tried, systemd, and the services of the recipes. */
+const included =
+  'libatomic1,zsh,fish,systemd,systemd-sysv,dbus,iproute2,sudo,curl,openssl,openssh-server,openssh-client,chrony,nginx-light,nftables,procps';
+const mark = createHash('sha256').update(included).digest('hex').slice(0, 8);
+const cleanDebian = join(root, 'node_modules/.cache/packages', `${release}-${mark}`);
 /** Debian's libraries for 64-bit Arm, which emulated programs load. */
 const armLibraries = '/usr/aarch64-linux-gnu';
-const isolated = '--isolated';
 
-if (process.argv[2] === isolated) await test();
-else prepare();
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  // `isolated` names the directory of the run, for this script's second start.
+  options: { packages: { type: 'string' }, isolated: { type: 'string' } },
+});
+if (positionals.some((part) => !allParts.includes(part))) fail(usage);
+const parts = positionals.length === 0 ? allParts : positionals;
 
-/** Builds what the test needs, and runs the test with a network and mounts of its own. */
+if (options.isolated === undefined) prepare();
+else await test(options.isolated);
+
+/** Builds what the test needs, and runs the test with a network, mounts and processes of its own. */
 function prepare() {
-  if (process.getuid?.() !== 0) fail('run it as root: it installs packages into a directory of its own');
-  const programs = ['debootstrap', 'dpkg-deb', 'unshare', 'ip', 'qemu-aarch64-static'];
+  if (process.getuid?.() !== 0) fail('run it as root: it boots machines in directories of its own');
+  const hasArm = parts.includes('arm');
+  const programs = ['debootstrap', 'systemd-nspawn', 'dpkg-deb', 'unshare', 'nsenter', 'ip', 'lintian'];
   const missing = [
-    ...programs.filter((name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0),
-    ...[`${armLibraries}/lib/libatomic.so.1`].filter((file) => !existsSync(file)),
+    ...[...programs, ...(hasArm ? ['qemu-aarch64-static'] : [])].filter(
+      (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
+    ),
+    ...(hasArm ? [`${armLibraries}/lib/libatomic.so.1`] : []).filter((file) => !existsSync(file)),
   ];
   if (missing.length > 0) fail(`this needs ${missing.join(', ')}`);
   if (!existsSync(cleanDebian)) {
     const unfinished = `${cleanDebian}.new`;
     rmSync(unfinished, { recursive: true, force: true });
-    mkdirSync(cache, { recursive: true });
+    mkdirSync(unfinished, { recursive: true });
     console.log(`fetching Debian ${release}`);
     execFileSync('debootstrap', ['--variant=minbase', `--include=${included}`, release, unfinished], {
       stdio: ['ignore', 'ignore', 'inherit'],
@@ -64,112 +77,72 @@ function prepare() {
   }
   const out = mkdtempSync(join(tmpdir(), 'grove-packages-'));
   try {
-    const build = [join(root, 'scripts/package.mjs'), '--revision', '2', '--out', out];
-    execFileSync(process.execPath, build, { stdio: 'inherit' });
+    const build = [
+      join(root, 'scripts/package.mjs'),
+      '--revision',
+      '2',
+      '--out',
+      out,
+      ...(hasArm ? [] : ['--arch', 'x64']),
+    ];
+    if (options.packages === undefined) execFileSync(process.execPath, build, { stdio: 'inherit' });
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
-    const { status } = spawnSync(
-      'unshare',
-      [...own, process.execPath, fileURLToPath(import.meta.url), isolated, out],
-      { stdio: 'inherit' },
-    );
-    process.exitCode = status ?? 1;
+    const again = [
+      fileURLToPath(import.meta.url),
+      '--isolated',
+      out,
+      '--packages',
+      resolve(options.packages ?? out),
+      ...parts,
+    ];
+    process.exitCode =
+      spawnSync('unshare', [...own, process.execPath, ...again], { stdio: 'inherit' }).status ?? 1;
   } finally {
     rmSync(out, { recursive: true, force: true });
   }
 }
 
-async function test() {
-  const out = process.argv[3] ?? '';
-  const debian = join(out, 'debian');
-  const data = join(debian, 'var/lib/seedling');
-  execFileSync('ip', ['link', 'set', 'lo', 'up']);
-  execFileSync('cp', ['--archive', cleanDebian, debian]);
-  execFileSync('mount', ['-t', 'proc', 'proc', join(debian, 'proc')]);
-
-  const inside = (/** @type {readonly string[]} */ ...argv) =>
-    execFileSync('chroot', [debian, ...argv], {
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'inherit'],
-      env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', DEBIAN_FRONTEND: 'noninteractive' },
-    }).trim();
-  const install = (/** @type {string} */ file) => {
-    cpSync(file, join(debian, 'new.deb'));
-    inside('dpkg', '--install', '/new.deb');
+/** @param {string} out */
+async function test(out) {
+  process.umask(0o022);
+  const [deb, archive] = [packageEnding('_amd64.deb'), packageEnding('-x64.tar.gz')];
+  const site = new Site(cleanDebian, out);
+  const image = makeImage(site, deb);
+  /** @type {{ readonly [part: string]: () => unknown }} */
+  const tests = {
+    lint: () => {
+      execFileSync('lintian', ['--allow-root', '--fail-on', 'error', '--display-level', '=error', deb], {
+        stdio: 'inherit',
+      });
+      say('lintian has no errors');
+    },
+    install: () => tryInstallPage(site, { deb, archive }),
+    recipes: () => tryRecipes(site, image),
+    firewall: () => tryFirewall(site, image),
+    container: () => tryContainer(site.makeRoot('container', image)),
+    arm: () => tryArm(out),
   };
-  const ctl = (/** @type {readonly string[]} */ ...argv) =>
-    JSON.parse(inside('seedling-ctl', '--json', ...argv));
-
-  const current = packageFor('amd64', out);
-  install(packReleased(current, out));
-  const owner = inside('stat', '--format=%U:%G %a', '/var/lib/seedling');
-  assert.equal(owner, 'seedling:seedling 700');
-  say('the released version is installed, with a user and a data directory');
-
-  const before = await startUnit(debian);
-  // The released package in this test has no command line, so the one of this build asks the node.
-  const early = (/** @type {readonly string[]} */ ...argv) =>
-    execFileSync(process.execPath, [join(root, 'dist/src/cli/seedling-ctl.js'), '--data-dir', data, ...argv]);
-  early('grove', 'init', '--label', 'head-office');
-  early('grove', 'param', 'set', 'ntp-server', '192.0.2.1');
-  say("it runs by the unit's command as the unit's user, and has data");
-
-  install(current);
-  await before.stop();
-  const after = await startUnit(debian);
-  assert.equal(after.fingerprint, before.fingerprint);
-  assert.equal(ctl('grove', 'param', 'get', 'ntp-server').value, '192.0.2.1');
-  say('this build is installed over it and has the same key and data');
-  const disk = Number(/^Installed-Size: (\d+)$/m.exec(inside('dpkg', '--status', 'grove-node'))?.[1]);
-  console.log(
-    `measured: ${mebibytes(disk)} MiB on disk, ${mebibytes(after.memoryKilobytes())} MiB of memory`,
-  );
-
-  completions(inside);
-  say('bash, zsh and fish complete its commands');
-  const unit = readUnit(debian);
-  const reload = inside(
-    'setpriv',
-    `--reuid=${unit.get('User')}`,
-    `--regid=${unit.get('Group')}`,
-    '--clear-groups',
-    ...wordsOf(unit.get('ExecReload')),
-  );
-  assert.match(reload, /no setting has changed/);
-  say("the unit's ExecReload lets the node read its settings again");
-  await after.stop();
-
-  await tryContainer(debian);
-  say('the entry point of the container serves a node, and its health check tells whether it runs');
-
-  const asked = pretendSystemd(debian);
-  install(current);
-  assert.match(readFileSync(asked, 'utf8'), /^(?:.* )?restart seedlingd\.service$/m);
-  say('with systemd, an upgrade restarts the unit');
-
-  inside('dpkg', '--remove', 'grove-node');
-  assert.match(readFileSync(asked, 'utf8'), /^(?:.* )?stop seedlingd\.service$/m);
-  assert.ok(existsSync(join(data, 'oi.key')), 'removing keeps the key');
-  assert.ok(!existsSync(join(debian, 'usr/bin/seedlingd')));
-  say('removing it keeps key, data and settings');
-
-  inside('dpkg', '--purge', 'grove-node');
-  for (const path of ['var/lib/seedling', 'etc/seedling', 'usr/lib/grove'])
-    assert.ok(!existsSync(join(debian, path)), `purging deletes /${path}`);
-  assert.doesNotMatch(readFileSync(join(debian, 'etc/passwd'), 'utf8'), /^seedling:/m);
-  say('purging it deletes them, and the user');
-
-  await tryArm(out);
-  say('the programs of the package for 64-bit Arm run under emulation, and its node opens its database');
+  for (const part of parts) {
+    try {
+      await tests[part]?.();
+    } catch (error) {
+      for (const machine of site.machines) {
+        const { output } = await machine.attempt("journalctl -q -n 15 -u 'seedling*'");
+        console.error(`the log of ${machine.name}:\n${output}`);
+      }
+      throw error;
+    } finally {
+      await site.powerOff();
+    }
+  }
 }
 
-/**
- * @param {string} architecture
- * @param {string} out
- */
-function packageFor(architecture, out) {
-  const name = readdirSync(out).find((file) => file.endsWith(`_${architecture}.deb`));
-  assert.ok(name, `there is a package for ${architecture}`);
-  return join(out, name);
+/** @param {string} ending */
+function packageEnding(ending) {
+  const directory = options.packages ?? '';
+  const name = readdirSync(directory).find((file) => file.endsWith(ending));
+  assert.ok(name, `a package ends in ${ending}`);
+  return join(directory, name);
 }
 
 /**
@@ -179,7 +152,7 @@ function packageFor(architecture, out) {
  */
 async function tryArm(out) {
   const tree = join(out, 'arm64');
-  execFileSync('dpkg-deb', ['--extract', packageFor('arm64', out), tree]);
+  execFileSync('dpkg-deb', ['--extract', packageEnding('_arm64.deb'), tree]);
   const grove = join(tree, 'usr/lib/grove');
   const { bin, version } = JSON.parse(readFileSync(join(grove, 'package.json'), 'utf8'));
   const emulated = ['qemu-aarch64-static', '-L', armLibraries, join(grove, 'bin/node')];
@@ -201,61 +174,8 @@ async function tryArm(out) {
   ]);
   await node.stop();
   assert.ok(existsSync(join(data, 'grove.db')));
+  say('the programs for 64-bit Arm run under emulation, and its node opens its database');
 }
-
-/**
- * The package with the released daemon in place of this build's, under a lower revision.
- *
- * @param {string} file
- * @param {string} out
- */
-function packReleased(file, out) {
-  const tree = join(out, 'released');
-  const grove = join(tree, 'usr/lib/grove');
-  const control = join(tree, 'DEBIAN/control');
-  execFileSync('dpkg-deb', ['--raw-extract', file, tree]);
-  for (const part of ['dist', 'migrations', 'package.json']) rmSync(join(grove, part), { recursive: true });
-  execFileSync('tar', ['--extract', '--no-same-owner', '--file', released, '--directory', grove]);
-  writeFileSync(control, readFileSync(control, 'utf8').replace(/^(Version: .*)-2$/m, '$1-1'));
-  const packed = join(out, 'released.deb');
-  execFileSync('dpkg-deb', ['--root-owner-group', '-Znone', '--build', tree, packed], { stdio: 'ignore' });
-  rmSync(tree, { recursive: true });
-  return packed;
-}
-
-/**
- * Does what systemd would: runs the unit's `ExecStart` as its `User`.
- *
- * @param {string} debian
- */
-function startUnit(debian) {
-  const unit = readUnit(debian);
-  const owner = `${unit.get('User')}:${unit.get('Group')}`;
-  return start(within(debian, owner, wordsOf(unit.get('ExecStart'))));
-}
-
-/**
- * The settings of the installed unit.
- *
- * @param {string} debian
- */
-function readUnit(debian) {
-  const text = readFileSync(join(debian, 'usr/lib/systemd/system/seedlingd.service'), 'utf8');
-  return new Map([...text.matchAll(/^(\w+)=(.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
-}
-
-/** @param {string | undefined} command */
-function wordsOf(command) {
-  assert.ok(command);
-  return command.split(' ');
-}
-
-/**
- * @typedef {object} Running
- * @property {string} fingerprint
- * @property {() => number} memoryKilobytes
- * @property {() => Promise<void>} stop
- */
 
 /**
  * The command that runs another one in a directory as a user there.
@@ -273,7 +193,7 @@ function within(debian, owner, command) {
  *
  * @param {readonly string[]} command
  * @param {{ readonly [name: string]: string }} env
- * @returns {Promise<Running>}
+ * @returns {Promise<{ readonly stop: () => Promise<void> }>}
  */
 function start(command, env = {}) {
   const [program = '', ...argv] = command;
@@ -286,17 +206,13 @@ function start(command, env = {}) {
     log += part;
   });
   const exited = new Promise((resolve) => child.once('exit', resolve));
-  const memoryKilobytes = () =>
-    Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]);
   const stop = async () => {
     child.kill('SIGTERM');
     assert.equal(await exited, 0, log);
   };
   return new Promise((resolve, reject) => {
     void exited.then((code) => reject(new Error(`seedlingd ended with ${code}: ${log}`)));
-    createInterface({ input: child.stdout }).once('line', (line) =>
-      resolve({ fingerprint: /fingerprint=([0-9a-f]{64})/.exec(line)?.[1] ?? '', memoryKilobytes, stop }),
-    );
+    createInterface({ input: child.stdout }).once('line', () => resolve({ stop }));
   });
 }
 
@@ -306,6 +222,7 @@ function start(command, env = {}) {
  * @param {string} debian
  */
 async function tryContainer(debian) {
+  execFileSync('mount', ['-t', 'proc', 'proc', join(debian, 'proc')]);
   const file = readFileSync(join(root, 'packaging/Containerfile'), 'utf8');
   const { user, environment, entrypoint, healthCheck } = readContainerfile(file);
   const owner = `${user}:${user}`;
@@ -318,41 +235,7 @@ async function tryContainer(debian) {
   assert.equal(isHealthy(), 0);
   await node.stop();
   assert.equal(isHealthy(), 1);
-}
-
-/** @param {(...argv: readonly string[]) => string} inside */
-function completions(inside) {
-  const bash = `. /usr/share/bash-completion/completions/seedling-ctl
-    COMP_WORDS=(seedling-ctl --data-dir grove grove par) COMP_CWORD=4; _seedling_ctl; echo "\${COMPREPLY[@]}"`;
-  assert.deepEqual(inside('bash', '-c', bash).split(' ').sort(), ['param', 'params']);
-  assert.match(
-    inside('fish', '-c', "complete -C 'seedling-ctl --data-dir grove grove par'"),
-    /^param\t.*\nparams\t/,
-  );
-  inside('zsh', '-n', '/usr/share/zsh/vendor-completions/_seedling-ctl');
-}
-
-/**
- * A `systemctl` that writes down what the package's scripts ask for, since systemd itself cannot run here.
- *
- * @param {string} debian
- */
-function pretendSystemd(debian) {
-  const systemctl = join(debian, 'usr/bin/systemctl');
-  mkdirSync(join(debian, 'run/systemd/system'), { recursive: true });
-  writeFileSync(systemctl, '#!/bin/sh\necho "$*" >>/systemctl.log\n', { mode: 0o755 });
-  assert.ok(statSync(systemctl).mode & 0o100);
-  return join(debian, 'systemctl.log');
-}
-
-/** @param {number} kilobytes */
-function mebibytes(kilobytes) {
-  return Math.round(kilobytes / 1_024);
-}
-
-/** @param {string} text */
-function say(text) {
-  console.log(`ok: ${text}`);
+  say('the entry point of the container serves a node, and its health check tells whether it runs');
 }
 
 /** @param {string} problem */

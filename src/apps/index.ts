@@ -1,6 +1,7 @@
 /** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
 export { createAppActions } from './app-actions.ts';
 export type { ClosableChanges } from './changes/index.ts';
+export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
 export {
   appDefinitionSchema,
@@ -17,4 +18,5 @@ export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export { systemCalls } from './system-calls.ts';
 export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';
+export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';
 export { unreadVariables } from './unread-variables.ts';

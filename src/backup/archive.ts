@@ -13,6 +13,9 @@ export interface ArchivedFile {
   readonly name: string;
   readonly mode: number;
   readonly bytes: Uint8Array;
+  /** Names of the owners, for a file outside the data directory. */
+  readonly user?: string;
+  readonly group?: string;
 }
 
 /** Files of a backup together, before compression. A database of a node is bounded far below. */
@@ -116,7 +119,10 @@ function sha256(bytes: Uint8Array): Buffer {
 
 async function tarOf(files: readonly ArchivedFile[]): Promise<Uint8Array> {
   const packed = pack();
-  for (const { name, mode, bytes } of files) packed.entry({ name, mode }, Buffer.from(bytes));
+  for (const { name, mode, bytes, user: uname = '', group: gname = '' } of files) {
+    const type = name.endsWith('/') ? 'directory' : 'file';
+    packed.entry({ name, mode, uname, gname, type }, Buffer.from(bytes));
+  }
   packed.finalize();
   const chunks: Uint8Array[] = [];
   for await (const chunk of packed) chunks.push(chunk as Uint8Array);
@@ -130,7 +136,8 @@ async function filesIn(content: Uint8Array): Promise<readonly ArchivedFile[]> {
   for await (const entry of archive) {
     const chunks: Uint8Array[] = [];
     for await (const chunk of entry) chunks.push(chunk as Uint8Array);
-    files.push({ name: entry.header.name, mode: entry.header.mode ?? 0o600, bytes: Buffer.concat(chunks) });
+    const { name, mode = 0o600, uname: user = '', gname: group = '' } = entry.header;
+    files.push({ name, mode, user, group, bytes: Buffer.concat(chunks) });
   }
   return files;
 }

@@ -8,6 +8,7 @@ import { type ArchivedFile, contentBytesMax, firstLineBytesMax, isBackup, packBa
 import { BackupError } from './backup-error.ts';
 import { describeNode } from './description.ts';
 import { databaseFileName, smallFiles } from './node-files.ts';
+import { readSettings } from './settings-files.ts';
 import { userName } from './users.ts';
 
 export interface BackUpOptions {
@@ -17,6 +18,8 @@ export interface BackUpOptions {
   /** Null: not encrypted. */
   readonly passphrase: string | null;
   readonly now: Date;
+  /** For the machine's service: the directory that has `etc`. Absent: only the data directory is saved. */
+  readonly settingsRoot?: string;
 }
 
 export interface BackedUp {
@@ -24,30 +27,44 @@ export interface BackedUp {
   readonly bytes: number;
   /** Names in the data directory. */
   readonly files: readonly string[];
+  /** Paths of the service's settings. */
+  readonly settings: readonly string[];
+  /** Settings that could not be read, each with its reason. */
+  readonly leftOut: readonly string[];
 }
 
 // i[impl backup.whole] i[impl backup.replaces]
 /** Throws `BackupError`; an earlier backup then stays as it was. */
-export async function backUp({ directory, file, passphrase, now }: BackUpOptions): Promise<BackedUp> {
+export async function backUp(options: BackUpOptions): Promise<BackedUp> {
+  const { directory, file, passphrase, now, settingsRoot } = options;
   refuseOtherFile(file);
   const fingerprint = fingerprintOf(directory);
   const database = await databaseOf(directory);
   // After the database: a key made meanwhile is in the backup, and no secret is without its key.
   const others = smallFiles.flatMap(({ name, bytesMax }) => readNodeFile(directory, name, bytesMax));
   const files = [{ name: databaseFileName, mode: 0o600, bytes: database }, ...others];
-  if (files.reduce((sum, { bytes }) => sum + bytes.length, 0) > contentBytesMax) {
+  const settings = settingsRoot === undefined ? { files: [], leftOut: [] } : readSettings(settingsRoot);
+  if ([...files, ...settings.files].reduce((sum, { bytes }) => sum + bytes.length, 0) > contentBytesMax) {
     const message = `the data of this node is too large for one file: stop the node and copy ${directory}`;
     throw new BackupError('not_written', message);
   }
   const owner = process.getuid === undefined ? null : userName(statSync(directory).uid);
   const description = describeNode({ fingerprint, owner, made_at: now.toISOString() });
-  const bytes = await packBackup([description, ...files], passphrase);
+  const bytes = await packBackup([description, ...files, ...settings.files], passphrase);
   try {
     replaceFileDurably(file, bytes, 0o600);
   } catch (cause) {
     throw new BackupError('not_written', `${file} cannot be written: ${writeReason(cause)}`, { cause });
   }
-  return { fingerprint, bytes: bytes.length, files: files.map(({ name }) => name) };
+  return {
+    fingerprint,
+    bytes: bytes.length,
+    files: files.map(({ name }) => name),
+    settings: settings.files.flatMap(({ name }) =>
+      name.endsWith('/') ? [] : [join(settingsRoot ?? '/', name)],
+    ),
+    leftOut: settings.leftOut,
+  };
 }
 
 /** A mistyped name must not cost somebody a file. */

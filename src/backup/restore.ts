@@ -13,13 +13,14 @@ import {
 import { join } from 'node:path';
 import { createFileDurably, fileReason, readBytesUpTo, syncDirectory } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
-import { lockDirectory, readDatabaseCopy, StoreError } from '../store/index.ts';
+import { copyDatabase, lockDirectory, openStore, readDatabaseCopy, StoreError } from '../store/index.ts';
 import { keyFileName } from '../transport/index.ts';
 import { type ArchivedFile, archiveBytesMax, firstLineBytesMax, isBackup, unpackBackup } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { descriptionName, type NodeDescription, readDescription } from './description.ts';
 import { databaseFileName, filesOfNode, smallFiles } from './node-files.ts';
 import { type Revival, revive } from './revival.ts';
+import { isSetting, placeSettings } from './settings-files.ts';
 import { type Owner, userNamed } from './users.ts';
 
 export interface RestoreOptions {
@@ -30,6 +31,13 @@ export interface RestoreOptions {
   readonly replace: boolean;
   /** When the tokens of the backup count as withdrawn. Default: when the backup was made. */
   readonly now?: Date;
+  /** For the machine's service: the directory that has `etc`. Absent: the settings in the backup are not written. */
+  readonly settingsRoot?: string;
+  /**
+   * For a node that systemd runs. Installing the package has started one, which is replaced without `replace` while it is
+   * unused. `stop` is called after all checks, and before the first write.
+   */
+  readonly service?: { readonly stop: () => void };
 }
 
 export interface Restored extends Revival {
@@ -38,25 +46,33 @@ export interface Restored extends Revival {
   readonly files: readonly string[];
   /** The directory to which the replaced files were moved. Null: there were none. */
   readonly replaced: string | null;
+  /** Paths of the service's settings that were written. Null: the backup has some, and they were not asked for. */
+  readonly settings: readonly string[] | null;
 }
 
 // i[impl restore.checked] i[impl restore.no-overwrite]
 /** Throws `BackupError`. All checks run before the first write. */
 export async function restore(options: RestoreOptions): Promise<Restored> {
-  const { file, directory, passphrase, replace } = options;
+  const { file, directory, passphrase, settingsRoot, service } = options;
   const content = await unpackBackup(readBackup(file), passphrase);
   const node = readDescription(content);
-  const saved = content.filter(({ name }) => name !== descriptionName).map(asNodeFile);
+  const outside = content.filter(({ name }) => isSetting(name));
+  const saved = content.filter(({ name }) => name !== descriptionName && !isSetting(name)).map(asNodeFile);
   const membership = membershipIn(saved);
   const { files, ...revival } = rethrown(() => revive(saved, options.now ?? new Date(node.made_at)));
-  if (!replace) refuseNode(directory);
+  const replace = options.replace || (service !== undefined && (await isUnused(directory)));
+  if (!replace) refuseNode(directory, service !== undefined);
+  service?.stop();
   const home = rethrown(() => homeIn(directory, node));
   const lock = rethrown(() => lockDirectory(directory));
   try {
     // Checked again under the lock: a node may have started and stopped since the first check.
-    if (!replace) refuseNode(directory);
+    if (!replace) refuseNode(directory, service !== undefined);
     const replaced = rethrown(() => place(files, home));
-    return { node, membership, files: files.map(({ name }) => name), replaced, ...revival };
+    const unwritten = outside.length === 0 ? [] : null;
+    const settings =
+      settingsRoot === undefined ? unwritten : rethrown(() => placeSettings(outside, settingsRoot));
+    return { node, membership, files: files.map(({ name }) => name), replaced, settings, ...revival };
   } finally {
     lock.release();
   }
@@ -115,12 +131,33 @@ function membershipIn(files: readonly ArchivedFile[]): Membership | null {
   }
 }
 
-function refuseNode(directory: string): void {
+// i[impl restore.service]
+/** Whether the node is in no grove and has no app. A damaged database may be that of a node in use. */
+async function isUnused(directory: string): Promise<boolean> {
+  try {
+    const image = await copyDatabase(directory);
+    if (image === null) return false;
+    const store = openStore({ directory: ':memory:', image });
+    try {
+      return store.membership() === null && store.apps.appsCount() === 0;
+    } finally {
+      store.close();
+    }
+  } catch (error) {
+    if (error instanceof StoreError) return false;
+    throw error;
+  }
+}
+
+function refuseNode(directory: string, isService: boolean): void {
   const there = filesOfNode.filter((name) => existsSync(join(directory, name)));
   if (there.length === 0) return;
+  const next = isService
+    ? 'add --replace, which stops it and moves its files aside'
+    : 'name another directory, or stop that node and add --replace, which moves its files aside';
   throw new BackupError(
     'directory_in_use',
-    `${directory} holds a node already (${there.join(', ')}): name another directory, or stop that node and add --replace, which moves its files aside`,
+    `${directory} holds a node already (${there.join(', ')}): ${next}`,
   );
 }
 

@@ -17,6 +17,24 @@ export function userNamed(name: string): Owner | null {
   return uid === null || gid === null ? null : { uid: Number(uid), gid: Number(gid) };
 }
 
+export function groupName(gid: number): string | null {
+  return groupEntry(String(gid))[0] ?? null;
+}
+
+/** Null when the system has no such group. */
+export function groupNamed(name: string): number | null {
+  const gid = groupEntry(name)[2];
+  return gid === undefined ? null : Number(gid);
+}
+
+function groupEntry(group: string): readonly string[] {
+  const { status, stdout } = spawnSync('getent', ['group', '--', group], {
+    encoding: 'utf8',
+    timeout: 10_000,
+  });
+  return status === 0 ? stdout.split(':') : [];
+}
+
 function askSystem(question: '-un' | '-u' | '-g', user: string): string | null {
   const { status, stdout } = spawnSync('id', [question, '--', user], { encoding: 'utf8', timeout: 10_000 });
   const answer = status === 0 ? stdout.trim() : '';

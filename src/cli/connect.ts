@@ -4,6 +4,7 @@ import {
   type ClosableOperatorClient,
   connectOperator,
   type Environment,
+  isService,
   knownHostsFileName,
   loadUserKey,
   OperatorError,
@@ -12,6 +13,7 @@ import {
   readLocalOperatorKey,
   readNodeAddresses,
   readNodeFingerprint,
+  startService,
   userStateDirectory,
 } from '../operator/index.ts';
 import { normalisePeerAddress, peerAddressProblem } from '../protocol/index.ts';
@@ -51,7 +53,8 @@ async function connectLocally(directory: string, env: Environment): Promise<Clos
     }
   }
   if (!(failure instanceof OperatorError) || failure.failure !== 'unreachable') throw failure;
-  const message = `the node of ${directory} does not answer: is seedlingd running? (${failure.message})`;
+  const next = isService(directory) ? startService : 'is seedlingd running?';
+  const message = `the node of ${directory} does not answer: ${next} (${failure.message})`;
   throw new OperatorError('unreachable', message, { cause: failure });
 }
 

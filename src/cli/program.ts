@@ -149,7 +149,8 @@ async function asCtlError(failure: unknown, io: CtlIo, argv: readonly string[]):
 
 async function unauthorizedHint(io: CtlIo, argv: readonly string[]): Promise<string> {
   const isHost = argv.some((word) => word === '--host' || word.startsWith('--host='));
-  if (!isHost) return ': restart seedlingd, which reads local.key when it starts';
+  if (!isHost)
+    return ': restart seedlingd (as a service: systemctl restart seedlingd), which reads local.key when it starts';
   const { ownKeyFingerprint } = await import('./local-files.ts');
   return `: on the node run\n  seedling-ctl keys authorise ${ownKeyFingerprint(io.env)} YOUR-NAME`;
 }

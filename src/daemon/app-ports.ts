@@ -12,6 +12,7 @@ import {
 import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';
+import { SystemApps } from './system-apps.ts';
 import { systemClock } from './system-ports.ts';
 
 /** Names the data directory for `seedling-ctl` when a command of an app runs it. */
@@ -21,6 +22,7 @@ export interface AppPorts {
   readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'changes' | 'secrets'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
+  readonly system: SystemApps;
   /** Resolves when no command of an app runs any more. */
   close(): Promise<void>;
 }
@@ -30,6 +32,7 @@ export function createAppPorts(
   fingerprint: string,
   log: NodeLog,
   seals?: FileSeals,
+  helper?: string,
 ): AppPorts {
   const runner = createHookRunner({
     clock: systemClock,
@@ -47,10 +50,18 @@ export function createAppPorts(
     directory: dataDir,
     warn: (message, details) => log.warn(details, message),
   });
+  const system = new SystemApps({ local: changes, helper, fingerprint });
   return {
-    ports: { runner, actions: createAppActions(local), changes, secrets: openSecretBox(dataDir) },
+    ports: {
+      runner,
+      actions: createAppActions(local),
+      changes: system.changes,
+      secrets: openSecretBox(dataDir),
+    },
     kept,
+    system,
     close: async () => {
+      await system.close();
       await new Promise<void>((resolve) => changes.close(resolve));
       await new Promise<void>((resolve) => runner.close(resolve));
       await first?.close();

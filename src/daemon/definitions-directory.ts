@@ -4,11 +4,12 @@
  */
 
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { parseDefinitionFile } from '../apps/index.ts';
-import { definitionFileBytesMax } from '../apps/rules/index.ts';
+import { anchorTemplates, parseDefinitionFile } from '../apps/index.ts';
+import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
+import type { InstalledApps } from '../helper/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
 import { printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
@@ -28,7 +29,11 @@ export interface DefinitionsOutcome {
 /** Applying pauses after this time: a thousand files take seconds, in which the node has to answer its peers. */
 const turnMsMax = 50;
 
+/** The system apps that root has installed, or why the helper could not tell. Null: the node has no helper. */
+type Installed = () => Promise<InstalledApps | string> | null;
+
 export class DefinitionsDirectory {
+  readonly #installed: Installed;
   /** Whom changes are recorded under. */
   readonly #actor: RequestActor;
   readonly #log: NodeLog;
@@ -36,7 +41,8 @@ export class DefinitionsDirectory {
   #newest: Promise<unknown> = Promise.resolve();
   #isOver = false;
 
-  constructor(fingerprint: string, log: NodeLog) {
+  constructor(fingerprint: string, log: NodeLog, installed: Installed = () => null) {
+    this.#installed = installed;
     this.#actor = { kind: 'node', id: fingerprint, display: 'apps_dir' };
     this.#log = log;
   }
@@ -65,9 +71,12 @@ export class DefinitionsDirectory {
     this.#problems = [];
     const described = new Map<string, string>();
     const applied: string[] = [];
+    const asked = this.#installed();
+    const seen = asked === null ? [] : await this.#applySystemApps(await asked, apps, applied);
     let turnBeganMs = performance.now();
     for (const name of directory === null ? [] : this.#filesOf(directory)) {
       if (this.#isOver) break;
+      if (seen.includes(join(directory ?? '', name))) continue;
       const app = await this.#applyFile(apps, join(directory ?? '', name), described);
       if (app !== null) applied.push(app);
       if (performance.now() - turnBeganMs < turnMsMax) continue;
@@ -75,6 +84,21 @@ export class DefinitionsDirectory {
       turnBeganMs = performance.now();
     }
     return { applied, refused: this.problems().map(({ message }) => message) };
+  }
+
+  // i[impl daemon.system-apps]
+  /** Adds their names to `applied`, and returns the files that the helper has judged: `apps_dir` may have them too. */
+  async #applySystemApps(found: InstalledApps | string, apps: AppsControl, applied: string[]) {
+    if (typeof found === 'string') {
+      this.#refuse('the definition of each system app', found);
+      return [];
+    }
+    for (const { path, problem } of found.problems) this.#refuse(path, problem);
+    for (const { path, definition } of found.apps) {
+      const app = this.#isOver ? null : await this.#applyDefinition(apps, path, definition);
+      if (app !== null) applied.push(app);
+    }
+    return [...found.apps, ...found.problems].map(({ path }) => path);
   }
 
   #filesOf(directory: string): readonly string[] {
@@ -96,13 +120,17 @@ export class DefinitionsDirectory {
     } catch (error) {
       return this.#refuse(path, messageOf(error));
     }
-    const parsed = parseDefinitionFile(text);
+    const parsed = parseDefinitionFile(anchorTemplates(text, dirname(path)));
     if (!parsed.ok) return this.#refuse(path, describeProblems(parsed.problems, null).replaceAll('\n', '; '));
     const { definition, warnings } = parsed;
     for (const doubt of warnings) this.#log.warn({ path }, describeProblems([doubt], path));
     const before = described.get(definition.name);
     if (before !== undefined) return this.#refuse(path, `describes ${definition.name}, as ${before} does`);
     described.set(definition.name, path);
+    return this.#applyDefinition(apps, path, definition);
+  }
+
+  async #applyDefinition(apps: AppsControl, path: string, definition: AppDefinition): Promise<string | null> {
     const outcome = await apps.ask(definition.name, { what: 'apply', definition }, this.#actor);
     if (outcome.ok) {
       this.#log.info({ path, app: definition.name }, 'applied the definition of an app');

@@ -2,7 +2,7 @@
 import { lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { tokenFileName } from '../inspector/index.ts';
-import { localKeyFileName } from '../operator/index.ts';
+import { isService, localKeyFileName } from '../operator/index.ts';
 import { type NodeStore, openStore } from '../store/index.ts';
 import { hasIdentity, IdentityError, keyFileName, loadIdentity } from '../transport/index.ts';
 
@@ -31,7 +31,9 @@ export function renewIdentity(dataDir: string): readonly string[] {
       ...(wasMember
         ? ['the grove still lists the old key: revoke it on the leader if no other machine uses it']
         : []),
-      'this node is in no grove: start it with --join TOKEN, or invite the new fingerprint',
+      isService(dataDir)
+        ? 'this node is in no grove: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd or invite the new fingerprint, and run systemctl start seedlingd'
+        : 'this node is in no grove: start it with --join TOKEN, or invite the new fingerprint',
     ];
   } finally {
     store.close();

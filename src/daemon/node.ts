@@ -73,6 +73,8 @@ export interface NodeOptions {
   readonly answersFirst?: boolean;
   /** Definitions of apps, applied at the start. */
   readonly appsDir?: string;
+  /** The socket of the helper that carries out system apps. */
+  readonly helper?: string;
   /** An enrolment token, or the full path of a file with one: makes a node that is in no grove a member. */
   readonly join?: string;
   /** Called when the token of `join` is refused for good. */
@@ -205,7 +207,7 @@ function assemble(
   const unlisted = new UnlistedMembers(store, systemClock);
   const transport = unlisted.watching(createGroveLinks(endpoint, { advertise }));
   const { loopbackOnly, onLoopback } = reachOf(endpoint.listening, advertise);
-  const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps);
+  const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
   // Some happen while it starts.
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(
@@ -214,7 +216,7 @@ function assemble(
     { ...systemPorts, transport, store, signer, ...apps.ports },
     onLoopback,
   );
-  const definitions = new DefinitionsDirectory(signer.fingerprint, log);
+  const definitions = new DefinitionsDirectory(signer.fingerprint, log, () => apps.system.installed());
   const withoutIpv4 = ipv4Problems(endpoint.listening);
   const networkDisk = networkDiskProblems(dataDir, log);
   const partProblems = () => [
@@ -237,7 +239,7 @@ function assemble(
     carrierOf,
     kept: apps.kept,
   };
-  const plainControl = createNodeControl({ system, store, clock: systemClock, ...own });
+  const plainControl = apps.system.guard(createNodeControl({ system, store, clock: systemClock, ...own }));
   const control = instruments?.measure(plainControl) ?? plainControl;
   const keys = openKeys(dataDir, store, log);
   const operators = serveOperators({

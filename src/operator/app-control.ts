@@ -132,6 +132,8 @@ export interface AppsControl {
   show(app: string): Verdict<AppView, Refusal>;
   diff(app: string): Promise<Verdict<AppDifferenceView, Refusal>>;
   preview(definition: AppDefinition): Promise<Verdict<AppPreviewView, Refusal>>;
+  /** Warnings about a definition that only this machine can give. */
+  doubts?(definition: AppDefinition): readonly string[];
   /** Newest first. */
   overwritten(app: string): Promise<Verdict<readonly OverwrittenView[], Refusal>>;
   /** Its text, without the values of secrets. */

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileReason, readBytes } from '../files/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
+import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
 
 /** The node writes a few lines into each of these files. */
 const nodeFileBytesMax = 65_536;
@@ -15,9 +16,6 @@ export const fingerprintFileName = 'oi.fingerprint';
 export const localKeyFileName = 'local.key';
 /** The address of the inspector's page with its token, while the node serves it. */
 export const inspectorUrlFileName = 'inspector.url';
-
-/** Where the node of root or of the service has its data. */
-const systemDirectory = '/var/lib/seedling';
 
 export type Environment = { readonly [name: string]: string | undefined };
 
@@ -71,8 +69,11 @@ export function readInspectorUrl(directory: string): string {
     return readBytes(path, nodeFileBytesMax).toString().trim();
   } catch (cause) {
     const missing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
+    const how = isService(directory)
+      ? 'write `inspect: true` into /etc/seedling/seedling.yaml, and run `systemctl restart seedlingd`'
+      : 'start it with seedlingd --inspect';
     const message = missing
-      ? `the node of ${directory} serves no page: start it with seedlingd --inspect`
+      ? `the node of ${directory} serves no page: ${how}`
       : unreadable(path, directory, cause);
     throw new OperatorError('local_files', message, { cause });
   }
@@ -104,6 +105,7 @@ export function unreadable(
 ): string {
   const code = (cause as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') {
+    if (isService(directory)) return `no node is running in ${directory}: ${startService}`;
     // Only root looks at the service's node by default.
     if (!existsSync(directory) && existsSync(serviceDirectory))
       return `no node is running in ${directory}. The node of this machine has its data in ${serviceDirectory}: for that one, run this with sudo and without --data-dir`;

@@ -51,4 +51,5 @@ export { OperatorError, type OperatorFailure } from './operator-error.ts';
 export { packageRoot, packageVersion } from './package-root.ts';
 export { ownWords } from './schema-words.ts';
 export { type OperatorServer, type OperatorServerOptions, serveOperators } from './server.ts';
+export { isService, serviceDirectory, startService } from './service.ts';
 export type { Timers } from './timers.ts';

@@ -1,7 +1,7 @@
 /** The worked examples of the documentation are valid definitions, and their files are rendered as shown. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
+import { anchorTemplates, parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
 import { effectiveValues } from '../../src/apps/rules/index.ts';
 
 const page = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
@@ -24,7 +24,21 @@ function rendered(app: string, set: { readonly [name: string]: string }): unknow
 
 describe('an example of docs/apps.md', () => {
   it('the documentation has five valid definitions', () => {
-    expect(examples.map((text) => parseDefinitionFile(text).ok)).toEqual([true, true, true, true, true]);
+    expect(examples.map((text) => parseDefinitionFile(anchorTemplates(text, '/')).ok)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      true,
+    ]);
+  });
+
+  it('each recipe is a valid system app whose changes are judged', () => {
+    const recipes = new URL('../../docs/recipes/', import.meta.url);
+    const names = readdirSync(recipes).filter((name) => name.endsWith('.yaml'));
+    expect(
+      names.map((name) => parseDefinitionFile(readFileSync(new URL(name, recipes), 'utf8'))),
+    ).toMatchObject(Array(5).fill({ ok: true, definition: { user: 'root', confirm: {} }, warnings: [] }));
   });
 
   it('writes the nginx configuration, whatever the banner', () => {

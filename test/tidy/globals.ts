@@ -23,6 +23,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/daemon/': ['clock', 'timers', 'environment', 'console'],
   'src/cli/': ['clock', 'timers', 'environment', 'console'],
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
+  'src/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   'src/apps/rules/': [],

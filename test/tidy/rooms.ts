@@ -45,6 +45,11 @@ const rooms: { readonly [room: string]: Room } = {
     ],
     packages: ['*', 'node:*'],
   },
+  // Runs as root, so it knows nothing of the network.
+  'src/helper': {
+    rooms: ['src/text/yaml', 'src/files', 'src/protocol', 'src/apps/rules', 'src/ports', 'src/apps'],
+    packages: ['zod', 'node:*'],
+  },
   'src/operator': {
     rooms: [
       'src/text/yaml',
@@ -115,6 +120,7 @@ const rooms: { readonly [room: string]: Room } = {
       'src/operator',
       'src/transport',
       'src/apps',
+      'src/helper',
       'src/backup',
     ],
     packages: ['*', 'node:*'],
@@ -133,6 +139,7 @@ const rooms: { readonly [room: string]: Room } = {
       'src/store',
       'src/operator',
       'src/apps',
+      'src/helper',
       'src/inspector',
     ],
     packages: ['*', 'node:*'],

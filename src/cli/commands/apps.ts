@@ -13,6 +13,7 @@ import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
 import { valueHelp } from './params.ts';
+import { removeDefinition } from './system-apps.ts';
 
 interface CreateOptions {
   readonly from?: string;
@@ -263,8 +264,9 @@ async function installApp({ request, output }: CommandContext, name: string): Pr
   output.line(`installing ${safe(name)}: seedling-ctl apps show ${safe(name)}`);
 }
 
-async function removeApp({ request, output }: CommandContext, name: string): Promise<void> {
-  output.result(await request('/apps/remove', { app: name }));
+async function removeApp(context: CommandContext, name: string): Promise<void> {
+  const { output } = context;
+  output.result(await removeDefinition(context, name));
   output.line(`removed ${safe(name)}`);
 }
 

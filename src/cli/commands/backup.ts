@@ -3,12 +3,14 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { BackupError, Restored } from '../../backup/index.ts';
 import { expandHome } from '../../files/index.ts';
+import { isService, serviceDirectory } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { count, safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
+import { commandService, isServiceRunning } from '../service.ts';
 
 const pathCharactersMax = 4_096;
 const passphraseOption = [
@@ -56,19 +58,30 @@ async function backup(context: CommandContext, file: string, options: Passphrase
   const path = resolve(expandHome(file, io.env));
   // Loaded here, because no other command needs a database.
   const { backUp } = await import('../../backup/index.ts');
-  const { fingerprint, bytes, files } = await backUp({
+  const { fingerprint, bytes, files, settings, leftOut } = await backUp({
     directory,
     file: path,
     passphrase,
     now: new Date(),
+    ...(resolve(directory) === serviceDirectory ? { settingsRoot: '/' } : {}),
   }).catch(asCtlError);
-  output.result({ file: path, bytes, encrypted: passphrase !== null, fingerprint, files });
+  output.result({
+    file: path,
+    bytes,
+    encrypted: passphrase !== null,
+    fingerprint,
+    files,
+    settings,
+    left_out: leftOut,
+  });
   output.line(
     `${safe(path, pathCharactersMax)}: node ${short(fingerprint)}, ${bytes} bytes (${files.join(', ')})`,
   );
-  output.line(
-    'keep it away from this machine; to put the node back: seedling-ctl restore FILE --data-dir DIR',
-  );
+  if (settings.length > 0)
+    output.line(`with ${count(settings.length, 'file')} of /etc/seedling and /etc/default`);
+  const where = isService(directory) ? '' : ' --data-dir DIR';
+  output.line(`keep it away from this machine; to put the node back: seedling-ctl restore FILE${where}`);
+  for (const problem of leftOut) output.note(`not in the backup: ${safe(problem, pathCharactersMax)}`);
   if (passphrase === null)
     output.note(
       'it is not encrypted: whoever reads it can act as this node. --passphrase-file FILE encrypts it',
@@ -84,20 +97,32 @@ async function restoreNode(
   const directory = resolve(localDirectory(context));
   const passphrase = await passphraseIn(context, options);
   const { restore } = await import('../../backup/index.ts');
+  const isRoots = directory === serviceDirectory && process.getuid?.() === 0;
+  const stopped = { isDone: false };
+  const stop = () => {
+    stopped.isDone = isServiceRunning();
+    commandService('stop');
+  };
   const restored = await restore({
     file: resolve(expandHome(file, io.env)),
     directory,
     passphrase,
     replace: replace === true,
     now: new Date(),
-  }).catch(asCtlError);
-  const { node, membership, files, replaced, tokensEnded, keys, apps } = restored;
+    ...(isRoots ? { settingsRoot: '/' } : {}),
+    ...(isRoots && isService(directory) ? { service: { stop } } : {}),
+  }).catch((error: Error) => {
+    if (stopped.isDone) output.note('the node is stopped: systemctl start seedlingd starts it');
+    return asCtlError(error);
+  });
+  const { node, membership, files, replaced, settings, tokensEnded, keys, apps } = restored;
   output.result({
     directory,
     fingerprint: node.fingerprint,
     made_at: node.made_at,
     files,
     replaced,
+    settings: settings ?? [],
     tokens_ended: tokensEnded,
     unconfirmed_keys: keys,
     apps_to_run: apps,
@@ -106,12 +131,14 @@ async function restoreNode(
         ? null
         : { grove_id: membership.groveId, role: membership.role, seq: membership.current.seq },
   });
-  if (!output.json) for (const line of report(restored, directory)) output.line(line);
+  if (!output.json) for (const line of report(restored, directory, stopped.isDone)) output.line(line);
+  // i[impl restore.service]
+  if (stopped.isDone) commandService('start');
 }
 
 // i[impl restore.next]
-function report(restored: Restored, directory: string): readonly string[] {
-  const { node, membership, files, replaced, tokensEnded, keys, apps } = restored;
+function report(restored: Restored, directory: string, isRestarted: boolean): readonly string[] {
+  const { node, membership, files, replaced, settings, tokensEnded, keys, apps } = restored;
   const where = safe(directory, pathCharactersMax);
   const standing =
     membership === null
@@ -126,15 +153,23 @@ function report(restored: Restored, directory: string): readonly string[] {
   const labels = keys.map(({ label }) => safe(label)).join(', ');
   const review = `these operator keys work again, also any that was revoked since: ${labels}. Run seedling-ctl keys revoke for each that is out, then seedling-ctl keys confirm`;
   const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: seedling-ctl grove token create makes a new one`;
+  const start = isService(directory)
+    ? 'start it: systemctl start seedlingd'
+    : `start it with the options it had before: seedlingd --data-dir ${where}`;
+  const outside =
+    settings === null
+      ? [`the backup also has /etc/seedling, which only root restores, together with ${serviceDirectory}`]
+      : settings.map((path) => safe(path, pathCharactersMax));
   const steps = [
     'make sure that the old machine does not run this node any more, now and later',
-    `start it with the options it had before: seedlingd --data-dir ${where}`,
+    isRestarted ? 'the service is started again now: systemctl status seedlingd' : start,
     ...publishing,
     ...(keys.length === 0 ? [] : [review]),
   ];
   return [
     `restored node ${short(node.fingerprint)} as it was at ${node.made_at}, ${standing}`,
     `${where}: ${files.join(', ')}`,
+    ...outside,
     ...earlier,
     ...(tokensEnded === 0 ? [] : [tokens]),
     ...(apps.length === 0 ? [] : [`${count(apps.length, 'app')} will run once when the node starts`]),

@@ -21,7 +21,8 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { type Output, safe, showWarnings, table } from '../output.ts';
-import { inputName, readInput } from '../read-input.ts';
+import { inputName } from '../read-input.ts';
+import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
 export function addDeclaredAppCommands(apps: Command, run: Run): void {
   apps
@@ -95,16 +96,18 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
 interface Source {
   /** As it was named. */
   readonly path: string;
+  readonly file: string;
   readonly text: string;
 }
 
 // i[impl ctl.app-apply]
 /** Every file is read and checked before anything is sent; a file that the node refuses keeps no other from being applied. */
 async function applyApps(
-  { request, output, io }: CommandContext,
+  context: CommandContext,
   given: string,
   { dryRun = false }: { readonly dryRun?: boolean },
 ): Promise<void> {
+  const { output, io } = context;
   const path = expandHome(given, io.env);
   const isDirectory = path !== '-' && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const paths = isDirectory ? definitionFiles(path) : [path];
@@ -113,7 +116,7 @@ async function applyApps(
   const mistakes: string[] = [];
   for (const file of paths) {
     try {
-      const source = { path: inputName(file), text: await readInput(io, file) };
+      const source = { path: inputName(file), file, text: await readDefinition(context, file) };
       sources.push(source);
       mistakes.push(...(await mistakesOf(source)));
     } catch (error) {
@@ -126,7 +129,7 @@ async function applyApps(
   const refusals: CtlError[] = [];
   for (const source of sources) {
     try {
-      const answer = await request('/apps/apply', { text: source.text, dry_run: dryRun });
+      const answer = await applyDefinition(context, source, dryRun);
       answers.push(answer);
       if (output.json) continue;
       if (dryRun) showPreview(output, answer);
@@ -206,8 +209,9 @@ function showRuns(output: Output, runs: readonly string[]): void {
   if (runs.length === 0) output.line('nothing would run');
 }
 
-async function diffApp({ request, output }: CommandContext, name: string): Promise<void> {
-  const answer = await request('/apps/diff', { app: name });
+async function diffApp(context: CommandContext, name: string): Promise<void> {
+  const { output } = context;
+  const answer = await diffOf(context, name);
   output.result(answer);
   if (output.json) return;
   const { files, unit, runs } = read(appDifferenceAnswer, answer);

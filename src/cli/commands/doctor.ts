@@ -1,6 +1,6 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 import type { Command } from 'commander';
-import { OperatorError } from '../../operator/index.ts';
+import { isService, OperatorError } from '../../operator/index.ts';
 import { peersAnswer, read, rolloutAnswer, serverStatusAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { directoryFindings } from '../doctor/directory-findings.ts';
@@ -11,6 +11,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { count, type Output, safe } from '../output.ts';
+import { serviceFindings, withServiceCommand } from '../service.ts';
 import { askRolloutIfKnown } from './rollout.ts';
 
 const messageCharactersMax = 2_000;
@@ -28,7 +29,9 @@ async function doctor(context: CommandContext): Promise<void> {
   const { options, io, output } = context;
   if (options.host !== undefined)
     throw usageError('doctor looks at files and disks as well: run it on the machine of the node');
-  const findings = [...(await askNode(context)), ...directoryFindings(dataDirectoryOf(io, options))];
+  const directory = dataDirectoryOf(io, options);
+  const ofNode = [...(await askNode(context)), ...directoryFindings(directory)];
+  const findings = isService(directory) ? [...serviceFindings(), ...ofNode.map(withServiceCommand)] : ofNode;
   const wanting = findings.filter(({ state }) => state === 'bad').length;
   output.result({ ok: wanting === 0, checks: findings.map((finding) => ({ ...finding })) });
   for (const finding of findings) show(output, finding);

@@ -1,7 +1,7 @@
 /** `grove token …`: tokens with which new machines join by themselves. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import * as z from 'zod';
-import { expiresSecondsMax } from '../../operator/index.ts';
+import { expiresSecondsMax, isService, serviceDirectory } from '../../operator/index.ts';
 import { read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
@@ -90,7 +90,11 @@ async function create(context: CommandContext, { uses, expires, labelPrefix }: C
   output.note(
     `token ${created.id} lets ${count(created.uses, 'machine')} in until ${safe(created.expires_at)}: keep it secret`,
   );
-  output.note('on each new machine: seedlingd --listen [::]:7891 --join TOKEN');
+  output.note(
+    isService(serviceDirectory)
+      ? 'on each new machine: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd, and run systemctl restart seedlingd'
+      : 'on each new machine: seedlingd --listen [::]:7891 --join TOKEN',
+  );
   await warnIfUnreachable(context);
 }
 

@@ -50,6 +50,8 @@ export interface Configuration {
   readonly announceFirstBytes: number;
   /** Definitions of apps, applied at the start. Absent: none. */
   readonly appsDir?: string;
+  /** The socket of the helper for system apps. Only the environment names it, as the unit does. */
+  readonly helper?: string;
   /** An enrolment token, or the full path of a file with one. */
   readonly join?: string;
   /** Give the node a new key instead of starting it. Only the command line can ask for this. */
@@ -159,6 +161,9 @@ export function readConfiguration(
   const inspector = inspectorOf(settings, home);
   if (typeof inspector === 'string') throw new ConfigurationError(inspector);
   const { quic = true, tcp = true } = settings;
+  const helper = nonEmpty(environment['SEEDLING_HELPER']);
+  if (helper?.startsWith('/') === false)
+    throw new ConfigurationError('SEEDLING_HELPER must be the full path of a socket');
   if (!quic && !tcp)
     throw new ConfigurationError('quic and tcp are both switched off: links need one of them');
   return {
@@ -172,6 +177,7 @@ export function readConfiguration(
     strictTimestampWindow: settings.strict_timestamp_window ?? false,
     announceFirstBytes: settings.announce_first_bytes ?? announceFirstBytesMax,
     ...(settings.apps_dir === undefined ? {} : { appsDir: home(settings.apps_dir) }),
+    ...(helper === undefined ? {} : { helper }),
     ...(settings.join === undefined ? {} : { join: home(settings.join) }),
     ...inspector,
     ...(line.newIdentity === undefined ? {} : { newIdentity: line.newIdentity }),

@@ -6,6 +6,7 @@ import { type Configuration, ConfigurationError, readConfiguration } from './con
 import { compileAtFirstRun } from './first-runs.ts';
 import { isJournal, refusalText } from './journal.ts';
 import { ConfigurationReload } from './reload.ts';
+import { serviceManager } from './service-manager.ts';
 import type { StopSignals } from './stop-signals.ts';
 
 /** As the command line's: 1 the node refused or failed, 2 wrong usage. */
@@ -53,9 +54,12 @@ async function run(stops: StopSignals): Promise<void> {
   /** A stop that is asked for while the node still starts waits until there is something to stop. */
   const life: { node: GroveNode | null; exitCode: number | null } = { node: null, exitCode: null };
 
+  const manager = serviceManager(process.env, log);
+
   // i[impl daemon.stop]
   function stop(exitCode: number): void {
     if (life.exitCode !== null) return;
+    manager.stopping();
     life.exitCode = exitCode;
     setTimeout(() => process.exit(exitCode), stopMsMax).unref();
     if (life.node !== null) closeAndExit(life.node, exitCode);
@@ -90,6 +94,7 @@ async function run(stops: StopSignals): Promise<void> {
 
   // i[impl daemon.ready]
   const { fingerprint, listening, inspector } = node;
+  manager.ready();
   process.stdout.write(`ready fingerprint=${fingerprint} listen=${listening.join(',')}\n`);
   log.info({ fingerprint, listen: listening, dataDir: configuration.dataDir }, 'ready');
   if (inspector !== null) {

@@ -42,11 +42,12 @@ export const appsMethods: readonly Method[] = [
       const file = parseDefinitionFile(text);
       if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
       const { definition, warnings } = file;
+      if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
       const left = filesLeft(call.control.apps.show(definition.name), definition);
       const outcome = dry_run
         ? shown(await call.control.apps.preview(definition))
         : only(await ask(call, definition.name, { what: 'apply', definition }), applied);
-      return withWarnings(outcome, definition, warnings, left);
+      return withWarnings(call, outcome, definition, warnings, left);
     },
   ),
   defineMethod('/apps/diff', appParams, async (call, { app }) => shown(await call.control.apps.diff(app))),
@@ -123,12 +124,25 @@ async function create(
   answered: readonly string[],
   doubts: readonly FileProblem[] = [],
 ): Promise<MethodOutcome> {
+  if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
   const created = only(await ask(call, definition.name, { what: 'create', definition }), answered);
-  return withWarnings(created, definition, doubts);
+  return withWarnings(call, created, definition, doubts);
+}
+
+// i[impl apps.system-local]
+/** Only a request with the local key has a user of the system. */
+function isSystemAppFromAfar({ actor }: MethodCall, { user }: AppDefinition): boolean {
+  return user !== undefined && actor.user === undefined;
+}
+
+function notFromAfar({ name: app, user }: AppDefinition): MethodOutcome {
+  const message = `${app} has \`user: ${user}\`, and a system app is not installed over the network or from the page: copy the file to the node's machine, and run \`sudo seedling-ctl apps apply FILE\` there`;
+  return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
 }
 
 /** Beside the result stands what will probably not do what its author meant. */
 function withWarnings(
+  call: MethodCall,
   outcome: MethodOutcome,
   definition: AppDefinition,
   doubts: readonly FileProblem[],
@@ -136,6 +150,7 @@ function withWarnings(
 ): MethodOutcome {
   const warnings = [
     ...more,
+    ...(call.control.apps.doubts?.(definition) ?? []),
     ...doubts.map((doubt) => describeProblems([doubt], null)),
     ...unreadVariables(definition),
   ];

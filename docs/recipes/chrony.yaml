@@ -1,0 +1,27 @@
+# The time server of every machine. A server that does not answer within two minutes is undone.
+#
+# Needs: apt install chrony
+# On the leader:
+#   seedling-ctl grove param set ntp-server 192.0.2.1
+# On each machine:
+#   sudo seedling-ctl apps apply chrony.yaml
+app: chrony
+user: root
+params:
+  - name: server
+    description: address or name of the time server
+    required: true
+    pattern: '[A-Za-z0-9][A-Za-z0-9.:-]*'
+follow: {server: ntp-server}
+render:
+  - target: /etc/chrony/sources.d/grove.sources
+    template: |
+      server {{server}} iburst
+on_change: [chronyc, reload, sources]
+confirm:
+  # The third column is the source's name, and the sixth counts its answers.
+  command:
+    - sh
+    - -c
+    - chronyc -N -c sources | awk -F, '$3 == ENVIRON["PARAM_SERVER"] && $6 != 0 {found = 1} END {exit !found}'
+  within: 2m

@@ -1,0 +1,31 @@
+# Variables of a systemd service. A change after which the service does not stay up for ten seconds is undone.
+#
+# Needs: a unit, here reporter.service, with the line EnvironmentFile=/etc/default/reporter
+# On the leader:
+#   seedling-ctl grove param set report-address --kind email ops@example.org
+#   seedling-ctl grove param set report-token --kind password --for-all --file token.txt
+# On each machine:
+#   sudo seedling-ctl apps apply environment-file.yaml
+app: reporter
+user: root
+params:
+  - {name: report-to, kind: email, required: true}
+  - {name: api-token, kind: password}
+follow:
+  report-to: report-address
+  api-token: report-token
+render:
+  - target: /etc/default/reporter
+    mode: "0600"
+    template: |
+      REPORT_TO={{report-to | env}}
+      {{#api-token}}
+      API_TOKEN={{api-token | env}}
+      {{/api-token}}
+# systemd refuses to start a unit that has just failed five times, and so it would refuse the undo.
+on_change: [sh, -c, 'systemctl reset-failed reporter.service 2>/dev/null || true']
+restart: {unit: reporter.service}
+confirm:
+  command: [systemctl, is-active, reporter.service]
+  for: 10s
+  within: 30s

@@ -1,0 +1,42 @@
+# The machine's whole firewall: SSH from the administrators' networks, and Grove within the grove's. A change after which the
+# node cannot open a new connection to its grove is undone within a minute.
+#
+# Needs: apt install nftables, a node that is linked with another member, and a rule below for every other service
+# On the leader:
+#   seedling-ctl grove param set admin-net 192.0.2.0/24
+#   seedling-ctl grove param set grove-net 192.0.2.0/24
+# On each machine:
+#   sudo seedling-ctl apps apply nftables.yaml
+app: firewall
+user: root
+params:
+  - {name: admin-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}
+  - {name: grove-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}
+follow:
+  admin-net: admin-net
+  grove-net: grove-net
+render:
+  - target: /etc/nftables.conf
+    check: [nft, -c, -f, "{{file}}"]
+    template: |
+      flush ruleset
+      table inet filter {
+        chain input {
+          type filter hook input priority filter; policy drop;
+          ct state established,related accept
+          iif lo accept
+          meta l4proto { icmp, ipv6-icmp } accept
+          udp dport { 68, 546 } accept comment "DHCP"
+          ip saddr { {{admin-net}} } tcp dport 22 accept
+          ip saddr { {{grove-net}} } meta l4proto { tcp, udp } th dport 7891 accept
+        }
+        chain output {
+          type filter hook output priority filter; policy accept;
+          ct state established,related accept
+          oif lo accept
+          ip daddr != { {{grove-net}} } meta l4proto { tcp, udp } th dport 7891 drop
+        }
+      }
+# The unit loads the file at each start of the machine.
+on_change: [sh, -c, 'nft -f /etc/nftables.conf && systemctl enable --quiet nftables']
+confirm: {link: true, for: 5s, within: 1m}

@@ -1,0 +1,60 @@
+# A site behind nginx, with its certificate. What `nginx -t` refuses is not put in force, and a change after which the site
+# does not answer is undone.
+#
+# Needs: apt install nginx curl
+# On the leader:
+#   seedling-ctl grove param set site-name clinic.example.org
+#   seedling-ctl grove param set site-upstream 127.0.0.1:8080
+#   seedling-ctl grove param set site-certificate --kind multiline --file site.crt
+#   seedling-ctl grove param set site-key --kind password --for-all --file site.key
+# On each machine:
+#   sudo seedling-ctl apps apply nginx.yaml
+app: nginx
+user: root
+params:
+  - name: name
+    description: the site's name in DNS
+    required: true
+    pattern: '[A-Za-z0-9][A-Za-z0-9.-]*'
+  - name: upstream
+    description: address and port to which requests go
+    required: true
+    pattern: '[A-Za-z0-9.\[\]:-]+:[0-9]+'
+  - {name: certificate, kind: multiline, required: true}
+  - {name: key, kind: multiline, required: true, secret: true}
+follow:
+  name: site-name
+  upstream: site-upstream
+  certificate: site-certificate
+  key: site-key
+render:
+  - target: /etc/nginx/site.crt
+    template: "{{{certificate}}}\n"
+  - target: /etc/nginx/site.key
+    mode: "0600"
+    template: "{{{key}}}\n"
+  - target: /etc/nginx/conf.d/site.conf
+    template: |
+      upstream site {
+        server {{upstream | nginx}};
+      }
+      server {
+        listen 443 ssl;
+        server_name {{name | nginx}};
+        ssl_certificate /etc/nginx/site.crt;
+        ssl_certificate_key /etc/nginx/site.key;
+        location / {
+          proxy_set_header Host $host;
+          proxy_pass http://site;
+        }
+      }
+check: [nginx, -t]
+restart: {unit: nginx, action: reload-or-restart}
+confirm:
+  # Name another path when / needs a login.
+  command:
+    - sh
+    - -c
+    - curl -fksS -m 5 -o /dev/null --resolve "$PARAM_NAME:443:127.0.0.1" "https://$PARAM_NAME/"
+  for: 5s
+  within: 30s

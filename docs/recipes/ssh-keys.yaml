@@ -1,0 +1,33 @@
+# The SSH keys with which administrators log in as root, one a line. A list with a damaged key is not put in force. The keys in
+# root's own authorized_keys go on working.
+#
+# Needs: apt install openssh-server
+# On the leader:
+#   seedling-ctl grove param set admin-keys --kind multiline --file admin-keys.txt
+# On each machine:
+#   sudo seedling-ctl apps apply ssh-keys.yaml
+app: ssh-keys
+user: root
+params:
+  - {name: keys, kind: multiline, required: true}
+follow: {keys: admin-keys}
+render:
+  # For another account, write its name in place of root.
+  - target: /etc/ssh/admin-keys.root
+    template: "{{{keys}}}\n"
+    # ssh-keygen passes over a line that is no key, so its lines are counted.
+    check:
+      - sh
+      - -c
+      - |
+        keys=$(ssh-keygen -l -f "$0") && test "$(echo "$keys" | wc -l)" = "$(grep -c '^ *[^ #]' "$0")"
+      - "{{file}}"
+  - target: /etc/ssh/sshd_config.d/admin-keys.conf
+    template: |
+      AuthorizedKeysFile .ssh/authorized_keys .ssh/authorized_keys2 /etc/ssh/admin-keys.%u
+check: [sh, -c, 'mkdir -p /run/sshd && sshd -t']
+restart: {unit: ssh, action: reload-or-restart}
+confirm:
+  command: [ssh-keyscan, localhost]
+  for: 2s
+  within: 30s

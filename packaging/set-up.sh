@@ -1,0 +1,29 @@
+#!/bin/sh
+# Makes the node's user, data directory and settings where they are missing.
+set -e
+
+data=/var/lib/seedling
+settings=/etc/seedling/seedling.yaml
+
+getent group seedling >/dev/null || groupadd --system seedling
+getent passwd seedling >/dev/null ||
+	useradd --system --gid seedling --home-dir "$data" --no-create-home --shell /usr/sbin/nologin seedling
+
+# A node that root ran before has left its files to root.
+[ ! -d "$data" ] || [ "$(stat -c %U "$data")" = seedling ] || chown -Rh seedling:seedling "$data"
+[ -d "$data" ] || install -d -m 0700 -o seedling -g seedling "$data"
+
+[ -d /etc/seedling ] || install -d -m 0755 /etc/seedling
+if [ ! -e "$settings" ] && [ -e "$data/seedling.yaml" ]; then
+	ln -s "$data/seedling.yaml" "$settings"
+elif [ ! -e "$settings" ]; then
+	# Without IPv6 in the kernel, [::] cannot be listened on.
+	listen='[::]:7891'
+	[ -e /proc/net/if_inet6 ] || listen='0.0.0.0:7891'
+	(
+		umask 027
+		echo '# Settings of the Grove node, read at its start: man seedlingd' >"$settings"
+		echo "listen: [\"$listen\"]" >>"$settings"
+	)
+	chgrp seedling "$settings"
+fi

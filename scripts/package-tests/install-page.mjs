@@ -1,0 +1,293 @@
+/** Runs the commands of docs/install.md as they stand there, and judges what systemd makes of the package. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { say } from './machines.mjs';
+
+/** @typedef {import('./machines.mjs').Machine} Machine */
+/** @typedef {import('./machines.mjs').Site} Site */
+/** @typedef {{ readonly deb: string, readonly archive: string }} Packages */
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const state = 'systemctl show --value --property=ActiveState';
+
+/** The blocks of commands that have not run yet, by heading. */
+const blocks = new Map(
+  readFileSync(join(root, 'docs/install.md'), 'utf8')
+    .split(/^## /m)
+    .map((part) => [
+      part.split('\n')[0],
+      [...part.matchAll(/^```.*\n([\s\S]*?)^```/gm)].map(([, text]) => text),
+    ]),
+);
+
+/** @param {string} heading */
+function nextBlock(heading) {
+  return (
+    blocks.get(heading)?.shift() ?? assert.fail(`docs/install.md has no further commands under ${heading}`)
+  );
+}
+
+/**
+ * @param {Site} site
+ * @param {Packages} packages
+ */
+export async function tryInstallPage(site, packages) {
+  const [leader, member] = await Promise.all([site.boot('head-office', 1), site.boot('clinic-7', 7)]);
+  const install = nextBlock('Debian and Ubuntu');
+  for (const machine of [leader, member]) machine.receive(packages.deb);
+  await Promise.all([leader.run(install), member.run(install)]);
+  assert.equal(await member.run('stat --format="%U:%G %a" /var/lib/seedling'), 'seedling:seedling 700');
+  const token = (await leader.run(nextBlock('First start'))).split('\n').at(-1) ?? '';
+  // The node joins a moment after it answers.
+  const [enrol, params] = nextBlock('First start').split(/(?=^seedling-ctl)/m);
+  await member.run(String(enrol).replace('TOKEN', token));
+  await member.shows(String(params), /ntp-server.*192\.0\.2\.1/);
+  say('two machines install the package, and the second joins the first');
+  const disk = Number(await leader.run("dpkg-query --show --showformat='$''{Installed-Size}' grove-node"));
+  const memory = Number(
+    await leader.run('ps -o rss= -p $(systemctl show --value --property=MainPID seedlingd)'),
+  );
+  console.log(
+    `measured: ${Math.round(disk / 1_024)} MiB on disk, ${Math.round(memory / 1_024)} MiB of memory`,
+  );
+
+  await tryCompletions(leader);
+  await Promise.all([
+    tryUnit(member).then(() => trySandbox(member)),
+    tryFifty(site, leader, packages),
+    tryUpgrade(site, packages),
+    tryArchive(site, packages),
+  ]);
+
+  await leader.run('seedling-ctl grove revoke clinic-7');
+  const [remove, purge] = nextBlock('Removal').replaceAll('apt ', 'apt --yes ').trim().split('\n');
+  await member.run(
+    `${remove}\ntest -e /var/lib/seedling/oi.key; test ! -e /usr/bin/seedlingd; test ! -e /run/seedling-helper.sock`,
+  );
+  assert.equal(await member.run(`${state} seedlingd`), 'inactive');
+  await member.run(
+    `${purge}\nfor path in /var/lib/seedling* /etc/seedling/*.yaml /usr/lib/grove; do test ! -e $path; done`,
+  );
+  assert.doesNotMatch(member.read('/etc/passwd'), /^seedling:/m);
+  say('removing the package keeps key and data, and purging deletes them and the user');
+
+  await tryArchiveRemoval(site);
+  // `npm run test:npm-package` has those.
+  blocks.delete('npm');
+  assert.deepEqual([...blocks.values()].flat(), [], 'every command of docs/install.md has run');
+}
+
+/** @param {Machine} machine */
+async function tryCompletions(machine) {
+  const bash = `. /usr/share/bash-completion/completions/seedling-ctl; set +e
+    COMP_WORDS=(seedling-ctl --data-dir grove grove par) COMP_CWORD=4; _seedling_ctl; echo "\${COMPREPLY[@]}"`;
+  assert.deepEqual((await machine.run(bash)).split(' ').sort(), ['param', 'params']);
+  assert.match(
+    await machine.run(`fish -c "complete -C 'seedling-ctl --data-dir grove grove par'"`),
+    /^param\t.*\nparams\t/,
+  );
+  await machine.run('zsh -n /usr/share/zsh/vendor-completions/_seedling-ctl');
+  say('bash, zsh and fish complete its commands');
+}
+
+/** @param {Machine} machine */
+async function tryUnit(machine) {
+  await machine.run(
+    'systemctl restart seedlingd; test -e /var/lib/seedling/oi.address; seedling-ctl ping; systemctl reload seedlingd',
+  );
+  const settings = machine.read('/etc/seedling/seedling.yaml');
+  machine.write('/etc/seedling/seedling.yaml', `${settings}lisen: []\n`);
+  assert.notEqual((await machine.attempt('systemctl restart seedlingd')).status, 0);
+  await machine.shows('journalctl -u seedlingd -p err', /seedling\.yaml.*lisen/);
+  for (const command of ['status', 'doctor']) {
+    const { output } = await machine.attempt(`seedling-ctl ${command}`);
+    assert.match(output, /systemctl start seedlingd.*journalctl -u seedlingd/);
+    assert.doesNotMatch(output, /seedlingd --/);
+  }
+  machine.write('/etc/seedling/seedling.yaml', settings);
+  await machine.run('systemctl restart seedlingd');
+  say('a restart returns when the node answers, and fails when it refuses its settings');
+
+  const mainPid = 'systemctl show --value --property=MainPID seedlingd';
+  const hung = await machine.run(mainPid);
+  await machine.run(`kill -STOP ${hung}`);
+  await machine.shows('journalctl -u seedlingd', /Watchdog timeout/);
+  await machine.shows(`test $(${mainPid}) != ${hung}; ${state} seedlingd`, /^active/);
+  say('the watchdog restarts a node that hangs');
+}
+
+/** @param {Machine} machine */
+async function trySandbox(machine) {
+  /** @param {string} name @param {string} fields */
+  const apply = (name, fields) => {
+    machine.write(
+      `/root/${name}.yaml`,
+      `app: ${name}\nparams: [{name: text}]\nfollow: {text: ntp-server}\n${fields}\n`,
+    );
+    return machine.attempt(`seedling-ctl apps apply ${name}.yaml`);
+  };
+  const file = (/** @type {string} */ target) => `render: [{target: ${target}, template: "{{text}}"}]`;
+  const stopped = {
+    etc: file('/etc/sign'),
+    unit: 'restart: {unit: nginx}',
+    signal: 'signal: {pid_file: /run/nginx.pid}',
+  };
+  for (const [name, fields] of Object.entries(stopped)) {
+    await apply(name, fields);
+    await machine.shows(`seedling-ctl apps show ${name}`, /sandbox.*`user: root`/);
+    await machine.run(`seedling-ctl apps remove ${name}`);
+  }
+  assert.match((await apply('sign', file('/tmp/sign'))).output, /sandbox.*`user: root`/);
+  await apply('sign', `user: root\n${file('/tmp/sign')}`);
+  await machine.shows('cat /tmp/sign', /^192\.0\.2\.1$/);
+  say('messages name the sandbox and `user: root`, and with that line the app works');
+
+  const as = (/** @type {string} */ user) => `setpriv --reuid=${user} --regid=${user} --clear-groups`;
+  machine.write('/srv/own.yaml', 'app: own\nuser: root\non_change: [touch, /etc/taken]\n');
+  const own = await machine.attempt(
+    `${as('seedling')} seedling-ctl --data-dir /var/lib/seedling apps apply /srv/own.yaml`,
+  );
+  assert.match(own.output, /only root installs a system app/);
+  assert.equal(await machine.run('stat --format="%U %a" /run/seedling-helper.sock'), 'seedling 600');
+  const call = { method: 'confirm', id: 'a', app: 'own', values: {}, step: 'probe' };
+  const line = `${JSON.stringify({ type: 'call', task: 1, call })}\n`;
+  const speak = `const s = net.connect('/run/seedling-helper.sock'); s.write(${JSON.stringify(line)}); s.on('data', (d) => { console.log(String(d)); s.end(); })`;
+  machine.write('/srv/speak.js', `const net = require('node:net'); ${speak}`);
+  assert.match(
+    await machine.run(`${as('seedling')} /usr/lib/grove/bin/node /srv/speak.js`),
+    /"refused".*has no system app own/,
+  );
+  assert.match(
+    (await machine.attempt(`${as('www-data')} /usr/lib/grove/bin/node /srv/speak.js`)).output,
+    /EACCES/,
+  );
+  await machine.shows(`${state} seedling-helper`, /^inactive/);
+  await machine.run('test ! -e /etc/taken; rm /tmp/sign; seedling-ctl apps run sign');
+  await machine.shows('cat /tmp/sign', /^192\.0\.2\.1$/);
+  say(
+    "only the node's user reaches the helper, and installs nothing; the helper ends when idle, and comes back",
+  );
+}
+
+/**
+ * @param {Site} site
+ * @param {Machine} leader
+ * @param {Packages} packages
+ */
+async function tryFifty(site, leader, { deb }) {
+  const [lost, spare] = await Promise.all([site.boot('clinic-8', 8), site.boot('spare', 9)]);
+  await leader.run(`mkdir -p .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan ${lost.address} >.ssh/known_hosts
+    echo ${lost.address} >hosts.txt; mkdir apps`);
+  lost.write('.ssh/authorized_keys', leader.read('.ssh/id_ed25519.pub'));
+  const fields =
+    'params: [{name: text}]\nfollow: {text: ntp-server}\nrender: [{target: /etc/sign, template_file: sign.tpl}]';
+  leader.write('apps/sign.yaml', `app: sign\nuser: root\n${fields}\n`);
+  leader.write('apps/sign.tpl', 'time from {{text}}');
+  // Whether `grove rollout` ends well depends on the member whose unit is being tried meanwhile.
+  await leader.run(nextBlock('Fifty machines').replace(/^seedling-ctl grove rollout$/m, '$& || test $? = 4'));
+  await lost.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
+  say('the loop for fifty machines makes one a member, with its apps');
+
+  await lost.run('echo "log_level: warn" >>/etc/seedling/seedling.yaml; seedling-ctl backup clinic-7.backup');
+  const fingerprint = await lost.run('seedling-ctl fingerprint');
+  for (const file of [deb, join(lost.root, 'root/clinic-7.backup')]) spare.receive(file);
+  await lost.cutPower();
+  await spare.run('apt-get install ./grove-node_*_amd64.deb');
+  const [restore, doctor] = nextBlock('A machine that replaces another').trim().split('\n');
+  assert.doesNotMatch(await spare.run(String(restore)), /seedlingd --/);
+  assert.equal(await spare.run('seedling-ctl fingerprint'), fingerprint);
+  assert.match(spare.read('/etc/seedling/seedling.yaml'), /log_level: warn/);
+  await spare.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
+  await spare.shows(`${doctor}; echo well`, /✓ service.*well/s);
+  say('a restore on a newly installed machine brings the node, its settings and its system apps back');
+}
+
+/**
+ * @param {Site} site
+ * @param {Packages} packages
+ */
+async function tryUpgrade(site, { deb }) {
+  const machine = await site.boot('old', 10);
+  machine.receive(packReleased(deb, site.place));
+  await machine.run('apt-get install ./released.deb');
+  await machine.shows('seedling-ctl grove init --label old && echo founded', /founded/);
+  await machine.run(`seedling-ctl grove param set text one
+    seedling-ctl apps create count --param text=none --on-change 'sh -c "echo ran >>/var/lib/seedling/runs"'
+    seedling-ctl grove map count text text`);
+  await machine.shows('seedling-ctl grove mappings', /in-sync/);
+  const standing = 'seedling-ctl fingerprint; seedling-ctl grove param get text; cat /var/lib/seedling/runs';
+  const before = await machine.run(standing);
+  machine.receive(deb);
+  await machine.run(nextBlock('Upgrade'));
+  assert.equal(await machine.run(`${state} seedling-helper.socket`), 'active');
+  await machine.shows('seedling-ctl grove mappings', /in-sync/);
+  assert.equal(await machine.run(standing), before);
+  say(
+    'an upgrade from version 0.1.0 restarts the node, keeps key and data, runs no app, and brings the helper',
+  );
+}
+
+/**
+ * The package with the released programs in place of this build's, and a unit that expects no more than they can do.
+ *
+ * @param {string} deb
+ * @param {string} place
+ */
+function packReleased(deb, place) {
+  const tree = join(place, 'released');
+  const grove = join(tree, 'usr/lib/grove');
+  /** @param {string} path @param {RegExp} part @param {string} text */
+  const replace = (path, part, text) =>
+    writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(part, text));
+  execFileSync('dpkg-deb', ['--raw-extract', deb, tree]);
+  for (const part of ['dist', 'migrations', 'package.json']) rmSync(join(grove, part), { recursive: true });
+  const released = join(root, 'test/released/seedlingd-ea6f906.tar.gz');
+  execFileSync('tar', ['--extract', '--no-same-owner', '--file', released, '--directory', grove]);
+  for (const kind of ['service', 'socket'])
+    rmSync(join(tree, `usr/lib/systemd/system/seedling-helper.${kind}`));
+  replace(
+    'usr/lib/systemd/system/seedlingd.service',
+    /^(?:Type|WatchdogSec|Environment)=.*$| seedling-helper\.socket/gm,
+    '',
+  );
+  replace('DEBIAN/control', /^Version: .*$/m, 'Version: 0.1.0-1');
+  const packed = join(place, 'released.deb');
+  execFileSync('dpkg-deb', ['--root-owner-group', '-Znone', '--build', tree, packed], { stdio: 'ignore' });
+  rmSync(tree, { recursive: true });
+  return packed;
+}
+
+/**
+ * @param {Site} site
+ * @param {Packages} packages
+ */
+async function tryArchive(site, { archive }) {
+  const machine = await site.boot('archive', 11);
+  machine.receive(archive);
+  await machine.run(nextBlock('Other Linux systems'));
+  const fields =
+    'params: [{name: text, default_value: hello}]\nrender: [{target: /var/www/sign, template: "{{text}}"}]';
+  machine.write('sign.yaml', `app: sign\nuser: www-data\n${fields}\n`);
+  await machine.run('chown www-data /var/www; seedling-ctl apps apply sign.yaml; seedling-ctl apps run sign');
+  await machine.shows('stat --format=%U /var/www/sign; cat /var/www/sign', /^www-data\nhello$/);
+  await machine.run(`systemctl stop seedlingd; cp ${basename(archive)} /srv; chown www-data /srv`);
+  machine.write('/srv/start.sh', nextBlock('Other Linux systems'));
+  await machine.run(
+    'systemd-run --unit=by-hand --uid=www-data --working-directory=/srv --setenv=HOME=/srv sh -e start.sh',
+  );
+  await machine.shows('seedling-ctl --data-dir /srv/grove ping && echo answers', /answers/);
+  await machine.run('systemctl stop by-hand; systemctl start seedlingd');
+  say('the archive runs as a service with system apps, and by hand without root');
+}
+
+/** @param {Site} site */
+async function tryArchiveRemoval(site) {
+  const machine =
+    site.machines.find(({ name }) => name === 'archive') ?? assert.fail('the archive was installed');
+  await machine.run(nextBlock('Removal'));
+  assert.equal(await machine.run(`${state} seedlingd seedling-helper.socket | sort -u | xargs`), 'inactive');
+  say('the service of the archive is removed');
+}

@@ -1,0 +1,302 @@
+/**
+ * Machines for the tests of the packages: each boots systemd with `systemd-nspawn` from a Debian of its own, in a network
+ * namespace on one bridge. The caller has its own network and mounts, so nothing reaches another machine.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+
+export const environment = {
+  PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+  HOME: '/root',
+  DEBIAN_FRONTEND: 'noninteractive',
+};
+const commandMsMax = 300_000;
+const pollMs = 1_000;
+/** Version 2 alone, or beside the hierarchy in which systemd tracks processes. */
+const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
+  ? ['/sys/fs/cgroup']
+  : ['/sys/fs/cgroup/systemd', '/sys/fs/cgroup/unified'].filter((path) => existsSync(path));
+
+export class Site {
+  /** @type {Machine[]} */
+  machines = [];
+
+  /**
+   * @param {string} debian the clean Debian, which is never written
+   * @param {string} place for everything that the machines write
+   */
+  constructor(debian, place) {
+    this.debian = debian;
+    this.place = place;
+    execFileSync('mount', ['-t', 'tmpfs', 'none', '/run']);
+    ip('link set lo up', 'link add site type bridge', 'link set site up');
+  }
+
+  /**
+   * A new root directory. With `base`, it begins as that one is now.
+   *
+   * @param {string} name
+   * @param {string} [base]
+   */
+  makeRoot(name, base) {
+    const [root = '', upper, work] = ['root', 'upper', 'work'].map((part) => join(this.place, name, part));
+    for (const directory of [root, upper, work]) mkdirSync(String(directory), { recursive: true });
+    const lower = [...(base === undefined ? [] : [base]), this.debian].join(':');
+    execFileSync('mount', [
+      '-t',
+      'overlay',
+      '-o',
+      `lowerdir=${lower},upperdir=${upper},workdir=${work}`,
+      'none',
+      root,
+    ]);
+    return root;
+  }
+
+  /**
+   * @param {string} name
+   * @param {number} number the end of its address in 192.0.2.0/24
+   * @param {string} [base]
+   */
+  async boot(name, number, base) {
+    const machine = new Machine(name, number, this.makeRoot(name, base));
+    machine.write('/etc/hostname', `${name}\n`);
+    machine.write('/etc/hosts', `127.0.0.1 localhost ${name}\n`);
+    machine.write('/etc/machine-id', `${number.toString(16).padStart(32, 'a')}\n`);
+    machine.write('/etc/resolv.conf', '');
+    // chrony must not set the clock, which is that of the real machine, and has no pool to ask.
+    machine.write('/etc/default/chrony', 'DAEMON_OPTS="-x"\n');
+    machine.write('/etc/systemd/system/chrony.service.d/container.conf', '[Unit]\nConditionCapability=\n');
+    machine.write(
+      '/etc/chrony/chrony.conf',
+      machine.read('/etc/chrony/chrony.conf').replace(/^pool .*$/m, ''),
+    );
+    this.machines.push(machine);
+    await machine.boot();
+    return machine;
+  }
+
+  async powerOff() {
+    await Promise.all(this.machines.splice(0).map((machine) => machine.cutPower()));
+  }
+}
+
+export class Machine {
+  /** @type {import('node:child_process').ChildProcess | null} */
+  #nspawn = null;
+  #init = '';
+  #boots = 0;
+
+  /**
+   * @param {string} name
+   * @param {number} number
+   * @param {string} root
+   */
+  constructor(name, number, root) {
+    this.name = name;
+    this.number = number;
+    this.address = `192.0.2.${number}`;
+    this.root = root;
+  }
+
+  get #cgroups() {
+    return cgroupRoots.map((root) => join(root, `${basename(dirname(dirname(this.root)))}-${this.name}`));
+  }
+
+  /** Each start has a new network namespace, so no rule and no connection outlives a reboot. */
+  async boot() {
+    this.#boots += 1;
+    const [space, port] = [`${this.name}-${this.#boots}`, `port${this.number}`];
+    const mac = `02:00:00:00:00:${this.number.toString(16).padStart(2, '0')}`;
+    ip(
+      `netns add ${space}`,
+      `link add ${port} type veth peer eth0 address ${mac} netns ${space}`,
+      `link set ${port} master site up`,
+    );
+    ip(
+      `-n ${space} address add ${this.address}/24 dev eth0`,
+      `-n ${space} link set eth0 up`,
+      `-n ${space} link set lo up`,
+    );
+    for (const cgroup of this.#cgroups) mkdirSync(cgroup);
+    const enter = this.#cgroups.map((cgroup) => `echo $$ >${cgroup}/cgroup.procs`).join('; ');
+    const options = [
+      '--boot',
+      '--register=no',
+      '--keep-unit',
+      '--link-journal=no',
+      '--resolv-conf=off',
+      '--console=pipe',
+    ];
+    const own = [
+      `--machine=${this.name}`,
+      `--directory=${this.root}`,
+      `--network-namespace-path=/run/netns/${space}`,
+    ];
+    const log = join(this.root, '../console.log');
+    const output = openSync(log, 'a');
+    const argv = [
+      '-ec',
+      `${enter}; exec "$@"`,
+      'sh',
+      'systemd-nspawn',
+      ...options,
+      '--capability=CAP_NET_ADMIN',
+      ...own,
+    ];
+    const nspawn = spawn('sh', argv, { stdio: ['ignore', output, output] });
+    this.#nspawn = nspawn;
+    await until(`${this.name} boots`, async () => {
+      assert.equal(nspawn.exitCode, null, readFileSync(log, 'utf8'));
+      this.#init =
+        readFileSync(`/proc/${nspawn.pid}/task/${nspawn.pid}/children`, 'utf8').trim().split(' ').at(-1) ??
+        '';
+      return (
+        this.#init !== '' &&
+        /^(running|degraded)$/.test((await this.attempt('systemctl is-system-running')).stdout)
+      );
+    });
+  }
+
+  async reboot() {
+    const ended = once(/** @type {import('node:events').EventEmitter} */ (this.#nspawn), 'exit');
+    await this.attempt('systemctl poweroff');
+    await ended;
+    await this.cutPower();
+    await this.boot();
+  }
+
+  async cutPower() {
+    const nspawn = this.#nspawn;
+    if (nspawn === null) return;
+    this.#nspawn = null;
+    if (nspawn.exitCode === null) {
+      process.kill(Number(this.#init || nspawn.pid), 'SIGKILL');
+      await once(nspawn, 'exit');
+    }
+    ip(`link delete port${this.number}`);
+    for (const cgroup of this.#cgroups) removeCgroup(cgroup);
+  }
+
+  /**
+   * Runs a script as root in `/root`.
+   *
+   * @param {string} script
+   */
+  async attempt(script) {
+    const argv = ['--target', this.#init, '--mount', '--uts', '--ipc', '--net', '--pid', '--root', '--wd'];
+    const child = spawn('nsenter', [...argv, 'bash', '-ec', `cd /root; ${script}`], {
+      env: environment,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      timeout: commandMsMax,
+    });
+    const said = { stdout: '', stderr: '' };
+    for (const name of /** @type {const} */ (['stdout', 'stderr']))
+      child[name].on('data', (part) => {
+        said[name] += part;
+      });
+    const [status] = await once(child, 'close');
+    return { status, stdout: said.stdout.trim(), output: said.stdout + said.stderr };
+  }
+
+  /**
+   * Returns what the script printed, and throws when it fails.
+   *
+   * @param {string} script
+   */
+  async run(script) {
+    const { status, stdout, output } = await this.attempt(script);
+    assert.equal(status, 0, `${this.name}$ ${script}\n${output}`);
+    return stdout;
+  }
+
+  /** @param {string} words of `seedling-ctl` */
+  async ask(words) {
+    return JSON.parse(await this.run(`seedling-ctl --json ${words}`));
+  }
+
+  /**
+   * Runs a script again and again, until it prints what is expected.
+   *
+   * @param {string} script
+   * @param {RegExp} expected
+   * @param {number} [withinMs]
+   */
+  async shows(script, expected, withinMs) {
+    let output = '';
+    const check = async () => {
+      ({ output } = await this.attempt(script));
+      return expected.test(output);
+    };
+    await until(() => `${this.name}$ ${script}\nprints ${expected}, and not:\n${output}`, check, withinMs);
+  }
+
+  /** @param {string} path */
+  read(path) {
+    return readFileSync(this.#outside(path), 'utf8');
+  }
+
+  /**
+   * @param {string} path
+   * @param {string} text
+   */
+  write(path, text) {
+    mkdirSync(dirname(this.#outside(path)), { recursive: true });
+    writeFileSync(this.#outside(path), text);
+  }
+
+  /** @param {string} file is copied into `/root` */
+  receive(file) {
+    cpSync(file, this.#outside(basename(file)));
+  }
+
+  /** @param {string} path in the machine; a relative one lies in `/root` */
+  #outside(path) {
+    return join(this.root, resolve('/root', path));
+  }
+}
+
+/**
+ * @param {string | (() => string)} what
+ * @param {() => Promise<boolean>} check
+ */
+export async function until(what, check, withinMs = 120_000) {
+  const deadline = performance.now() + withinMs;
+  while (!(await check())) {
+    if (performance.now() > deadline)
+      assert.fail(
+        `not within ${Math.round(withinMs / 1_000)} s: ${typeof what === 'string' ? what : what()}`,
+      );
+    await pause(pollMs);
+  }
+}
+
+/** @param {string} text */
+export function say(text) {
+  console.log(`ok: ${text}`);
+}
+
+/** @param {readonly string[]} commands */
+function ip(...commands) {
+  for (const command of commands) execFileSync('ip', command.split(' '));
+}
+
+/** @param {string} path */
+function removeCgroup(path) {
+  for (const entry of readdirSync(path, { withFileTypes: true }))
+    if (entry.isDirectory()) removeCgroup(join(path, entry.name));
+  rmdirSync(path);
+}

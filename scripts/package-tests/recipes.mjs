@@ -1,0 +1,162 @@
+/** Applies each recipe as it stands in the package, with the commands in its first lines, and asks the service itself. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { environment, say } from './machines.mjs';
+
+/** @typedef {import('./machines.mjs').Machine} Machine */
+/** @typedef {import('./machines.mjs').Site} Site */
+
+const recipes = '/usr/share/doc/grove-node/docs/recipes';
+
+/**
+ * A layer with the package installed and never started, as in an image for many machines.
+ *
+ * @param {Site} site
+ * @param {string} deb
+ */
+export function makeImage(site, deb) {
+  const root = site.makeRoot('image');
+  cpSync(deb, join(root, 'new.deb'));
+  execFileSync('chroot', [root, 'dpkg', '--install', '/new.deb'], {
+    env: environment,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  rmSync(join(root, 'new.deb'));
+  execFileSync('umount', [root]);
+  return join(root, '../upper');
+}
+
+/**
+ * @param {Machine} leader
+ * @param {readonly Machine[]} members
+ */
+export async function foundGrove(leader, members) {
+  await leader.run('seedling-ctl grove init --label head-office');
+  const token = await leader.run(`seedling-ctl grove token create --uses ${members.length}`);
+  for (const member of members)
+    await member.run(`echo SEEDLING_JOIN=${token} >/etc/default/seedlingd; systemctl restart seedlingd`);
+  for (const member of members) await member.shows('seedling-ctl grove members', new RegExp(member.name));
+}
+
+/**
+ * Copies a recipe into `/root`, and returns the commands of its first lines.
+ *
+ * @param {Machine} machine
+ * @param {string} name
+ */
+export function copyRecipe(machine, name) {
+  const text = machine.read(`${recipes}/${name}`);
+  machine.write(`${name}`, text);
+  const under = (/** @type {string} */ heading) =>
+    new RegExp(`^# ${heading}:\\n((?:#   .*\\n)+)`, 'm').exec(text)?.[1]?.replaceAll(/^# +/gm, '') ??
+    assert.fail(heading);
+  return { onLeader: under('On the leader'), onMember: under('On each machine') };
+}
+
+/**
+ * @param {Site} site
+ * @param {string} image
+ */
+export async function tryRecipes(site, image) {
+  const [leader, member] = await Promise.all([
+    site.boot('leader', 1, image),
+    site.boot('clinic-3', 3, image),
+  ]);
+  await foundGrove(leader, [member]);
+  const follow = async (/** @type {string} */ name) => {
+    const { onLeader, onMember } = copyRecipe(member, name);
+    await leader.run(onLeader);
+    await member.run(onMember);
+    await member.shows(
+      'seedling-ctl --json grove mappings | grep -o \'"state": *"[a-z-]*\' | sort -u',
+      /^"state": *"in-sync\n$/,
+    );
+  };
+  /** @param {string} words @param {number} exitCode */
+  const publish = async (words, exitCode) => {
+    const { status, output } = await leader.attempt(`seedling-ctl grove param set ${words} --wait`);
+    assert.equal(status, exitCode, output);
+    return output;
+  };
+
+  await leader.run(
+    `printf 'local stratum 8\\nallow 192.0.2.0/24\\n' >/etc/chrony/conf.d/server.conf; systemctl restart chrony`,
+  );
+  await follow('chrony.yaml');
+  await member.shows('chronyc -n sources', /^\^\* 192\.0\.2\.1 /m);
+  say('chrony takes its time from the server that the leader names');
+
+  await leader.run(
+    `openssl req -x509 -newkey ed25519 -nodes -keyout site.key -out site.crt -subj /CN=clinic.example.org`,
+  );
+  for (const port of [8080, 8081])
+    member.write(
+      `/etc/systemd/system/upstream-${port}.service`,
+      `[Service]
+ExecStart=/usr/lib/grove/bin/node -e "http.createServer((_, answer) => answer.end('site ${port}')).listen(${port})"
+[Install]
+WantedBy=multi-user.target\n`,
+    );
+  await member.run('systemctl enable --now upstream-8080 upstream-8081');
+  await follow('nginx.yaml');
+  const site443 = `curl -sS --cacert site.crt --resolve clinic.example.org:443:${member.address} https://clinic.example.org/`;
+  assert.equal(await leader.run(site443), 'site 8080');
+  assert.equal(await member.run('stat --format=%a /etc/nginx/site.key'), '600');
+  assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /clinic-3 undid nginx/);
+  await leader.shows(site443, /^site 8080$/, 5_000);
+  say('nginx serves the site with its certificate, and an upstream that does not answer is undone');
+
+  await publish('site-upstream 127.0.0.1:80811', 4);
+  assert.match(await member.run('seedling-ctl apps logs nginx'), /invalid port/);
+  await member.reboot();
+  await leader.shows(site443, /^site 8080$/, 10_000);
+  await leader.run('seedling-ctl grove param set site-upstream 127.0.0.1:8081');
+  await leader.shows(site443, /^site 8081$/);
+  say('after a typo and a reboot nginx serves the last good site, and the corrected value arrives');
+
+  const reporter = 'case $$REPORT_TO in *@example.org) exec sleep infinity;; esac; exit 1';
+  member.write(
+    '/etc/systemd/system/reporter.service',
+    `[Service]\nEnvironmentFile=/etc/default/reporter\nRestart=always\nExecStart=/bin/sh -c '${reporter}'\n`,
+  );
+  leader.write('token.txt', 'a$b "c"');
+  await follow('environment-file.yaml');
+  const variables =
+    "tr '\\0' '\\n' </proc/$(systemctl show --value --property=MainPID reporter)/environ | grep -E 'REPORT|API' | sort";
+  const expected = 'API_TOKEN=a$b "c"\nREPORT_TO=ops@example.org';
+  assert.equal(await member.run(variables), expected);
+  assert.match(await publish('report-address ops@example.com', 4), /clinic-3 undid reporter/);
+  assert.equal(await member.run(variables), expected);
+  await publish('report-address ops@example.org', 0);
+  say('a unit gets its variables, and a value that it cannot start with is undone');
+
+  await leader.run(
+    `for name in ana ben; do ssh-keygen -q -t ed25519 -N '' -f $name; done; cp ana.pub admin-keys.txt`,
+  );
+  await follow('ssh-keys.yaml');
+  const login = async (/** @type {string} */ key) =>
+    (
+      await leader.attempt(
+        `ssh -o BatchMode=yes -o StrictHostKeyChecking=no -i ${key} root@${member.address} hostname`,
+      )
+    ).stdout;
+  assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
+  await leader.run('(cat ben.pub; cut -c1-40 ana.pub) >damaged.txt');
+  await publish('admin-keys --file damaged.txt', 4);
+  assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
+  await leader.run('seedling-ctl grove param set admin-keys --file ben.pub');
+  await member.shows('seedling-ctl grove mappings | grep ssh-keys', /in-sync/);
+  assert.deepEqual([await login('ana'), await login('ben')], ['', 'clinic-3']);
+  say('the keys that the leader names log in over SSH, and a list with a damaged key changes nothing');
+
+  await follow('nftables.yaml');
+  await member.reboot();
+  assert.equal(await login('ben'), 'clinic-3');
+  assert.notEqual((await leader.attempt(`${site443} --max-time 2`)).status, 0);
+  await member.shows('seedling-ctl doctor; echo well', /well/);
+  await publish('admin-net 198.51.100.0/24', 0);
+  assert.notEqual((await leader.attempt(`ssh-keyscan -T 2 ${member.address}`)).status, 0);
+  say('the firewall lets in what the leader names, also after a reboot');
+}

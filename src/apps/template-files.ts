@@ -1,0 +1,29 @@
+/** Changes the paths of `template_file` in the text of a definition, and leaves its comments and lines as they are. */
+import { resolve } from 'node:path';
+import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
+import { definitionFileBytesMax } from './rules/index.ts';
+
+// i[impl app.template-beside]
+/** A relative path is one in `directory`, where the definition lies. */
+export function anchorTemplates(text: string, directory: string): string {
+  return rewriteTemplateFiles(text, (path) => (/^[/~]/.test(path) ? path : resolve(directory, path)));
+}
+
+/** A text with mistakes comes back unchanged: its parser reports them. */
+export function rewriteTemplateFiles(text: string, rewrite: (path: string) => string): string {
+  if (!text.includes('template_file') || text.length > definitionFileBytesMax) return text;
+  const document = parseDocument(text, { uniqueKeys: false });
+  const files = document.errors.length === 0 && isMap(document.contents) ? document.get('render') : null;
+  let rewritten = text;
+  for (const file of isSeq(files) ? files.items.toReversed() : []) {
+    const field = isMap(file) ? file.get('template_file', true) : null;
+    if (!isScalar(field) || typeof field.value !== 'string' || field.value === '' || !field.range) continue;
+    const path = rewrite(field.value);
+    const [from, to] = field.range;
+    // The range of a block scalar ends behind its line break.
+    const end = text[to - 1] === '\n' ? '\n' : '';
+    if (path !== field.value)
+      rewritten = rewritten.slice(0, from) + JSON.stringify(path) + end + rewritten.slice(to);
+  }
+  return rewritten;
+}

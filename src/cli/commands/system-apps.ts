@@ -1,0 +1,229 @@
+/** The part of `apps apply`, `apps remove` and `apps diff` that only root can do for a system app, on the node's machine. */
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import {
+  type AppDefinition,
+  type AppRender,
+  type AppValues,
+  type DiffLine,
+  lineDiff,
+  renderedBytesMax,
+  templateFileBytesMax,
+} from '../../apps/rules/index.ts';
+import { fileReason, isCode, readBytes, readTextFile } from '../../files/index.ts';
+import type { Installation } from '../../helper/index.ts';
+import type { Json } from '../../protocol/types.ts';
+import { appAnswer, appDifferenceAnswer, appPreviewAnswer, paramsAnswer, read } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { readInput } from '../read-input.ts';
+
+type Fields = { readonly [field: string]: Json };
+
+/** The text of a definition, with full paths of the templates that lie beside it. */
+export async function readDefinition({ io }: CommandContext, file: string): Promise<string> {
+  const text = await readInput(io, file);
+  const { anchorTemplates } = await import('../../apps/index.ts');
+  return anchorTemplates(text, file === '-' ? resolve() : dirname(resolve(file)));
+}
+
+// i[impl ctl.system-app]
+/** Asks the node first, because one that needs no helper takes the definition as it is. `file` is where the text is from. */
+export async function applyDefinition(
+  context: CommandContext,
+  { file, text }: { readonly file: string; readonly text: string },
+  dryRun: boolean,
+): Promise<Json> {
+  const { request, io } = context;
+  const apply = (applied: string) => request('/apps/apply', { text: applied, dry_run: dryRun });
+  const { parseDefinitionFile } = await import('../../apps/index.ts');
+  const parsed = parseDefinitionFile(text);
+  if (!parsed.ok) return apply(text);
+  const { definition } = parsed;
+  if (dryRun) return withPreview(context, definition, await apply(text));
+  return orAsRoot(
+    context,
+    definition.name,
+    () => apply(text),
+    async () => {
+      const { installApp } = await import('../../helper/index.ts');
+      const isPrivate = file === '-' || (statSync(file).mode & 0o004) === 0;
+      const installation = asRefusal(() => installApp({ text, definition, isPrivate }, io.env));
+      return settle(installation, () => apply(installation.text));
+    },
+  );
+}
+
+export function removeDefinition(context: CommandContext, app: string): Promise<Json> {
+  return orAsRoot(context, app, () => context.request('/apps/remove', { app }));
+}
+
+/** When the node refuses because of what root has installed, root changes that and asks again. */
+async function orAsRoot(
+  context: CommandContext,
+  app: string,
+  ask: () => Promise<Json>,
+  install?: () => Promise<Json>,
+): Promise<Json> {
+  try {
+    return await ask();
+  } catch (error) {
+    const needed =
+      error instanceof CtlError && isRootHere(context) ? error.details?.['system_app'] : undefined;
+    if (needed === 'install' && install !== undefined) return install();
+    if (needed !== 'uninstall') throw error;
+    const { uninstallApp } = await import('../../helper/index.ts');
+    const installation = asRefusal(() => uninstallApp(app, context.io.env));
+    if (installation === null) throw error;
+    return settle(installation, ask);
+  }
+}
+
+async function settle(installation: Installation, ask: () => Promise<Json>): Promise<Json> {
+  let answer: Json;
+  try {
+    answer = await ask();
+  } catch (error) {
+    installation.revert();
+    throw error;
+  }
+  installation.keep();
+  return answer;
+}
+
+function isRootHere({ options }: CommandContext): boolean {
+  return options.host === undefined && process.getuid?.() === 0;
+}
+
+function asRefusal<Result>(change: () => Result): Result {
+  try {
+    return change();
+  } catch (cause) {
+    throw new CtlError(exitCodes.refused, 'requirements_invalid', (cause as Error).message, { cause });
+  }
+}
+
+// i[impl ctl.system-diff]
+/** The helper tells the node only whether a file differs, so root compares the lines here. */
+export async function diffOf(context: CommandContext, app: string): Promise<Json> {
+  const answer = await context.request('/apps/diff', { app });
+  const { files } = read(appDifferenceAnswer, answer);
+  if (!files.some(({ diff }) => diff === '')) return answer;
+  const shown = await context.request('/apps/show', { app });
+  if ((shown as Fields)['user'] === undefined) return answer;
+  if (!isRootHere(context)) {
+    context.output.note(`${app} is a system app: root sees the lines that differ, on the node's machine`);
+    return answer;
+  }
+  const { InstalledAppsReader, systemAppsDirectory } = await import('../../helper/index.ts');
+  // The paths that root reads are never the node's choice.
+  const { apps } = new InstalledAppsReader(systemAppsDirectory(context.io.env)).read();
+  const definition = apps.find((one) => one.definition.name === app)?.definition;
+  if (definition === undefined) return answer;
+  const compared = await compareFiles(definition, valuesIn(shown));
+  const filled = files.map((file) => {
+    const diff = file.diff === '' ? compared.find(({ target }) => target === file.target)?.diff : null;
+    return { ...file, diff: diff ?? file.diff };
+  });
+  return { ...(answer as Fields), files: filled };
+}
+
+/** The helper knows only the installed definition, so root compares the files of a new one here. */
+async function withPreview(context: CommandContext, definition: AppDefinition, answer: Json): Promise<Json> {
+  if (definition.user === undefined || !isRootHere(context)) return answer;
+  const { request, io } = context;
+  const { installProblem } = await import('../../helper/index.ts');
+  const problem = installProblem(definition, io.env);
+  if (problem !== null) throw new CtlError(exitCodes.refused, 'requirements_invalid', problem);
+  const { created, changed, mapped, dropped, files, runs } = read(appPreviewAnswer, answer);
+  const isExact = files.every(({ state, diff }) => state === 'same' || diff);
+  if (isExact && !created && changed.length === 0) return answer;
+  const kept = created ? [] : Object.entries(valuesIn(await request('/apps/show', { app: definition.name })));
+  const followed = mapped.length === 0 ? [] : await groveValues(context);
+  const values = Object.fromEntries([
+    ...kept.filter(([name]) => !dropped.includes(name)),
+    ...mapped.map(({ app_param, grove_param }) => [
+      app_param,
+      followed.find(({ name }) => name === grove_param)?.value ?? null,
+    ]),
+  ]);
+  const compared = await compareFiles(definition, values);
+  const differs = compared.some(({ state }) => state === 'differs');
+  return { ...(answer as Fields), files: compared, runs: differs ? stepsOf(definition) : runs };
+}
+
+async function groveValues({ request }: CommandContext) {
+  try {
+    return read(paramsAnswer, await request('/grove/params'));
+  } catch (error) {
+    // A node that is in no grove has none.
+    if (error instanceof CtlError && error.code === 'not_found') return [];
+    throw error;
+  }
+}
+
+const secretMark = '[secret]';
+
+function valuesIn(shown: Json): AppValues {
+  const set = read(appAnswer, shown).params.filter(({ is_set }) => is_set);
+  return Object.fromEntries(set.map(({ name, secret, value }) => [name, secret ? secretMark : value]));
+}
+
+function stepsOf({ on_change, signal, restart }: AppDefinition): string[] {
+  return [
+    ...(on_change === null ? [] : [on_change.command.join(' ')]),
+    ...(signal === null ? [] : [`${signal.signal} to the process of ${signal.pid_file}`]),
+    ...(restart === null ? [] : [`systemctl ${restart.action} ${restart.unit}`]),
+  ];
+}
+
+/** The node shows no secret, so a line with one always counts as different, and the old lines of such a file are hidden. */
+async function compareFiles({ params, render }: AppDefinition, given: AppValues) {
+  const { renderTemplate } = await import('../../apps/index.ts');
+  const values = Object.fromEntries(
+    params.map(({ name, secret, default_value }) => {
+      const value = given[name] ?? default_value;
+      return [name, secret && value !== null ? secretMark : value];
+    }),
+  );
+  const secrets = params.filter(({ secret }) => secret).map(({ name }) => name);
+  return render.map(({ target, template, template_file }: AppRender) => {
+    const unknown = (why: string) => ({
+      target,
+      state: 'unknown',
+      detail: `${target} cannot be compared: ${why}`,
+      diff: null,
+    });
+    try {
+      const rendered = renderTemplate(
+        template ?? readTextFile(template_file ?? '', templateFileBytesMax),
+        values,
+      );
+      if (!rendered.ok) return unknown(rendered.reason.message);
+      const found = readIfThere(target, renderedBytesMax);
+      if (found === rendered.value.text) return { target, state: 'same', detail: null, diff: null };
+      const holdsSecret = rendered.value.named.some((name) => secrets.includes(name));
+      const hide = (part: readonly DiffLine[]) =>
+        part.map((line) => (holdsSecret && line.sign === '-' ? { ...line, text: secretMark } : line));
+      const diff = lineDiff(found ?? '', rendered.value.text, hide);
+      return {
+        target,
+        state: 'differs',
+        detail: found === null ? 'is missing' : 'has another content',
+        diff,
+      };
+    } catch (error) {
+      return unknown(fileReason(error));
+    }
+  });
+}
+
+function readIfThere(path: string, bytesMax: number): string | null {
+  try {
+    if (!statSync(path).isFile()) throw new Error('it is not a plain file');
+    return readBytes(path, bytesMax).toString();
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return null;
+    throw error;
+  }
+}

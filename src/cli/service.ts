@@ -1,0 +1,61 @@
+/** What the command line does with the node's service, and what `doctor` says of it. */
+import { spawnSync } from 'node:child_process';
+import { bad, type Finding, good } from './doctor/finding.ts';
+import { CtlError, exitCodes } from './exit.ts';
+
+const unit = 'seedlingd';
+
+/** Also while it starts, or waits to be started again. */
+export function isServiceRunning(): boolean {
+  return !['inactive', 'failed'].includes(systemctl('is-active', unit).said);
+}
+
+/** Returns when the node has stopped, or answers. */
+export function commandService(action: 'start' | 'stop'): void {
+  const { ok, said } = systemctl(action, unit);
+  if (ok) return;
+  const message = `\`systemctl ${action} ${unit}\` failed, and \`journalctl -u ${unit}\` may say why: ${said}`;
+  throw new CtlError(exitCodes.refused, 'failed', message);
+}
+
+// i[impl ctl.service]
+export function serviceFindings(): readonly Finding[] {
+  const state = systemctl('is-active', unit).said;
+  if (state !== 'active' && state !== 'reloading')
+    return [
+      bad(
+        'service',
+        `${unit} is ${state}`,
+        `read \`journalctl -u ${unit} -e\`, then run \`systemctl restart ${unit}\``,
+      ),
+    ];
+  const findings: Finding[] = [];
+  if (!systemctl('is-enabled', unit).ok)
+    findings.push(
+      bad('service', `${unit} does not start with the machine`, `run \`systemctl enable ${unit}\``),
+    );
+  const helper = 'seedling-helper.socket';
+  if (
+    systemctl('show', '--value', '--property=Wants', unit).said.includes(helper) &&
+    !systemctl('is-active', helper).ok
+  )
+    findings.push(bad('service', 'system apps have no helper', `run \`systemctl restart ${helper}\``));
+  return findings.length > 0
+    ? findings
+    : [good('service', `${unit} runs, and \`journalctl -u ${unit}\` has its log`)];
+}
+
+/** Adds the command to advice that only says to start or stop the node. */
+export function withServiceCommand(finding: Finding): Finding {
+  const action = /\b(restart|stop|start) the node\b/.exec(finding.next ?? '')?.[1];
+  return action === undefined
+    ? finding
+    : { ...finding, next: `${finding.next} (systemctl ${action} ${unit})` };
+}
+
+function systemctl(...words: readonly string[]): { readonly ok: boolean; readonly said: string } {
+  const { status, stdout, stderr, error } = spawnSync('systemctl', ['--no-ask-password', ...words], {
+    encoding: 'utf8',
+  });
+  return { ok: status === 0, said: error?.message ?? (stdout.trim() || stderr.trim()) };
+}

@@ -1,0 +1,135 @@
+/**
+ * System apps as the node sees them: it sends their changes to the helper, or carries them out itself when it has the rights,
+ * and it takes no definition that the helper would not honour.
+ */
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { definitionToJson } from '../apps/index.ts';
+import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
+import {
+  createHelperClient,
+  type HelperClient,
+  helperDirectoryDefault,
+  type InstalledApps,
+  judgeSystemApp,
+  type Perform,
+  performOn,
+  portOf,
+  UserChanges,
+} from '../helper/index.ts';
+import { type AppsControl, type NodeControl, packageRoot } from '../operator/index.ts';
+import type { AppChanges } from '../ports/index.ts';
+import type { Refusal } from '../protocol/types.ts';
+import { inSandbox, isSandboxed, sandboxDoubts } from './sandbox.ts';
+
+export interface SystemAppsOptions {
+  /** The port inside the node. */
+  readonly local: AppChanges;
+  /** The helper's socket. Absent: the node has no helper. */
+  readonly helper?: string | undefined;
+  readonly fingerprint: string;
+}
+
+export class SystemApps {
+  /** The port for all apps of the node. */
+  readonly changes: AppChanges;
+  readonly #helper: HelperClient | null;
+  readonly #users: UserChanges;
+  readonly #usersDirectory: string;
+  readonly #isSandboxed = isSandboxed(process.env);
+
+  constructor({ local, helper, fingerprint }: SystemAppsOptions) {
+    const own = performOn(local);
+    this.#helper = helper === undefined ? null : createHelperClient(helper);
+    // Not in the data directory, which is closed to other users.
+    const place = helper === undefined ? join('nodes', fingerprint.slice(0, 16)) : 'users';
+    this.#usersDirectory = join(helperDirectoryDefault, place);
+    this.#users = new UserChanges({
+      own,
+      directory: this.#usersDirectory,
+      program: join(packageRoot(), 'dist/src/helper/seedling-helper.js'),
+      node: fingerprint,
+      environment: process.env,
+    });
+    const plain: Perform = this.#isSandboxed ? inSandbox(own) : own;
+    const system = (this.#helper ?? this.#users).perform;
+    this.changes = portOf((call, hear) =>
+      (call.request.definition.user === undefined ? plain : system)(call, hear),
+    );
+  }
+
+  /** What root has installed, or why the helper could not tell. Null: the node has no helper. */
+  installed(): Promise<InstalledApps | string> | null {
+    return this.#helper?.installed() ?? null;
+  }
+
+  /** Adds the rules of system apps to every way in which the node is asked. */
+  guard(control: NodeControl): NodeControl {
+    const { apps } = control;
+    const guarded: AppsControl = {
+      ...apps,
+      ask: async (app, ask, actor) => {
+        const judged = this.#judge(apps, app, ask);
+        const reason = judged instanceof Promise ? await judged : judged;
+        return reason === null ? apps.ask(app, ask, actor) : { ok: false, reason };
+      },
+      overwritten: async (app) => this.#keptElsewhere(apps, app) ?? apps.overwritten(app),
+      overwrittenText: async (app, name) => this.#keptElsewhere(apps, app) ?? apps.overwrittenText(app, name),
+      doubts: (definition) => (this.#isSandboxed ? sandboxDoubts(definition) : []),
+    };
+    return { ...control, apps: guarded };
+  }
+
+  close(): Promise<void> {
+    this.#helper?.close();
+    return this.#users.close();
+  }
+
+  #judge(apps: AppsControl, app: string, ask: AppAsk): Refusal | null | Promise<Refusal | null> {
+    if (ask.what !== 'create' && ask.what !== 'apply' && ask.what !== 'remove') return null;
+    const wanted = 'definition' in ask ? ask.definition : null;
+    if (wanted?.user === undefined && userOf(apps, app) === undefined) return null;
+    if (this.#helper !== null) return this.#helper.installed().then((found) => mismatch(found, app, wanted));
+    const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, process.env);
+    return typeof judged === 'string'
+      ? { code: 'requirements_invalid', message: judged, details: { app } }
+      : null;
+  }
+
+  #keptElsewhere(apps: AppsControl, app: string) {
+    const user = userOf(apps, app);
+    const isOwn = this.#helper === null && (user === 'root' || process.getuid?.() !== 0);
+    if (user === undefined || isOwn) return null;
+    const directory = join(this.#usersDirectory, user, 'overwritten', app);
+    const message = `${app} is a system app, whose files the node does not read: root finds the copies in ${directory}`;
+    return {
+      ok: false,
+      reason: { code: 'requirements_invalid', message, details: { app, directory } },
+    } as const;
+  }
+}
+
+function userOf(apps: AppsControl, app: string): string | undefined {
+  const shown = apps.show(app);
+  return shown.ok ? shown.value.definition.user : undefined;
+}
+
+// i[impl apps.system-installed]
+/** `details.system_app` tells the command line of root what to do before it asks again. */
+function mismatch(found: InstalledApps | string, app: string, wanted: AppDefinition | null): Refusal | null {
+  if (typeof found === 'string') return { code: 'requirements_invalid', message: found, details: { app } };
+  const installed = found.apps.find(({ definition }) => definition.name === app);
+  if (wanted?.user !== undefined) {
+    if (
+      installed !== undefined &&
+      isDeepStrictEqual(definitionToJson(installed.definition), definitionToJson(wanted))
+    )
+      return null;
+    const message = `${app} has \`user: ${wanted.user}\`, and only root installs a system app: run \`sudo seedling-ctl apps apply FILE\` on the node's machine`;
+    return { code: 'requirements_invalid', message, details: { app, system_app: 'install' } };
+  }
+  if (installed === undefined) return null;
+  const command = wanted === null ? `remove ${app}` : 'apply FILE';
+  const message = `${app} is a system app, which root installed as ${installed.path}: run \`sudo seedling-ctl apps ${command}\` on the node's machine`;
+  return { code: 'requirements_invalid', message, details: { app, system_app: 'uninstall' } };
+}

@@ -1,0 +1,181 @@
+/**
+ * Calls and their answers as lines of JSON on one stream, which keeps their order: between the node and the helper, and
+ * between a process of root and its worker for another user.
+ */
+import type { Duplex } from 'node:stream';
+import * as z from 'zod';
+import type { RunningTask } from '../ports/index.ts';
+import { type Answer, type Hear, type Perform, refuseCall } from './calls.ts';
+
+/** Of one line, and of all calls under way on one stream. The old and new values of the largest app have 16 MiB. */
+export const callBytesMax = 32 * 1_048_576;
+/** After a crash every app of a node may have a call. */
+const callsMax = 2_048;
+
+const orderSchema = () =>
+  z.discriminatedUnion('type', [
+    z.strictObject({ type: z.literal('call'), task: z.int(), call: z.unknown() }),
+    z.strictObject({ type: z.enum(['stop', 'cancel']), task: z.int() }),
+  ]);
+type Order = z.infer<ReturnType<typeof orderSchema>>;
+
+interface Reply {
+  readonly task: number;
+  /** Null: the task is cancelled. */
+  readonly answer: Answer | null;
+}
+
+// i[impl helper.bounds]
+/** The end of the stream cancels its tasks. A line that is no order ends the stream. */
+export function serveCalls(stream: Duplex, perform: Perform<unknown>, warn: (message: string) => void): void {
+  const schema = orderSchema();
+  const tasks = new Map<number, { running: RunningTask | null; readonly bytes: number }>();
+  const reply = (line: Reply) => {
+    if (stream.writableLength > callBytesMax) stream.destroy(new Error('the caller reads no answers'));
+    else if (stream.writable) stream.write(`${JSON.stringify(line)}\n`);
+  };
+
+  function begin(task: number, call: unknown, bytes: number): void {
+    if (tasks.has(task)) throw new Error('two calls have one number');
+    const held = [...tasks.values()].reduce((sum, other) => sum + other.bytes, bytes);
+    const hear: Hear = (answer) => {
+      if (answer.type !== 'begins') tasks.delete(task);
+      reply({ task, answer });
+      return null;
+    };
+    const isBusy = tasks.size >= callsMax || held > callBytesMax;
+    const entry = { running: null as RunningTask | null, bytes };
+    tasks.set(task, entry);
+    entry.running = isBusy ? refuseCall(hear, 'the helper has too many calls at once') : perform(call, hear);
+  }
+
+  readLines(stream, (line, bytes) => {
+    const parsed = schema.safeParse(line);
+    if (!parsed.success) throw new Error('a line is no order');
+    const order = parsed.data;
+    if (order.type === 'call') return begin(order.task, order.call, bytes);
+    tasks.get(order.task)?.running?.[order.type]();
+    if (order.type === 'cancel' && tasks.delete(order.task)) reply({ task: order.task, answer: null });
+  });
+  stream.on('error', ({ message }) => warn(`a connection was closed: ${message}`));
+  stream.on('close', () => {
+    for (const { running } of [...tasks.values()].reverse()) running?.cancel();
+  });
+}
+
+export interface CallerOptions {
+  readonly open: () => Duplex;
+  /** The last answer of the calls that were under way when the stream closed. */
+  readonly closed: (error: Error | null) => Answer;
+  /** End the stream whenever no call is under way, so that the other side can end too. */
+  readonly endsWhenIdle: boolean;
+}
+
+export interface Caller {
+  readonly call: Perform<unknown>;
+  /** Ends the stream, which cancels its tasks. */
+  close(): void;
+}
+
+interface Connection {
+  readonly stream: Duplex;
+  /** Null: cancelled. It stays until the other side agrees, so that no later call overtakes it on a new stream. */
+  readonly tasks: Map<number, Hear | null>;
+}
+
+export function createCaller({ open, closed, endsWhenIdle }: CallerOptions): Caller {
+  let current: Connection | null = null;
+  let count = 0;
+
+  function connect(): Connection {
+    const connection: Connection = { stream: open(), tasks: new Map() };
+    const { stream, tasks } = connection;
+    let failure: Error | null = null;
+    readLines(stream, (line) => {
+      const { task, answer } = line as Reply;
+      const hear = tasks.get(task);
+      if (answer?.type !== 'begins') tasks.delete(task);
+      if (answer !== null) hear?.(answer);
+      if (!endsWhenIdle || tasks.size > 0 || current !== connection) return;
+      current = null;
+      stream.end();
+    });
+    stream.on('error', (error) => {
+      failure = error;
+    });
+    stream.on('close', () => {
+      if (current === connection) current = null;
+      for (const [task, hear] of tasks) if (tasks.delete(task)) hear?.(closed(failure));
+    });
+    return connection;
+  }
+
+  return {
+    call(call, hear) {
+      current ??= connect();
+      const { stream, tasks } = current;
+      count += 1;
+      const task = count;
+      const send = (order: Order) => {
+        if (tasks.has(task) && stream.writable) stream.write(`${JSON.stringify(order)}\n`);
+      };
+      let objection: string | null = null;
+      // The other side does not wait for the caller's consent to a step, so an objection stops the step.
+      tasks.set(task, (answer) => {
+        if (answer.type === 'begins') {
+          objection ??= hear(answer);
+          if (objection !== null) send({ type: 'stop', task });
+          return null;
+        }
+        return hear(objection === null ? answer : { type: 'lost', message: objection });
+      });
+      send({ type: 'call', task, call });
+      return {
+        stop: () => send({ type: 'stop', task }),
+        cancel: () => {
+          if (tasks.has(task)) tasks.set(task, null);
+          send({ type: 'cancel', task });
+        },
+      };
+    },
+    close() {
+      current?.tasks.clear();
+      current?.stream.end();
+      current = null;
+    },
+  };
+}
+
+/** A line that is too long or no JSON, or that `take` throws at, destroys the stream with that error. */
+function readLines(stream: Duplex, take: (line: unknown, bytes: number) => void): void {
+  let parts: Buffer[] = [];
+  let bytes = 0;
+  stream.on('data', (chunk: Buffer) => {
+    try {
+      for (let from = 0; from < chunk.length && !stream.destroyed; ) {
+        const end = chunk.indexOf('\n', from);
+        const part = chunk.subarray(from, end === -1 ? chunk.length : end);
+        from += part.length + 1;
+        parts.push(part);
+        bytes += part.length;
+        if (bytes > callBytesMax) throw new Error(`a line is longer than ${callBytesMax} bytes`);
+        if (end === -1) return;
+        const line = Buffer.concat(parts);
+        parts = [];
+        bytes = 0;
+        take(parseLine(line), line.length);
+      }
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
+  });
+}
+
+function parseLine(line: Buffer): unknown {
+  try {
+    return JSON.parse(line.toString());
+  } catch {
+    // The parser's own message quotes the line, which may hold a secret.
+    throw new Error('a line is no JSON');
+  }
+}

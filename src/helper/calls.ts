@@ -1,0 +1,127 @@
+/**
+ * The port for changes as calls and answers, which can be checked, passed on and sent to another process. Nothing here
+ * does IO.
+ */
+import type { AppStepName } from '../apps/rules/app-types.ts';
+import type {
+  AppChanges,
+  AppTask,
+  ChangeHandler,
+  ChangeOutcome,
+  ChangeRequest,
+  CompareRequest,
+  Comparison,
+  ConfirmRequest,
+  RunningTask,
+  UndoRequest,
+} from '../ports/index.ts';
+import { printable } from '../protocol/index.ts';
+import type { Json } from '../protocol/types.ts';
+
+export type Call =
+  | { readonly method: 'change'; readonly request: ChangeRequest }
+  | { readonly method: 'undo'; readonly request: UndoRequest }
+  | { readonly method: 'confirm'; readonly request: ConfirmRequest }
+  | { readonly method: 'compare'; readonly request: CompareRequest }
+  | { readonly method: 'recover' | 'forget'; readonly request: AppTask };
+
+/** Every answer but `begins` is the last one of its call. */
+export type Answer =
+  | { readonly type: 'begins'; readonly step: 'command' | 'restart' }
+  | { readonly type: 'ended'; readonly outcome: ChangeOutcome }
+  | { readonly type: 'compared'; readonly comparison: Comparison }
+  | ({ readonly type: 'described' } & DescribedApps)
+  /** Nothing was run or written. */
+  | { readonly type: 'refused'; readonly message: string }
+  /** The other process ended during the call. */
+  | { readonly type: 'lost'; readonly message: string };
+
+/** The system apps that root has installed. */
+export interface DescribedApps {
+  readonly apps: readonly { readonly path: string; readonly definition: Json }[];
+  readonly problems: readonly { readonly path: string; readonly problem: string }[];
+}
+
+/** Returns the caller's objection to a step that `begins`. */
+export type Hear = (answer: Answer) => string | null;
+export type Perform<Asked = Call> = (call: Asked, hear: Hear) => RunningTask;
+
+const messageCharactersMax = 512;
+
+export function refuseCall(hear: Hear, message: string): RunningTask {
+  hear({ type: 'refused', message: printable(message, messageCharactersMax) });
+  return { stop: () => {}, cancel: () => {} };
+}
+
+export function performOn(changes: AppChanges): Perform {
+  return (call, hear) => {
+    const handler: ChangeHandler = {
+      begins: (step) => hear({ type: 'begins', step }),
+      done: (outcome) => void hear({ type: 'ended', outcome }),
+    };
+    switch (call.method) {
+      case 'change':
+        return changes.change(call.request, handler);
+      case 'undo':
+        return changes.undo(call.request, handler);
+      case 'confirm':
+        return changes.confirm(call.request, handler);
+      case 'compare':
+        return changes.compare(call.request, (comparison) => void hear({ type: 'compared', comparison }));
+      default:
+        return changes[call.method](call.request, handler);
+    }
+  };
+}
+
+export function portOf(perform: Perform): AppChanges {
+  const task = (call: Call, handler: ChangeHandler, step: AppStepName) =>
+    perform(call, (answer) => {
+      if (answer.type === 'begins') return handler.begins?.(answer.step) ?? null;
+      handler.done(answer.type === 'ended' ? answer.outcome : failedOutcome(step, answer));
+      return null;
+    });
+  return {
+    change: (request, handler) => task({ method: 'change', request }, handler, 'render'),
+    undo: (request, handler) => task({ method: 'undo', request }, handler, 'render'),
+    confirm: (request, handler) => task({ method: 'confirm', request }, handler, 'confirm'),
+    recover: (request, handler) => task({ method: 'recover', request }, handler, 'render'),
+    forget: (request, handler) => task({ method: 'forget', request }, handler, 'render'),
+    compare: (request, done) =>
+      perform({ method: 'compare', request }, (answer) => {
+        done(comparisonOf(request, answer));
+        return null;
+      }),
+  };
+}
+
+/** Why an answer is not the one that the call expects. */
+export function problemOf(answer: Answer): string {
+  return 'message' in answer
+    ? answer.message
+    : 'the helper is of another version than the node: run `systemctl restart seedlingd`';
+}
+
+function failedOutcome(step: AppStepName, answer: Answer): ChangeOutcome {
+  const failure = { step, message: problemOf(answer) };
+  const isTouched = answer.type !== 'refused';
+  return { failure, isTouched, remarks: [], output: '', exitCode: null, signal: null };
+}
+
+/** One entry for each file that was asked about: the helper's definition may have other files. */
+function comparisonOf({ definition }: CompareRequest, answer: Answer): Comparison {
+  const { files, unit } = answer.type === 'compared' ? answer.comparison : { files: [], unit: null };
+  const unknown = (target: string) => {
+    const message =
+      answer.type === 'compared'
+        ? `${target} is no file of the installed definition: run \`systemctl reload seedlingd\``
+        : problemOf(answer);
+    return { target, isKnown: false, outcome: { ok: false, failure: { kind: 'file', message } } } as const;
+  };
+  return {
+    unit,
+    files: definition.render.map(
+      ({ target }) => files.find((file) => file.target === target) ?? unknown(target),
+    ),
+  };
+}

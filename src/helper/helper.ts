@@ -1,0 +1,203 @@
+/**
+ * The helper: serves the node's requests for system apps, and trusts none of them. In its directory, `apps/APP.json` has
+ * what it must remember of an app, and `users/USER` the journals and copies of that user's apps.
+ */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { appDefinitionSchema, definitionToJson } from '../apps/index.ts';
+import { fileReason, isCode, replaceFileDurably } from '../files/index.ts';
+import type { ChangeRequest, Comparison, RunningTask } from '../ports/index.ts';
+import { findAccount } from './accounts.ts';
+import { serveCalls } from './call-stream.ts';
+import { type Answer, type Call, type Hear, refuseCall } from './calls.ts';
+import { InstalledAppsReader } from './installed-apps.ts';
+import { type AppRequest, callOf, nodeRequestSchema } from './node-requests.ts';
+import {
+  type OwnChangesOptions,
+  openOwnChanges,
+  UserChanges,
+  type UserChangesOptions,
+} from './user-changes.ts';
+
+export const helperDirectoryDefault = '/var/lib/seedling-helper';
+
+export interface HelperOptions
+  extends Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
+    Pick<UserChangesOptions, 'program'> {
+  /** Where root installs definitions. */
+  readonly appsDirectory: string;
+  /** The helper's own. Only its user can write it. */
+  readonly directory: string;
+}
+
+interface AppRecord {
+  readonly user: string;
+  /** The app was installed or has run, so `install` is never run again. */
+  readonly isInstalled: boolean;
+}
+
+export class Helper {
+  readonly #options: HelperOptions;
+  readonly #installed: InstalledAppsReader;
+  readonly #own: ReturnType<typeof openOwnChanges>;
+  readonly #users: UserChanges;
+  readonly #schema = nodeRequestSchema();
+  /** Apps whose installation is under way. */
+  readonly #installing = new Set<string>();
+
+  constructor(options: HelperOptions) {
+    this.#options = options;
+    this.#installed = new InstalledAppsReader(options.appsDirectory);
+    const users = join(options.directory, 'users');
+    const uid = String(process.getuid?.());
+    const directory = join(users, findAccount(uid)?.name ?? uid);
+    mkdirSync(users, { recursive: true, mode: 0o755 });
+    for (const path of [directory, join(options.directory, 'apps')])
+      mkdirSync(path, { recursive: true, mode: 0o700 });
+    const shared = { ...options, node: 'helper' };
+    this.#own = openOwnChanges({ ...shared, directory });
+    this.#users = new UserChanges({ ...shared, directory: users, own: this.#own.perform });
+  }
+
+  serve(stream: Duplex): void {
+    serveCalls(stream, (asked, hear) => this.#take(asked, hear), this.#options.warn);
+  }
+
+  /** Cancels what runs, and resolves when unchecked files are back. */
+  async close(): Promise<void> {
+    await Promise.all([this.#own.close(), this.#users.close()]);
+  }
+
+  // i[impl helper.requests]
+  #take(asked: unknown, hear: Hear): RunningTask {
+    const parsed = this.#schema.safeParse(asked);
+    if (!parsed.success) return this.#refuse(hear, 'this is no request that the helper takes');
+    const request = parsed.data;
+    const { apps, problems } = this.#installed.read();
+    if (request.method === 'describe') {
+      const described = apps.map(({ path, definition }) => ({
+        path,
+        definition: definitionToJson(definition),
+      }));
+      hear({ type: 'described', apps: described, problems });
+      return { stop: () => {}, cancel: () => {} };
+    }
+    const { app } = request;
+    const definition = apps.find((one) => one.definition.name === app)?.definition;
+    try {
+      if (definition === undefined) {
+        const [doubt] = problems;
+        if (request.method === 'forget') return this.#forgetRemoved(request, doubt === undefined, hear);
+        const why = doubt === undefined ? '' : ` (${doubt.path}: ${doubt.problem})`;
+        const next = `as root on this machine, run \`seedling-ctl apps apply FILE\` or \`seedling-ctl apps remove ${app}\``;
+        const message = `${this.#installed.directory} has no system app ${app}: ${next}${why}`;
+        // The node also compares an app that root is about to install.
+        return request.method === 'compare' ? refuseCall(hear, message) : this.#refuse(hear, message);
+      }
+      const call = callOf(request, definition);
+      return typeof call === 'string' ? this.#refuse(hear, call) : this.#carryOut(call, hear);
+    } catch (error) {
+      return this.#refuse(hear, `${this.#recordPath(app)} cannot be used: ${fileReason(error)}`);
+    }
+  }
+
+  #carryOut(call: Call, hear: Hear): RunningTask {
+    if (call.method === 'change') return this.#change(call.request, hear);
+    return this.#users.perform(call, (answer) =>
+      hear(
+        answer.type === 'compared' ? { ...answer, comparison: withoutContents(answer.comparison) } : answer,
+      ),
+    );
+  }
+
+  // i[impl helper.install-once]
+  /** A second installation succeeds without its command: the node may have lost its database. */
+  #change(request: ChangeRequest, hear: Hear): RunningTask {
+    const { name: app, user = '' } = request.definition;
+    const installs = request.operation === 'install';
+    if (installs && this.#installing.has(app)) return this.#refuse(hear, `${app} is being installed`);
+    const record = this.#readRecord(app);
+    const isInstalled = record?.isInstalled ?? false;
+    if (record?.user !== user) this.#writeRecord(app, { user, isInstalled });
+    let isInstalling = installs;
+    const release = () => {
+      if (isInstalling) this.#installing.delete(app);
+      isInstalling = false;
+    };
+    const ended = (answer: Answer): Answer => {
+      release();
+      if (answer.type !== 'ended' || answer.outcome.failure !== null) return answer;
+      const remark = isInstalled
+        ? installs && 'install ran before, and was left out'
+        : this.#noteInstalled(app, user);
+      const { outcome } = answer;
+      return remark ? { ...answer, outcome: { ...outcome, remarks: [...outcome.remarks, remark] } } : answer;
+    };
+    if (installs) this.#installing.add(app);
+    const definition = isInstalled ? { ...request.definition, install: null } : request.definition;
+    const task = this.#users.perform({ method: 'change', request: { ...request, definition } }, (answer) =>
+      hear(answer.type === 'begins' ? answer : ended(answer)),
+    );
+    return {
+      stop: () => task.stop(),
+      cancel: () => {
+        release();
+        task.cancel();
+      },
+    };
+  }
+
+  /** Returns why it could not be noted. */
+  #noteInstalled(app: string, user: string): string | null {
+    try {
+      this.#writeRecord(app, { user, isInstalled: true });
+      return null;
+    } catch (error) {
+      return `${this.#recordPath(app)} cannot be written: ${fileReason(error)}`;
+    }
+  }
+
+  /** Only root can have taken the definition away. A file with a mistake may be this app's, so then the record stays. */
+  #forgetRemoved({ id, app }: AppRequest, isCertain: boolean, hear: Hear): RunningTask {
+    const user = this.#readRecord(app)?.user ?? String(process.getuid?.());
+    if (isCertain) rmSync(this.#recordPath(app), { force: true });
+    const definition = { ...appDefinitionSchema.parse({ app }), user };
+    return this.#users.perform({ method: 'forget', request: { id, definition } }, hear);
+  }
+
+  #refuse(hear: Hear, message: string): RunningTask {
+    this.#options.warn(`refused: ${message}`);
+    return refuseCall(hear, message);
+  }
+
+  #recordPath(app: string): string {
+    return join(this.#options.directory, 'apps', `${app}.json`);
+  }
+
+  #readRecord(app: string): AppRecord | null {
+    try {
+      return JSON.parse(readFileSync(this.#recordPath(app), 'utf8')) as AppRecord;
+    } catch (error) {
+      if (isCode(error, 'ENOENT')) return null;
+      throw error;
+    }
+  }
+
+  #writeRecord(app: string, record: AppRecord): void {
+    replaceFileDurably(this.#recordPath(app), Buffer.from(JSON.stringify(record)), 0o600);
+  }
+}
+
+// i[impl helper.no-contents]
+function withoutContents({ files, unit }: Comparison): Comparison {
+  return {
+    unit,
+    files: files.map((file) => {
+      const { outcome } = file;
+      if (!outcome.ok || outcome.result.state === 'same') return file;
+      const found = outcome.result.found === null ? null : '';
+      return { ...file, outcome: { ok: true, result: { ...outcome.result, found, wanted: '' } } };
+    }),
+  };
+}

@@ -1,0 +1,13 @@
+/** Exports of system apps: for the node, which calls the helper or needs none, and for the command line of root. */
+export { type Call, type Hear, type Perform, performOn, portOf } from './calls.ts';
+export { Helper, helperDirectoryDefault } from './helper.ts';
+export { createHelperClient, type HelperClient } from './helper-client.ts';
+export {
+  type AppSource,
+  type Installation,
+  installApp,
+  installProblem,
+  uninstallApp,
+} from './install-app.ts';
+export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
+export { judgeSystemApp, UserChanges } from './user-changes.ts';

@@ -1,0 +1,133 @@
+/**
+ * What a node may say to the helper: the name of an app, values, and why they changed. A request has no field for a path,
+ * a template, a command or a variable. The helper makes a call of it with the definition that root installed.
+ */
+import * as z from 'zod';
+import { nameField } from '../apps/index.ts';
+import {
+  type AppDefinition,
+  type AppValues,
+  appParamsMax,
+  appValueProblem,
+  type HookReason,
+} from '../apps/rules/index.ts';
+import type { ChangeNews } from '../ports/index.ts';
+import type { Call } from './calls.ts';
+
+const reasons: { readonly [Reason in HookReason]: Reason } = {
+  bound: 'bound',
+  changed: 'changed',
+  removed: 'removed',
+  operator: 'operator',
+  retry: 'retry',
+  undo: 'undo',
+  definition: 'definition',
+  template: 'template',
+  drift: 'drift',
+  run: 'run',
+};
+
+export function nodeRequestSchema() {
+  const task = { id: z.string().regex(/^[A-Za-z0-9_-]{1,48}$/), app: nameField };
+  const values = z.record(nameField, z.string().nullable());
+  const news = {
+    reason: z.enum(reasons),
+    groveSeq: z.int().nonnegative().nullable(),
+    changes: z
+      .array(z.strictObject({ name: nameField, old_value: z.string().nullable() }))
+      .max(2 * appParamsMax),
+  };
+  return z.discriminatedUnion('method', [
+    z.strictObject({ method: z.literal('describe') }),
+    z.strictObject({
+      method: z.literal('change'),
+      ...task,
+      ...news,
+      values,
+      operation: z.enum(['install', 'on_change']),
+      isAfterFailure: z.boolean(),
+    }),
+    z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable() }),
+    z.strictObject({ method: z.literal('confirm'), ...task, values, step: z.enum(['probe', 'accept']) }),
+    z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean() }),
+    z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
+  ]);
+}
+
+export type NodeRequest = z.infer<ReturnType<typeof nodeRequestSchema>>;
+export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' }>;
+
+/** In the node: leaves out what the helper does not take. */
+export function requestOf(call: Call): AppRequest {
+  const task = { id: call.request.id, app: call.request.definition.name };
+  const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
+    reason,
+    groveSeq,
+    changes: changes.map(({ name, old_value }) => ({ name, old_value })),
+  });
+  switch (call.method) {
+    case 'change': {
+      const { values, operation, isAfterFailure } = call.request;
+      return { method: 'change', ...task, ...newsOf(call.request), values, operation, isAfterFailure };
+    }
+    case 'undo':
+      return { method: 'undo', ...task, ...newsOf(call.request), values: call.request.values };
+    case 'confirm':
+      return { method: 'confirm', ...task, values: call.request.values, step: call.request.step };
+    case 'compare':
+      return { method: 'compare', ...task, values: call.request.values, remembers: call.request.remembers };
+    default:
+      return { method: call.method, ...task };
+  }
+}
+
+// i[impl helper.values]
+/** In the helper. A text says why the request is refused, and shows no value. */
+export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
+  const task = { id: request.id, definition };
+  if (!('values' in request)) return { method: request.method, request: task };
+  const given = request.values ?? {};
+  const values = Object.fromEntries(
+    definition.params.map(({ name, default_value }) => [
+      name,
+      (Object.hasOwn(given, name) ? given[name] : null) ?? default_value,
+    ]),
+  );
+  const runsWithThem = request.method === 'change' || (request.method === 'undo' && request.values !== null);
+  const problem =
+    valuesProblem(definition, given) ?? (runsWithThem ? missingProblem(definition, values) : null);
+  if (problem !== null) return problem;
+  if (request.method === 'confirm')
+    return { method: 'confirm', request: { ...task, values, step: request.step } };
+  if (request.method === 'compare')
+    return { method: 'compare', request: { ...task, values, stamp: null, remembers: request.remembers } };
+
+  // An old value may be from before the definition changed, so one that does not fit is left out and not refused.
+  const changes = definition.params.flatMap((param) => {
+    const old = request.changes.find(({ name }) => name === param.name)?.old_value;
+    if (old === undefined) return [];
+    const old_value = old !== null && appValueProblem(param, old) === null ? old : null;
+    return [{ name: param.name, old_value, new_value: values[param.name] ?? null }];
+  });
+  const news = { ...task, reason: request.reason, groveSeq: request.groveSeq, changes, stamp: null };
+  if (request.method === 'undo')
+    return { method: 'undo', request: { ...news, values: request.values === null ? null : values } };
+  const { operation, isAfterFailure } = request;
+  return { method: 'change', request: { ...news, values, operation, isAfterFailure } };
+}
+
+function valuesProblem({ name: app, params }: AppDefinition, given: AppValues): string | null {
+  for (const [name, value] of Object.entries(given)) {
+    const param = params.find((one) => one.name === name);
+    if (param === undefined)
+      return `the installed definition of ${app} has no param ${name}: run \`systemctl reload seedlingd\``;
+    const problem = value === null ? null : appValueProblem(param, value);
+    if (problem !== null) return `the value of ${name} ${problem}`;
+  }
+  return null;
+}
+
+function missingProblem({ params }: AppDefinition, values: AppValues): string | null {
+  const missing = params.find(({ name, required }) => required && values[name] === null);
+  return missing === undefined ? null : `${missing.name} is required, and has no value`;
+}

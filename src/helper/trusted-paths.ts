@@ -1,0 +1,123 @@
+/**
+ * Judges who can change what a path leads to. A path is trusted when only the given users can write the directories on
+ * its way, so nobody else can put a link there between this look and the use of the path.
+ */
+import { accessSync, constants, lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import type { AppCommand, AppDefinition } from '../apps/rules/app-types.ts';
+import { fileReason } from '../files/index.ts';
+import { type Account, findAccount, ownUsers } from './accounts.ts';
+
+/** As many as Linux follows. */
+const linksMax = 40;
+const writableByOthers = 0o022;
+/** Everybody may add a name to such a directory, as to /tmp, and nobody may replace the name of another user. */
+const sticky = 0o1000;
+const interpreters = /^(?:(?:ba|da|k|z)?sh|env|node|perl|php|python|ruby)[\d.]*$/;
+
+// i[impl helper.trusted-paths]
+/** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
+export function untrustedPart(definition: AppDefinition, account: Account, searched: string): string | null {
+  const users = [...ownUsers(), account.uid];
+  const { install, on_change, check, confirm, render, signal } = definition;
+  const commands = [install, on_change, check, confirm?.command, ...render.map((file) => file.check)];
+  const read = [
+    ...render.flatMap(({ template_file }) => template_file ?? []),
+    ...commands.flatMap((command) => (command ? pathsOf(command, searched) : [])),
+    // With a name, a number that another user wrote can only reach a process of that name.
+    ...(signal === null || signal.process_name !== null ? [] : [signal.pid_file]),
+  ];
+  const problems = [
+    ...read.map((path) => pathProblem(path, users)),
+    ...render.map(({ target }) => pathProblem(target, users, { isTarget: true })),
+  ];
+  const problem = problems.find((found) => found !== null);
+  const who = account.uid === 0 ? 'root' : `root and ${account.name}`;
+  return problem === undefined ? null : `${problem}. Only ${who} may change what ${definition.name} uses`;
+}
+
+/** A target itself may be anybody's: it is replaced, and never followed or run. */
+export function pathProblem(
+  path: string,
+  users: readonly number[],
+  { isTarget = false } = {},
+): string | null {
+  try {
+    const found = walk(path, users, isTarget);
+    return found === null ? null : `${path} is not safe: ${found}`;
+  } catch (error) {
+    return `${path} cannot be looked at: ${fileReason(error)}`;
+  }
+}
+
+function walk(path: string, users: readonly number[], isTarget: boolean): string | null {
+  const left = path.split('/').filter(Boolean);
+  let directory = '/';
+  let links = 0;
+  for (let name = left.shift(); name !== undefined; name = left.shift()) {
+    const isLast = left.length === 0;
+    const above = lstatSync(directory);
+    const isShared = (above.mode & writableByOthers) !== 0;
+    const closed = writerProblem(directory, above, users, (above.mode & sticky) !== 0);
+    if (closed !== null) return closed;
+    const here = join(directory, name);
+    const entry = lstatSync(here, { throwIfNoEntry: false });
+    if (entry === undefined)
+      return isShared && !(isTarget && isLast) ? `it is missing, and everybody can make ${here}` : null;
+    if (isShared && !users.includes(entry.uid)) return writerProblem(here, entry, users, false);
+    if (isLast && isTarget) return null;
+    if (entry.isSymbolicLink()) {
+      links += 1;
+      if (links > linksMax) return 'its links lead in a circle';
+      const destination = readlinkSync(here);
+      left.unshift(...destination.split('/').filter(Boolean));
+      if (destination.startsWith('/')) directory = '/';
+    } else if (isLast)
+      return writerProblem(here, entry, users, entry.isDirectory() && (entry.mode & sticky) !== 0);
+    else directory = here;
+  }
+  return null;
+}
+
+function writerProblem(path: string, { uid, mode }: Stats, users: readonly number[], mayBeShared: boolean) {
+  if (!users.includes(uid)) {
+    const owner = findAccount(String(uid))?.name ?? `user ${uid}`;
+    return `${path} belongs to ${owner} (use another place, chown it, or write \`user: ${owner}\`)`;
+  }
+  const isOpen = (mode & writableByOthers) !== 0 && !mayBeShared;
+  return isOpen ? `other users can write ${path} (run chmod go-w ${path})` : null;
+}
+
+/** The program, the places that are searched before it is found, its directory, and the script of an interpreter. */
+function pathsOf(
+  { command: [program = '', ...words], working_directory }: AppCommand,
+  searched: string,
+): string[] {
+  const places = program.includes('/')
+    ? [program]
+    : searched.split(':').map((directory) => resolve(working_directory ?? '/', directory, program));
+  const found = places.findIndex(isProgram);
+  const first = words.findIndex((word) => !word.startsWith('-'));
+  const isInline = words.slice(0, first).some((word) => /^-[a-z]*c$/.test(word));
+  const hasScript = interpreters.test(basename(program)) && first !== -1 && !isInline;
+  const script = resolve(working_directory ?? '/', words[first] ?? '');
+  return [
+    ...(found === -1 ? places : places.slice(0, found + 1)),
+    ...(working_directory === null ? [] : [working_directory]),
+    ...(hasScript && (words[first]?.startsWith('/') || isThere(script)) ? [script] : []),
+  ];
+}
+
+function isProgram(path: string): boolean {
+  return isThere(path, constants.X_OK) && !statSync(path).isDirectory();
+}
+
+function isThere(path: string, access: number = constants.F_OK): boolean {
+  try {
+    accessSync(path, access);
+    return true;
+  } catch {
+    // Missing, or a word that is no path.
+    return false;
+  }
+}

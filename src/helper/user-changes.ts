@@ -1,0 +1,170 @@
+/**
+ * Carries out the calls of system apps, each as its app's user: in this process when that is its own user, and else in a
+ * worker that has no other rights. The helper uses it, and so does a node that needs no helper.
+ */
+import { spawn } from 'node:child_process';
+import { chmodSync, chownSync, mkdirSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import {
+  type ClosableChanges,
+  createHookRunner,
+  KeptFiles,
+  openAppChanges,
+  systemCalls,
+} from '../apps/index.ts';
+import type { AppDefinition } from '../apps/rules/app-types.ts';
+import { fileReason } from '../files/index.ts';
+import type { Clock } from '../ports/index.ts';
+import { assert } from '../protocol/index.ts';
+import { type Account, findAccount, noAccount } from './accounts.ts';
+import { type Caller, createCaller, serveCalls } from './call-stream.ts';
+import { type Call, type Perform, performOn, refuseCall } from './calls.ts';
+import { untrustedPart } from './trusted-paths.ts';
+
+export type Environment = { readonly [name: string]: string | undefined };
+
+export interface UserChangesOptions {
+  /** For the apps of this process's own user. */
+  readonly own: Perform;
+  /** Each other user gets a directory in it. */
+  readonly directory: string;
+  /** The helper's program, which is also the worker. */
+  readonly program: string;
+  /** Marks the commands among those of other nodes on the machine. */
+  readonly node: string;
+  readonly environment: Environment;
+}
+
+export const workerOption = '--worker';
+const workerDescriptor = 3;
+const pathDefault = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+export class UserChanges {
+  readonly #options: UserChangesOptions;
+  readonly #workers = new Map<string, Caller>();
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(options: UserChangesOptions) {
+    this.#options = options;
+  }
+
+  // i[impl helper.user]
+  readonly perform: Perform = (call, hear) => {
+    const { definition } = call.request;
+    // Forgetting an app touches none of its paths.
+    const judged = call.method === 'forget' ? { ...definition, ...nothingUsed } : definition;
+    const account = judgeSystemApp(judged, this.#options.environment);
+    if (typeof account === 'string') return refuseCall(hear, account);
+    if (account.uid === process.getuid?.()) return this.#options.own(call, hear);
+    let worker: Caller;
+    try {
+      worker = this.#workers.get(account.name) ?? this.#addWorker(account);
+    } catch (error) {
+      return refuseCall(hear, `${this.#options.directory} cannot be prepared: ${fileReason(error)}`);
+    }
+    return worker.call(call, hear);
+  };
+
+  /** Resolves when the workers have put unchecked files back, and ended. */
+  async close(): Promise<void> {
+    for (const worker of this.#workers.values()) worker.close();
+    await Promise.all(this.#running);
+  }
+
+  #addWorker(account: Account): Caller {
+    const { name, uid, gid } = account;
+    const directory = join(this.#options.directory, name);
+    const umask = process.umask(0o022);
+    try {
+      mkdirSync(directory, { recursive: true });
+    } finally {
+      process.umask(umask);
+    }
+    chmodSync(directory, 0o700);
+    chownSync(directory, uid, gid);
+    const worker = createCaller({
+      open: () => this.#start(account, directory),
+      closed: () => ({ type: 'lost', message: `the process that works as ${name} ended: the log says why` }),
+      endsWhenIdle: false,
+    });
+    this.#workers.set(name, worker);
+    return worker;
+  }
+
+  #start({ name, uid, gid, home }: Account, directory: string): Duplex {
+    const { program, node, environment } = this.#options;
+    const { PATH, LANG, LC_ALL, TZ } = environment;
+    const child = spawn(
+      process.execPath,
+      [program, workerOption, name, `${uid}`, `${gid}`, directory, node],
+      {
+        cwd: '/',
+        env: { PATH, LANG, LC_ALL, TZ, HOME: home, USER: name, LOGNAME: name },
+        stdio: ['ignore', 'ignore', 'inherit', 'pipe'],
+      },
+    );
+    const stream = child.stdio[workerDescriptor] as Duplex;
+    child.on('error', (error) => stream.destroy(error));
+    const running = new Promise<void>((resolve) => child.once('close', () => resolve()));
+    this.#running.add(running);
+    void running.then(() => this.#running.delete(running));
+    return stream;
+  }
+}
+
+const nothingUsed = { install: null, on_change: null, render: [], signal: null } as const;
+
+/** The user of a system app, or why this process cannot safely carry the app out. */
+export function judgeSystemApp(definition: AppDefinition, environment: Environment): Account | string {
+  const { name, user } = definition;
+  assert(user !== undefined, 'a system app names its user');
+  const account = findAccount(user);
+  if (account === null) return noAccount(user);
+  if (![0, account.uid].includes(process.getuid?.() ?? -1))
+    return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: run it as the service of the Debian package or of the archive, or take \`user\` out`;
+  return untrustedPart(definition, account, environment['PATH'] || pathDefault) ?? account;
+}
+
+export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+}
+
+/** The same implementation of the port as inside a node, with its state in `directory`. */
+export function openOwnChanges({ directory, node, environment, clock, warn }: OwnChangesOptions) {
+  const runner = createHookRunner({ clock, environment, node });
+  const changes: ClosableChanges = openAppChanges({
+    directory,
+    runner,
+    kept: new KeptFiles(directory, clock.now),
+    path: environment['PATH'],
+    warn: (message, details) => warn(`${message}: ${JSON.stringify(details)}`),
+  });
+  return {
+    perform: performOn(changes),
+    close: async () => {
+      await new Promise<void>((resolve) => changes.close(resolve));
+      await new Promise<void>((resolve) => runner.close(resolve));
+    },
+  };
+}
+
+/** The worker: gives up the rights of root for good, and serves its parent until the parent closes the stream. */
+export async function work(
+  [name = '', uid = '', gid = '', directory = '', node = '']: readonly string[],
+  parts: Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
+): Promise<void> {
+  // The user may be unable to read the installation.
+  systemCalls();
+  (process as unknown as { initgroups(user: string, group: number): void }).initgroups(name, Number(gid));
+  process.setgid?.(Number(gid));
+  process.setuid?.(Number(uid));
+  assert(process.getuid?.() === Number(uid), 'the worker is the user of its apps');
+  const own = openOwnChanges({ ...parts, directory, node });
+  const stream = new Socket({ fd: workerDescriptor });
+  serveCalls(stream, (call, hear) => own.perform(call as Call, hear), parts.warn);
+  await new Promise((resolve) => stream.once('close', resolve));
+  await own.close();
+}

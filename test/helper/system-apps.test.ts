@@ -1,0 +1,158 @@
+/** System apps from the command line, with a node and its helper in this process. */
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { createAppPorts } from '../../src/daemon/app-ports.ts';
+import { silentNodeLog } from '../../src/daemon/log.ts';
+import { startNode } from '../../src/daemon/node.ts';
+import { inSandbox } from '../../src/daemon/sandbox.ts';
+import { performOn, portOf } from '../../src/helper/index.ts';
+import { loadUserKey } from '../../src/operator/index.ts';
+import type { ChangeOutcome } from '../../src/ports/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { ctl } from '../cli/ctl.ts';
+import { helperPlace, isRoot, ownUser } from './helper-fixture.ts';
+
+let place: ReturnType<typeof helperPlace>;
+let dataDir: string;
+let source: string;
+let env: { readonly [name: string]: string };
+const target = () => join(place.work, 'web.conf');
+const written = () => (existsSync(target()) ? readFileSync(target(), 'utf8') : null);
+const local = (...argv: string[]) => ctl(['--data-dir', dataDir, ...argv], { env });
+const refused = (words: string) => ({ exitCode: 1, stderr: expect.stringContaining(words) });
+const done = { exitCode: 0 };
+
+function writeSource(template: string, { app = 'web', user = ownUser } = {}): string {
+  const params = '[{name: size, default_value: "1"}, {name: key, kind: password}]';
+  const render = `[{target: ${target()}, template_file: web.tpl}]`;
+  writeFileSync(join(source, 'web.tpl'), template);
+  writeFileSync(
+    join(source, 'web.yaml'),
+    `# Ours.\napp: ${app}\nuser: ${user}\nparams: ${params}\nrender: ${render}\n`,
+  );
+  return join(source, 'web.yaml');
+}
+
+async function start({ hasHelper = true } = {}) {
+  const node = await startNode({
+    dataDir,
+    listen: ['127.0.0.1:0'],
+    ...(hasHelper ? { helper: place.start() } : {}),
+  });
+  onTestFinished(() => node.close());
+  return node;
+}
+
+beforeEach(() => {
+  place = helperPlace();
+  [dataDir, source] = [temporaryDirectory(), temporaryDirectory()];
+  env = { SEEDLING_SYSTEM_APPS_DIR: place.apps, XDG_STATE_HOME: temporaryDirectory() };
+});
+
+describe.skipIf(!isRoot)('root', () => {
+  // i[verify ctl.system-app] i[verify app.template-beside]
+  it('installs, changes and removes a system app, which needs none of its source files', async () => {
+    await start();
+    expect(await local('apps', 'apply', writeSource('size {{size}}\n'))).toMatchObject(done);
+    rmSync(join(source, 'web.tpl'));
+    expect(await local('apps', 'param', 'set', 'web', 'size', '2')).toMatchObject(done);
+    await expect.poll(written).toBe('size 2\n');
+    expect(readFileSync(join(place.apps, 'web.yaml'), 'utf8')).toMatch(/^# Ours\./);
+
+    expect(await local('apps', 'apply', writeSource('new {{size}}\n'))).toMatchObject(done);
+    await expect.poll(written).toBe('new 2\n');
+    expect(readdirSync(join(place.apps, 'web.templates'))).toHaveLength(1);
+
+    expect(await local('apps', 'remove', 'web')).toMatchObject(done);
+    expect(readdirSync(place.apps)).toEqual([]);
+  });
+
+  // i[verify ctl.system-app]
+  it('leaves nothing installed that the node refuses', async () => {
+    await start();
+    await local('apps', 'apply', writeSource('one'));
+    expect(await local('apps', 'apply', writeSource('two', { app: 'twin' }))).toMatchObject(
+      refused(target()),
+    );
+    expect(await local('apps', 'apply', writeSource('two', { user: 'no-such-user' }))).toMatchObject(
+      refused('useradd'),
+    );
+    expect(readdirSync(place.apps).sort()).toEqual(['web.templates', 'web.yaml']);
+  });
+
+  // i[verify ctl.system-diff]
+  it('sees the lines that differ and would change, without secrets', async () => {
+    await start();
+    const file = writeSource('size {{size}}\n');
+    expect((await local('apps', 'apply', file, '--dry-run')).stdout).toContain('+size 1');
+    expect(readdirSync(place.apps)).toEqual([]);
+    writeFileSync(file, 'on_drift: report\n', { flag: 'a' });
+    await local('apps', 'apply', file);
+    await local('apps', 'param', 'set', 'web', 'key', 'hunter2');
+    await expect.poll(written).toBe('size 1\n');
+    writeFileSync(target(), 'by hand hunter2\n');
+    expect((await local('apps', 'diff', 'web')).stdout).toMatch(/-by hand.*\n.*\+size 1/);
+    const { stdout } = await local('apps', 'apply', writeSource('key {{key}}\n'), '--dry-run');
+    expect(stdout).toContain('+key [secret]');
+    expect(stdout).not.toContain('hunter2');
+  });
+});
+
+// i[verify daemon.system-apps] i[verify apps.system-installed] i[verify apps.system-local]
+it('a node applies what was installed by hand, and lets nobody over the network replace or remove it', async () => {
+  place.install({ app: 'web', user: ownUser, render: [{ target: target(), template: 'by hand' }] });
+  place.install({ app: 'wrong', user: ownUser, rendre: [] });
+  const node = await start();
+  await expect.poll(written).toBe('by hand');
+  expect(node.control.status().problems).toContainEqual({
+    code: 'definition-refused',
+    message: expect.stringContaining('wrong.json'),
+  });
+
+  await local('keys', 'authorise', loadUserKey(env).fingerprint, 'ana');
+  const remote = (...argv: string[]) =>
+    ctl(['--host', node.listening[0] ?? '', '--fingerprint', node.fingerprint, ...argv], { env });
+  expect(await remote('apps', 'apply', join(place.apps, 'web.json'))).toMatchObject(
+    refused('not installed over the network'),
+  );
+  expect(await remote('apps', 'create', '--from', join(place.apps, 'web.json'))).toMatchObject(
+    refused('over the network'),
+  );
+  expect(await remote('apps', 'remove', 'web')).toMatchObject(refused('sudo seedling-ctl apps remove web'));
+  writeFileSync(join(source, 'plain.yaml'), 'app: web\n');
+  expect(await remote('apps', 'apply', join(source, 'plain.yaml'))).toMatchObject(refused('is a system app'));
+  expect(existsSync(join(place.apps, 'web.json'))).toBe(true);
+});
+
+// i[verify helper.user]
+it("a node of the app's user needs no helper, and has the same rules for paths", async () => {
+  await start({ hasHelper: false });
+  const file = writeSource('size {{size}}\n');
+  chmodSync(join(source, 'web.tpl'), 0o666);
+  expect(await local('apps', 'apply', file)).toMatchObject(refused('chmod go-w'));
+  chmodSync(join(source, 'web.tpl'), 0o644);
+  expect(await local('apps', 'apply', file)).toMatchObject(done);
+  await expect.poll(written).toBe('size 1\n');
+  expect(readdirSync(place.apps)).toEqual([]);
+});
+
+// i[verify app.sandbox-named]
+it.each([
+  ['Read-only file system', true],
+  ['no such upstream', false],
+])('in the sandbox, a command that says "%s" is told of `user: root`: %s', async (said, isTold) => {
+  const ports = createAppPorts(dataDir, 'ab'.repeat(32), silentNodeLog);
+  onTestFinished(() => ports.close());
+  const definition = appDefinitionSchema.parse({
+    app: 'web',
+    on_change: ['sh', '-c', `echo ${said}; exit 1`],
+  });
+  const news = { reason: 'run', groveSeq: null, changes: [], stamp: null, isAfterFailure: false } as const;
+  const request = { id: 'op-1', definition, values: {}, operation: 'on_change', ...news } as const;
+  const { failure } = await new Promise<ChangeOutcome>((ended) => {
+    portOf(inSandbox(performOn(ports.ports.changes))).change(request, { done: ended });
+  });
+  expect(/^on_change exited with 1.*sandbox.*`user: root`/.test(failure?.message ?? '')).toBe(isTold);
+});
