@@ -14,7 +14,9 @@ import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts'
 import { assert } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import type { Needs } from '../node-resources.ts';
+import type { AppPace } from './app-pace.ts';
+
+type WithPorts<Port extends keyof GrovePorts> = { readonly ports: Pick<GrovePorts, Port> };
 
 export function storedApp({ store }: Pick<GrovePorts, 'store'>, app: string): AppRow {
   const row = store.apps.app(app);
@@ -23,7 +25,10 @@ export function storedApp({ store }: Pick<GrovePorts, 'store'>, app: string): Ap
 }
 
 /** What the app does next, by its stored state. Call it only while no operation runs. */
-export function courseOf({ ports, pace }: Needs<'pace', 'store'>, app: string): AppCourse | null {
+export function courseOf(
+  { ports, pace }: WithPorts<'store'> & { readonly pace: AppPace },
+  app: string,
+): AppCourse | null {
   const { definition, safety, held } = storedApp(ports, app);
   return pace.settle(definition, safety, held !== null);
 }
@@ -33,7 +38,7 @@ export function courseOf({ ports, pace }: Needs<'pace', 'store'>, app: string): 
  * Reads an app with its secrets decrypted. A secret that cannot be decrypted is marked as unreadable; the other
  * params stay usable.
  */
-export function readApp({ ports }: Needs<never, 'store' | 'secrets'>, row: AppRow): HeldApp {
+export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow): HeldApp {
   const { store, secrets } = ports;
   const { definition, installed, generation, toldGeneration, attempts, owed } = row;
   const app = definition.name;
@@ -115,7 +120,7 @@ export function goodStampOf({ revision, toldGeneration }: AppRow): string {
 
 /** The values with secrets encrypted, ready for the store. */
 export function sealValues(
-  { ports }: Needs<never, 'secrets'>,
+  { ports }: WithPorts<'secrets'>,
   definition: AppDefinition,
   values: readonly { readonly name: string; readonly value: string | null }[],
 ): Verdict<{ readonly name: string; readonly value: string | null }[], string> {

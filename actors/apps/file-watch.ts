@@ -7,11 +7,16 @@ import { appDelays } from '../../machines/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
 import { effectiveValues, type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison, RunningTask } from '../../src/ports/index.ts';
-import type { Needs } from '../node-resources.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import type { AppPace } from './app-pace.ts';
 import { goodStampOf, goodValues, keepsGoodFiles, readApp, stampOf } from './app-values.ts';
 
-type FileWatchParts = Needs<'pace' | 'log', 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
+interface FileWatchParts {
+  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
+  readonly pace: AppPace;
+  readonly log: GroveLog;
+}
 
 /** How the files of one app compare with its definition and values. */
 interface Findings {

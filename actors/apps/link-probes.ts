@@ -2,20 +2,18 @@
  * The probes of `confirm: {link: true}`: whether new connections from this node and to it can still be made. An open
  * link proves nothing, because a stateful firewall lets it through until the next boot.
  */
-import type { AnyActorRef } from 'xstate';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rules/index.ts';
 import type { Link } from '../../src/ports/index.ts';
 import { encodeProbe, type ProbeMessage, type RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
-import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { Slots } from './slots.ts';
 
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
-/** Null outside a grove. */
-type Neighbours = Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links'> | null;
+/** The state of the reports, which knows the linked peers and their distance to the leader. Absent while its actor is replaced. */
+type Neighbours = Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links'> | undefined;
 
 const placesMax = 6;
 const peersAskedMax = 3;
@@ -23,10 +21,6 @@ const peersAskedMax = 3;
 const answerTimeoutMs = 8_000;
 /** Connections that this node makes for its peers at once. Each link has at most one request here. */
 const favoursAtOnceMax = 16;
-
-export function neighboursOf(system: AnyActorRef['system']): Neighbours {
-  return relayStateOf(system) ?? null;
-}
 
 // g[impl change.link]
 export class LinkProbes {

@@ -18,11 +18,11 @@ import type {
   RunningTask,
 } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
+import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
 import { goodStampOf, goodValues, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
-import { neighboursOf } from './link-probes.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
@@ -83,7 +83,7 @@ export function prepareOperationActor({
         else if (trial?.phase === 'changing' && trial.link !== null && isAbout(trial, row)) begin(trial.link);
         else {
           // g[impl change.link-before]
-          cancelProbe = probes.findTarget(neighboursOf(system), trial?.link ?? null, (found) => {
+          cancelProbe = probes.findTarget(relayStateOf(system), trial?.link ?? null, (found) => {
             if (found.ok) begin(found.value);
             else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
           });
@@ -115,7 +115,7 @@ export function runOperationActor(needs: RunNeeds) {
         trial?.phase === 'undoing' && input.operation.isUndo ? trial.cause.direction : undefined;
       if (outcome.failure !== null || direction === undefined || trial?.link == null) return end(outcome);
       // g[impl change.unknown]
-      cancelProbe = needs.probes.probeAny(neighboursOf(system), trial.link, direction, (passes) =>
+      cancelProbe = needs.probes.probeAny(relayStateOf(system), trial.link, direction, (passes) =>
         end({ ...outcome, isLinkDown: !passes }),
       );
     };

@@ -11,10 +11,10 @@ import type {
 import { type AppFailure, beginUndo, durationText, effectiveValues } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
+import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { courseOf, readApp, storedApp } from './app-values.ts';
-import { neighboursOf } from './link-probes.ts';
 import { cancelledDetail } from './operation-actor.ts';
 import { paramsApplied } from './operator-events.ts';
 
@@ -68,7 +68,7 @@ export function probeChangeActor({
             else {
               // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
               probation.failure ??= probes.unanswered(link);
-              cancelLink = probes.probe(neighboursOf(system), link, probed);
+              cancelLink = probes.probe(relayStateOf(system), link, probed);
             }
           },
         },
@@ -143,7 +143,7 @@ export function awaitLinkActor({ ports, pace, probes }: Needs<'pace' | 'probes',
     const { link, cause } = undone;
     let cancel = () => {};
     const look = () => {
-      cancel = probes.probeAny(neighboursOf(system), link, cause.direction ?? 'outbound', (passes) => {
+      cancel = probes.probeAny(relayStateOf(system), link, cause.direction ?? 'outbound', (passes) => {
         if (passes) {
           pace.of(app).isLinkBack = true;
           sendBack({ type: 'link.back' } satisfies LinkBack);

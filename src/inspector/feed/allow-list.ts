@@ -85,7 +85,8 @@ const row = fields({
 const patch = fields(plain('base', 'lineBytes'));
 const offer = fields({ ...plain('lineBytes'), version, patch });
 const appRequest = fields(plain('requestId', 'app', 'what'));
-const operation = fields(plain('id', 'kind'));
+const operation = fields(plain('id', 'kind', 'isUndo', 'isGuarded'));
+const appCourse = fields(plain('kind', 'withinMs', 'isInDoubt', 'forMs'));
 const waitingParam = fields(plain('appParam', 'seq'));
 const appSeed = fields({
   ...plain('app', 'installed', 'attempts', 'work', 'installAgain'),
@@ -251,7 +252,8 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     asked: each(fields(plain('app', 'requestId'))),
   },
   app: {
-    ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed'),
+    ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed', 'waitMs', 'verdict'),
+    course: appCourse,
     heard: each('plain'),
     request: appRequest,
     operation,
@@ -302,7 +304,8 @@ export const eventShape: Fields = {
   claim: standing,
   patch,
   splices: 'hidden',
-  ...plain('app', 'installAgain', 'attempts', 'succeeded'),
+  ...plain('app', 'installAgain', 'attempts', 'succeeded', 'waitMs', 'isGood'),
+  course: appCourse,
   operation,
   request: appRequest,
   seed: appSeed,
