@@ -10,6 +10,7 @@ export { dialAttemptMachine } from './dial/dial-attempt-machine.ts';
 export { dialMachine } from './dial/dial-machine.ts';
 export { peerMachine } from './peer/peer-machine.ts';
 export { publishedOf, publisherMachine } from './publisher-machine.ts';
+export { replacedNews } from './replaced-events.ts';
 export { joinMachine } from './supervisor/join-machine.ts';
 export { supervisorMachine } from './supervisor/supervisor-machine.ts';
 export { verifiedOfPublished } from './supervisor/supervisor-payloads.ts';

@@ -5,8 +5,8 @@
 import { type AnyActorRef, fromCallback } from 'xstate';
 import type { Standing } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
-import { type ReplacedNews, replacedNews, type ToReplaced } from '../../machines/replaced-events.ts';
+import { replacedNews, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
+import type { ReplacedNews, ToReplaced } from '../../machines/replaced-events.ts';
 import type { LinkRecord, SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 import type { ReplacedRow } from '../../src/ports/index.ts';
 import { isListed, isVerdictOf, signVerdict } from '../../src/protocol/index.ts';

@@ -98,6 +98,7 @@ export function settleLeft(context: SupervisorContext): SupervisorStep {
       leaving: null,
       standing: null,
       revoked: false,
+      companions: [],
       degraded: null,
       revocationVoices: [],
       book: [],

@@ -237,6 +237,7 @@ function assemble(
     loopbackOnly,
     partProblems,
     carrierOf,
+    dial: transport.dial,
     kept: apps.kept,
   };
   const plainControl = apps.system.guard(createNodeControl({ system, store, clock: systemClock, ...own }));

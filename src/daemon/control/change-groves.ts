@@ -1,8 +1,9 @@
 /** Operators' requests that put one grove in place of another, or the same one with its leader's payload. */
 import { foundAgain, joinInstead, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
+import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import type { GroveCommand } from '../../operator/index.ts';
-import { invitersOf, printable } from '../../protocol/index.ts';
+import { closeCodes, invitersOf, printable } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, currentPayload } from './grove-view.ts';
@@ -32,9 +33,9 @@ export async function foundGroveAgain(
   requestId: string,
   actor: RequestActor,
 ): Promise<SettledRequest> {
-  const leader = force ? null : heardLeader(parts);
+  const leader = force ? null : await heardLeader(parts);
   if (leader !== null) {
-    const message = `${printable(leader.label, 64)} leads this grove and is heard: a second grove would split the members. If that machine is stolen, or was switched off a moment ago, use --force`;
+    const message = `${printable(leader.label, 64)} leads this grove and is heard: a second grove would split the members. If that machine is stolen or lost, use --force`;
     return { ok: false, reason: { code: 'requirements_invalid', message, details: { leader_heard: true } } };
   }
   const request = { requestId, actor, from, keepsLeader };
@@ -43,14 +44,35 @@ export async function foundGroveAgain(
 
 // g[impl membership.found-again]
 /** The leader, if it is linked with this node or its reports arrive over other members. */
-function heardLeader(parts: ControlSources): { readonly label: string } | null {
+async function heardLeader(parts: ControlSources): Promise<{ readonly label: string } | null> {
   const payload = currentPayload(parts);
   const leader = payload?.members.find(({ fp }) => fp === payload.leader_fp);
   if (leader === undefined || leader.fp === parts.ownFingerprint) return null;
   const linked = connectedPeers(parts);
-  if (linked.has(leader.fp)) return leader;
+  const link = linked.get(leader.fp);
+  if (link !== undefined) return (await isAlive(parts, link)) ? leader : null;
   const { state } = rolloutOf(parts).members.find(({ fingerprint }) => fingerprint === leader.fp) ?? {};
   return linked.size > 0 && state !== undefined && answering.includes(state) ? leader : null;
+}
+
+/** A link over QUIC outlives a killed peer by half a minute. The peer's address on it takes a second handshake, also through a NAT. */
+function isAlive(
+  { dial, carrierOf }: ControlSources,
+  { linkId, address, fingerprint }: LinkRecord,
+): Promise<boolean> {
+  if (dial === undefined || carrierOf?.(linkId) !== 'quic') return Promise.resolve(true);
+  return new Promise((resolve) => {
+    dial(
+      { address, fingerprint },
+      {
+        connected: (link) => {
+          link.close(closeCodes.ok, 'only a sign of life was wanted');
+          resolve(true);
+        },
+        failed: ({ code }) => resolve(code !== null),
+      },
+    );
+  });
 }
 
 const answering: readonly string[] = ['up-to-date', 'applying', 'failing'];

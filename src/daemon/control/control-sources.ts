@@ -2,7 +2,7 @@
 import type { GroveSystem } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
 import type { Problem } from '../../operator/index.ts';
-import type { Clock, GroveStore } from '../../ports/index.ts';
+import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
 
 export interface ControlSources {
   readonly system: GroveSystem;
@@ -17,6 +17,8 @@ export interface ControlSources {
   readonly loopbackOnly: boolean;
   /** The carrier of an open link. Absent where links are simulated. */
   readonly carrierOf?: (linkId: string) => 'quic' | 'tcp' | null;
+  /** For a handshake that shows whether a linked peer still runs. Absent where links are simulated. */
+  readonly dial?: LinkTransport['dial'];
   /** Problems of other parts of the node: its ports, and the files that it writes for other programs. */
   readonly partProblems?: () => readonly Problem[];
 }

@@ -67,7 +67,7 @@ function unheard(world: World): string[] {
     node !== world.leader &&
     node.process !== null &&
     node.context?.revoked !== true &&
-    node.version !== null &&
+    node.context?.standing?.groveId === standing.groveId &&
     standing.members.includes(node.fingerprint);
   return world.honest.filter(isMember).flatMap((node) => {
     const seq = known.get(node.fingerprint)?.report.seq;

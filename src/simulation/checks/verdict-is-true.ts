@@ -73,6 +73,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
           return `calls ${name} up to date, which did not report ${seq} while it held it`;
         if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
       } else if (verdicts.isThrough && publish.heard.has(fp) && followed.get(fp) !== hash) {
+        // Removed and invited again at once: it has taken the removal, and counts as invited until it dials.
+        if (world.byFingerprint(fp)?.context?.revoked === true) continue;
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
     }

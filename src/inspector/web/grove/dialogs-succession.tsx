@@ -315,7 +315,7 @@ function FoundAgainDialog() {
       >
         <p>
           For a grove whose leader is lost, without a standby, a recovery key or a backup. This node leaves it
-          and leads a new grove with the same members, parameters and secrets.
+          and leads a new grove with the same parameters and secrets, and all members but the lost leader.
         </p>
         <p class="warning">
           This cannot be undone: the history begins anew, and every other member has to join the new grove.
