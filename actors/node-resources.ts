@@ -32,6 +32,8 @@ export interface NodeResources extends AppResources {
   /** By request. */
   readonly secretInputs: Map<string, SecretInput>;
 
+  /** The node is on a metered line. */
+  readonly metered: boolean;
   readonly counters: GroveCounters;
   readonly log: GroveLog;
 }

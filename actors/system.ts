@@ -46,6 +46,10 @@ export interface GroveSystemOptions {
   readonly strictTimestampWindow?: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
+  /** The node is on a metered line: it keeps one link. */
+  readonly metered?: boolean | undefined;
+  /** The operator's bound on inbound links. The transport enforces it, and the node reports when it is reached. */
+  readonly inboundLinksMax?: number | undefined;
   /** Default: `plainWork`. */
   readonly work?: PayloadWork;
   /** Sees every event and every snapshot of every actor. It runs in the middle of a step, and must make no request. */
@@ -115,11 +119,12 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const apps = createAppResources(ports, log, links);
   const { asks } = apps;
   const secretInputs = new Map<string, SecretInput>();
-  const kept = { patches: new WeakMap(), secretInputs, ...apps };
+  const kept = { patches: new WeakMap(), secretInputs, metered: options.metered ?? false, ...apps };
   const reporter: Reporter = new Reporter({
     ports,
     shelf,
     program: options.program ?? 'unknown',
+    inboundLinksMax: options.inboundLinksMax,
     supervisor: () => supervisor.getSnapshot().context,
   });
   const input = supervisorInput(options, { shelf, work, reporter });
@@ -142,7 +147,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     if (event.type === 'grove.payload-applied') reporter.follow(context.standing, event.params_changed);
     events.append(event);
     if (concernsReplaced(event)) sendFrom(supervisor, supervisor.system.get(replacedName), event);
-    const trigger = reportNews(event, context);
+    const trigger = reportNews(event, context, options.inboundLinksMax !== undefined);
     if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
   supervisor.subscribe({ error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`) });
@@ -274,6 +279,7 @@ function supervisorInput(
     seed: random.uuid(),
     at,
     strictTimestampWindow: options.strictTimestampWindow ?? false,
+    ...(options.metered ? { metered: true } : {}),
     ...(options.work === undefined ? {} : { limits: options.work.limits }),
     ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
   };

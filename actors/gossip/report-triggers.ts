@@ -4,9 +4,19 @@ import type { ToReports } from '../../machines/gossip-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 
-/** `context` is the supervisor's state after the event. Null for events that reports do not mention. */
-export function reportNews(event: GroveEvent, context: SupervisorContext): ToReports | null {
+/**
+ * `context` is the supervisor's state after the event. `mayFillUp`: the node has a bound on inbound links. Null for events
+ * that reports do not mention.
+ */
+export function reportNews(
+  event: GroveEvent,
+  context: SupervisorContext,
+  mayFillUp: boolean,
+): ToReports | null {
   switch (event.type) {
+    case 'grove.peer-connected':
+    case 'grove.peer-disconnected':
+      return mayFillUp ? { type: 'facts.changed' } : null;
     case 'grove.payload-applied':
       return standingNews(context);
     case 'grove.left':

@@ -23,8 +23,10 @@ export interface ReporterSources {
   readonly shelf: PayloadShelf;
   /** The version of this program. */
   readonly program: string;
+  /** The operator's bound on inbound links. */
+  readonly inboundLinksMax?: number | undefined;
   /** Not called before the actors run. */
-  readonly supervisor: () => Pick<SupervisorContext, 'input' | 'conflicts'>;
+  readonly supervisor: () => Pick<SupervisorContext, 'input' | 'conflicts' | 'links' | 'standing'>;
 }
 
 export type OwnAccount = Omit<ReportFacts, 'lost'> & { readonly details: OwnDetails };
@@ -93,6 +95,18 @@ export class Reporter {
       .map(([fingerprint]) => fingerprint);
   }
 
+  // g[impl dial.hub-full]
+  /** Whether the node has as many inbound links as it allows, while some member is not linked with it. */
+  get isFull(): boolean {
+    const { inboundLinksMax, supervisor } = this.#sources;
+    if (inboundLinksMax === undefined) return false;
+    const { links, standing } = supervisor();
+    const all = Object.values(links);
+    const peers = new Set(all.map(({ fingerprint }) => fingerprint));
+    const inbound = all.filter(({ direction }) => direction === 'inbound');
+    return inbound.length >= inboundLinksMax && peers.size + 1 < (standing?.members.length ?? 0);
+  }
+
   /** How this node stands now, while it holds that version. */
   account(version: Version, isDegraded: boolean): OwnAccount {
     const { ports, shelf, program, supervisor } = this.#sources;
@@ -102,6 +116,7 @@ export class Reporter {
     );
     const payload = shelf.get(version)?.signed.payload;
     const ofNode = [
+      ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),
       ...(payload !== undefined && unknownParts(payload).length > 0 ? ['upgrade-needed'] : []),
     ];

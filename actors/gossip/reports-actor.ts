@@ -3,8 +3,9 @@
  * the leader. `src/protocol/gossip/report-relay.ts` decides; this file connects the decisions to timers, keys, links and the store.
  */
 import type { AnyActorRef } from 'xstate';
+import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom, wireOfLink } from '../../machines/index.ts';
+import { reportsName, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
 import {
   handleInRelay,
   initialRelay,
@@ -44,6 +45,11 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
       case 'send':
         sendFrom(self, wireOfLink(system, output.linkId), output.message);
         return;
+      case 'leader-heard': {
+        const dialLoop = system.get(supervisorName)?.getSnapshot().children.dialLoop;
+        sendFrom<LeaderHeard>(self, dialLoop, { type: 'leader.heard' });
+        return;
+      }
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));
         return;

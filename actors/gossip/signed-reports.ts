@@ -6,10 +6,10 @@ import {
   isListed,
   type KnownReport,
   type LostLink,
+  lossesToTell,
   parseTimestamp,
   type RelayEvent,
   type RelayState,
-  reportLostMax,
   signReport,
   type VerifiedReport,
 } from '../../src/protocol/index.ts';
@@ -106,8 +106,8 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     if (standing === null) return { type: 'report.made', report: null, now };
     const last = known.get(fingerprint)?.report;
     const { details, ...facts } = reporter.account(standing.version, relay.isDegraded);
-    const lost = relay.lost.slice(-reportLostMax);
-    const said = JSON.stringify([facts, details, lost]);
+    const lost = lossesToTell(relay.lost);
+    const said = JSON.stringify([facts, details, lost.map(({ isTold: _, ...link }) => link)]);
     if (!isForced && said === lastSaid) return { type: 'report.made', report: null, now };
     lastSaid = said;
     const wallMs = clock.now();

@@ -24,15 +24,17 @@ import type {
 } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
+import { SendSlots } from './send-slots.ts';
 
-type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes', 'clock'>;
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes' | 'metered', 'clock'>;
 
 /** Messages that pass the peer actor by. */
 type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
-  const lineOfHello = helloLines(work);
+  const lineOfHello = helloLines(work, needs.metered);
+  const slots = new SendSlots();
   return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, self, system }) => {
     const link = links.get(input.linkId);
     const tell = (event: WireToPeer) => sendBack(event);
@@ -43,11 +45,13 @@ export function wireActor(needs: WireNeeds) {
     }
     let over = false;
     let hasGreeted = false;
+    let isClosing = false;
     /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
     const toReports = (event: ToReports | ReportsHeard) => sendFrom(self, system.get(reportsName), event);
     const end = (loss: Omit<LostLink, 'fp'> | null) => {
       over = true;
       links.drop(link.id);
+      slots.release(link.id);
       if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, loss });
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
@@ -57,11 +61,22 @@ export function wireActor(needs: WireNeeds) {
       // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
       if (payload === null) return;
       const isPatched = base !== null && payload.patch?.base === base;
+      // The last payload before a close cannot wait.
+      if (!isPatched && !isClosing && !slots.ask(link.id, sendHeld)) {
+        held = version;
+        return;
+      }
       link.send(isPatched ? payload.patch.line : payload.line);
+      if (!isPatched && !over && link.waitingBytes > 0) slots.take(link.id);
+    };
+    const sendHeld = () => {
+      const version = held;
+      held = null;
+      if (version !== null) sendOrHold(version, null);
     };
     // g[impl gossip.one-queued]
     const sendOrHold = ({ seq, hash }: Version, base: string | null) => {
-      if (link.waitingBytes > 0) held = { seq, hash };
+      if (link.waitingBytes > 0 || held !== null) held = { seq, hash };
       else sendPayload({ seq, hash }, base);
     };
     const pass = (event: WireToPeer) => {
@@ -89,9 +104,8 @@ export function wireActor(needs: WireNeeds) {
         tell({ type: 'wire.malformed', detail });
       },
       drained: () => {
-        const version = held;
-        held = null;
-        if (version !== null) sendPayload(version, null);
+        slots.release(link.id);
+        sendHeld();
       },
       closed: (how) => {
         end(lossOf(how, ports.clock.monotonicMs()));
@@ -99,7 +113,6 @@ export function wireActor(needs: WireNeeds) {
       },
     });
 
-    let isClosing = false;
     receive((event) => {
       // The tree and the reports hear of a close only when the link has ended.
       if (isClosing) return;
@@ -174,12 +187,12 @@ function versionOf(patch: PatchMessage, line: Uint8Array, { shelf, work, patches
 const helloLinesMax = 4;
 
 /** Encodes a node's hello once for all links that have the same push mode. */
-export function helloLines(work: PayloadWork): (hello: HelloMessage) => Uint8Array {
+export function helloLines(work: PayloadWork, metered = false): (hello: HelloMessage) => Uint8Array {
   let said: readonly { readonly hello: HelloMessage; readonly line: Uint8Array }[] = [];
   return (hello) => {
     const known = said.find((earlier) => isSameHello(earlier.hello, hello));
     if (known !== undefined) return known.line;
-    const line = work.encodeMessage(hello);
+    const line = work.encodeMessage(metered ? { ...hello, metered } : hello);
     const current = said.filter((earlier) => earlier.hello.our_payload_hash === hello.our_payload_hash);
     said = [...current, { hello, line }].slice(-helloLinesMax);
     return line;

@@ -3,6 +3,7 @@ import {
   type Book,
   bookFromRows,
   type DialTarget,
+  failedDialsSavedMax,
   isListed,
   normalisePeerAddresses,
   type RandomState,
@@ -21,6 +22,8 @@ export interface DialInput {
   /** The grove's members, ourselves included, ascending. */
   readonly members: readonly string[];
   readonly leads: boolean;
+  /** The node is on a metered line. */
+  readonly metered?: boolean | undefined;
   /** The address book as it was saved, with what is configured. */
   readonly rows: readonly SavedRow[];
   readonly ownAddresses: readonly string[];
@@ -43,6 +46,7 @@ export interface DialContext {
   readonly members: readonly string[];
   /** This node leads the grove. */
   readonly leads: boolean;
+  readonly metered: boolean;
   readonly book: Book;
   /** Links that are up, by fingerprint of the peer; absent means none. */
   readonly linked: Readonly<Record<string, number>>;
@@ -55,6 +59,18 @@ export interface DialContext {
   /** More peers should be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
+  /** Addresses that may still fail; negative when overdrawn. */
+  readonly failedDialsLeft: number;
+  /** Rounds since `failedDialsLeft` last grew. */
+  readonly roundsSinceAllowance: number;
+  /** Rounds since the last new report of the leader. */
+  readonly roundsUnheard: number;
+  /** A link broke, or the node started, and no report of the leader has come since. */
+  readonly isInDoubt: boolean;
+  /** A member has dialled this node without the help of a NAT mapping. */
+  readonly wasDialled: boolean;
+  /** The links that this node last told its peers that it has. */
+  readonly linksTold: number;
   /** Addresses looked at since the last round, by sender. */
   readonly hintsLooked: Readonly<Record<string, number>>;
   /** Rows that changed since the book was last saved. */
@@ -94,6 +110,7 @@ export function initialContext(input: DialInput): DialContext {
     fingerprint,
     members,
     leads,
+    metered: input.metered ?? false,
     book: bookFromRows(input.rows, (peer) => peer !== fingerprint && isListed(members, peer)),
     linked: {},
     ownAddresses: normalisePeerAddresses(input.ownAddresses),
@@ -102,15 +119,31 @@ export function initialContext(input: DialInput): DialContext {
     roundMs: dialDelays.roundInterval,
     more: false,
     unverifiedLeft: unverifiedDialsPerRound,
+    failedDialsLeft: failedDialsSavedMax,
+    roundsSinceAllowance: 0,
+    roundsUnheard: 0,
+    isInDoubt: true,
+    wasDialled: false,
+    linksTold: 1,
     hintsLooked: {},
     unsaved: [],
-    // The first round tells.
+    // The first round tells everything, because links that came up before it were greeted without addresses.
     roundsSinceTelling: roundsBetweenTellings,
     roundsToTrade: 0,
     untold: null,
     replacing: null,
     at,
   };
+}
+
+/** Marks rows as unsaved. The first changed row starts the timer that saves all rows together. */
+export function remember(context: DialContext, fingerprints: readonly string[]): DialStep {
+  const unsaved = [...new Set([...context.unsaved, ...fingerprints])];
+  return { changes: { unsaved }, effects: context.unsaved.length === 0 ? [{ do: 'save-later' }] : [] };
+}
+
+export function isOther(context: DialContext, fingerprint: string): boolean {
+  return fingerprint !== context.fingerprint && isListed(context.members, fingerprint);
 }
 
 /** One step after another: later changes win, effects keep their order. */

@@ -15,8 +15,12 @@ export const dialDelays = {
   acceptanceTimeout: 10_000,
   /** Longest rest after one failure; doubles with each further one. */
   restBase: 1_000,
-  /** Longest rest after any number of failures. */
+  /** Longest rest of a member that may answer, after any number of failures. */
   restMax: 300_000,
+  /** The same for the members that a node without a link reached last. */
+  restAloneMax: 30_000,
+  /** The same for a member that never answered. */
+  restSilentMax: 86_400_000,
   /** Between two rounds while we seem to be revoked. */
   suspectedInterval: 600_000,
   /** Changes of the address book are saved together, this long after the first. */

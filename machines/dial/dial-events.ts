@@ -83,6 +83,10 @@ export type SupervisorToDialLoop =
   | RevocationSuspected
   | BookFlush;
 
+// Reports → dial loop.
+/** A new report of the leader has come, so the node has a way to the leader. */
+export type LeaderHeard = { readonly type: 'leader.heard' };
+
 // Dial loop → supervisor.
 /** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */
 export type LinkDialled = {

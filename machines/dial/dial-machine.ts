@@ -8,7 +8,8 @@ import { expectType, hasChanges } from '../changes.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
 import { type DialContext, type DialInput, type DialStep, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
-import type { SupervisorToDialLoop } from './dial-events.ts';
+import type { LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
+import { hintsHeard } from './dial-hints.ts';
 import { hasSought } from './dial-seeking.ts';
 import {
   acceptanceOver,
@@ -17,7 +18,6 @@ import {
   attemptEnded,
   dialWanted,
   haveRound,
-  hintsHeard,
   linkDown,
   linkUp,
   membershipChanged,
@@ -39,7 +39,7 @@ type OwnEvent =
   | { readonly type: 'save.due' }
   | { readonly type: 'tell.due' };
 
-export type DialEvent = SupervisorToDialLoop | AttemptDone | AttemptBroke | OwnEvent;
+export type DialEvent = SupervisorToDialLoop | LeaderHeard | AttemptDone | AttemptBroke | OwnEvent;
 
 const base = setup({
   types: {
@@ -156,6 +156,7 @@ export const dialMachine = base
         changes: { replacing: null },
         effects: [{ do: 'send', event: { type: 'members.sought' } }],
       })),
+      noteLeaderHeard: take(() => ({ changes: { roundsUnheard: 0, isInDoubt: false }, effects: [] })),
       saveBook: take(saveBook),
       tellPeers: take(tellPeers),
     },
@@ -173,6 +174,7 @@ export const dialMachine = base
       'link.up': { actions: 'noteLinkUp' },
       'link.down': { actions: 'noteLinkDown' },
       hints: { actions: 'takeHints' },
+      'leader.heard': { actions: 'noteLeaderHeard' },
       wake: { actions: 'endAllRests' },
       'rest.over': { actions: 'endRest' },
       'acceptance.over': { actions: 'endAcceptance' },

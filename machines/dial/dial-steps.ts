@@ -4,20 +4,28 @@
  */
 import {
   addConfigured,
-  addHints,
   type Book,
   type BookRow,
   bookFromRows,
   changeRow,
   type DialPlan,
   emptyRow,
+  failedDialsOwedMax,
+  failedDialsSavedMax,
   forgetAddresses,
-  hintsPerSenderMax,
+  hasAnswered,
+  hasReach,
+  isAlone,
+  isCutOff,
   isListed,
   isMesh,
-  judgeHints,
+  isSearching,
   lastErrorCharactersMax,
+  lastReached,
+  lastReachedMax,
+  mayAnswer,
   missesLinks,
+  nextFloat,
   normalisePeerAddresses,
   peersEntriesMax,
   planDials,
@@ -28,36 +36,44 @@ import {
   recordWith,
   restDelay,
   roundDelay,
+  roundsBetweenSearches,
   roundsBetweenTellings,
   roundsBetweenTrades,
+  roundsPerFailedDial,
+  roundsUntilCutOff,
   type SavedRow,
   savedRow,
+  spreadMsPerMember,
   tradedAway,
   unverifiedDialsMax,
   unverifiedDialsPerRound,
 } from '../../src/protocol/index.ts';
 import type { DialAttemptOutput } from './dial-attempt-machine.ts';
-import { type DialContext, type DialEffect, type DialStep, join, nothing } from './dial-context.ts';
-import { dialTimings } from './dial-delays.ts';
-import type {
-  AddressesChanged,
-  AddressesTold,
-  HintsHeard,
-  LinkDown,
-  LinkUp,
-  MembershipChanged,
-} from './dial-events.ts';
-import { newsOf, tellLater } from './dial-telling.ts';
+import {
+  type DialContext,
+  type DialEffect,
+  type DialStep,
+  isOther,
+  join,
+  nothing,
+  remember,
+} from './dial-context.ts';
+import { dialDelays, dialTimings } from './dial-delays.ts';
+import type { AddressesChanged, AddressesTold, LinkDown, LinkUp, MembershipChanged } from './dial-events.ts';
+import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
+
+export { hintsHeard } from './dial-hints.ts';
 
 // g[impl dial.round]
 /** A round: budgets are refilled, links that lasted count as steady, then whoever is due is dialled. */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceTelling + 1;
+  const counted = countRound(context);
   const refilled = {
     ...context,
+    ...counted,
     book: steadied(context.book, context.linked),
     unverifiedLeft: Math.min(context.unverifiedLeft + unverifiedDialsPerRound, unverifiedDialsMax),
-    roundsToTrade: Math.max(0, context.roundsToTrade - 1),
   };
   const planned = carryOut(refilled, planRound(refilled));
   const [roundMs, random] = roundDelay(dialTimings, planned.changes.random ?? context.random);
@@ -67,13 +83,35 @@ export function haveRound(context: DialContext): DialStep {
       roundMs,
       hintsLooked: {},
       roundsSinceTelling: tells ? 0 : rounds,
-      roundsToTrade: refilled.roundsToTrade,
+      ...counted,
       ...planned.changes,
       random,
     },
     effects: planned.effects,
   };
-  return tells ? join(round, tellLater(context, { everything: true, members: [] })) : round;
+  const everything = context.roundsSinceTelling === roundsBetweenTellings;
+  return join(round, tells ? tellLater(context, { everything, members: [] }) : tellLinks(context));
+}
+
+// g[impl dial.allowance] g[impl dial.cut-off]
+/** The counters that tell time in rounds. A node that is cut off may fail more often, unless its line is metered. */
+function countRound(context: DialContext) {
+  const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
+  const next = { ...context, roundsUnheard };
+  const isUrgent = isCutOff(next) && !context.metered;
+  const isDue = context.roundsSinceAllowance + 1 >= (isUrgent ? roundsBetweenSearches : roundsPerFailedDial);
+  const left = isUrgent ? Math.max(0, context.failedDialsLeft) : context.failedDialsLeft;
+  return {
+    roundsUnheard,
+    roundsSinceAllowance: isDue ? 0 : context.roundsSinceAllowance + 1,
+    failedDialsLeft: isDue ? Math.min(left + 1, failedDialsSavedMax) : context.failedDialsLeft,
+    roundsToTrade: Math.max(0, Math.min(context.roundsToTrade, roundsToNextTrade(next)) - 1),
+  };
+}
+
+// g[impl dial.trade]
+function roundsToNextTrade(context: DialContext): number {
+  return isSearching(context) && !context.metered ? roundsBetweenSearches : roundsBetweenTrades;
 }
 
 /** Between rounds: dials some, or whoever waits, as far as links are missing. */
@@ -106,7 +144,7 @@ export function attemptEnded(context: DialContext, fingerprint: string, output: 
   const known = { ...context, book: changeRow(context.book, fingerprint, { addresses, trading: false }) };
   const error = attempts.map(({ address, detail }) => `${address}: ${detail}`).join('; ');
   return join(
-    failed(known, fingerprint, error),
+    failed(known, fingerprint, error, attempts.length),
     addresses.length === row.addresses.length ? nothing : remember(known, [fingerprint]),
     { changes: {}, effects: ended },
   );
@@ -130,37 +168,52 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   const { fingerprint, at } = event;
   if (!isOther(context, fingerprint)) return nothing;
   const row = context.book[fingerprint] ?? emptyRow;
-  const addresses = proveAddress(row.addresses, event.address);
+  const { direction } = event;
+  const addresses = proveAddress(row.addresses, event.address, direction);
   const linked = recordWith(context.linked, [[fingerprint, (context.linked[fingerprint] ?? 0) + 1]]);
   // g[impl dial.crossing]
   const phase = row.phase === 'dialling' ? 'dialling' : 'idle';
   const unsteady = row.unsteady + 1;
   const proof = { addresses, lastConnectedAt: at, lastSeenAt: at, failures: 0, unsteady, lastError: null };
-  const book = changeRow(context.book, fingerprint, { phase, trading: false, ...proof });
+  const book = changeRow(context.book, fingerprint, {
+    phase,
+    trading: false,
+    isFresh: false,
+    direction,
+    ...proof,
+  });
   const [victim, random] = row.trading
-    ? tradedAway({ ...context, linked }, fingerprint)
+    ? tradedAway({ ...context, book, linked }, fingerprint)
     : [null, context.random];
   const effects: DialEffect[] = [{ do: 'stop-waiting', fingerprint }, ...letNextOneGo(context)];
   if (victim !== null) effects.push({ do: 'send', event: { type: 'link.retire', fingerprint: victim } });
   const proved = { ...context, book };
-  const roundsToTrade = row.trading ? roundsBetweenTrades : context.roundsToTrade;
-  const up = { changes: { book, linked, random, at, roundsToTrade }, effects };
-  if (provenList(row) === provenList({ addresses })) return join(up, remember(proved, [fingerprint]));
+  const roundsToTrade = row.trading ? roundsToNextTrade(context) : context.roundsToTrade;
+  // A member that this node has dialled may come back through the NAT mapping of that dial.
+  const wasDialled = context.wasDialled || (direction === 'inbound' && !hasReach(row, 'dialled'));
+  const up = { changes: { book, linked, random, at, roundsToTrade, wasDialled }, effects };
+  const own = wasDialled === context.wasDialled ? [] : [context.fingerprint];
+  const isKnown = provenList(row) === provenList({ addresses });
+  if (isKnown && hasReach(row, 'dialled') === hasReach({ addresses }, 'dialled')) {
+    const told = own.length === 0 ? tellLinks({ ...proved, linked }) : tellLater(context, newsOf(...own));
+    return join(up, remember(proved, [fingerprint]), told);
+  }
   // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no address
   // of its grove.
   const unsaved = [...new Set([...context.unsaved, fingerprint])];
-  const news = isRoutineLink(context, addresses) ? newsOf() : newsOf(fingerprint);
+  const news = isRoutineLink(context, addresses) ? newsOf(...own) : newsOf(...own, fingerprint);
   return join(up, saveBook({ ...proved, unsaved }), tellLater(context, news));
 }
 
 // g[impl hint.routine]
 /**
  * In a large grove most new links lead to members that this node never met. Its peers do not need each of these addresses
- * at once, unless the member may have moved or links are missing.
+ * at once, unless the member may have moved or links are missing. A hub would tell all its members of each other.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
+  if (context.members.length <= peersEntriesMax) return false;
   const mayHaveMoved = addresses.length > 1;
-  return context.members.length > peersEntriesMax && !missesLinks(context) && !mayHaveMoved;
+  return !mayAnswer({ addresses }) || (!missesLinks(context) && !mayHaveMoved);
 }
 
 // g[impl dial.redial]
@@ -176,9 +229,29 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   if (count > 1) return { changes: { linked: { ...others, [fingerprint]: count - 1 } }, effects: [] };
   const at = event.at ?? context.at;
   const lastError = event.error ? printable(event.reason, lastErrorCharactersMax) : row.lastError;
-  const book = changeRow(context.book, fingerprint, { lastSeenAt: at, lastError });
-  const known = { ...context, at, linked: others, book };
-  return join({ changes: { at, linked: others, book }, effects: [] }, redial(known, event, row));
+  const book = changeRow(context.book, fingerprint, {
+    lastSeenAt: at,
+    lastError,
+    direction: null,
+    links: null,
+  });
+  const changes = { at, linked: others, book, isInDoubt: context.isInDoubt || event.error };
+  const woken = wakeHubs({ ...context, ...changes }, fingerprint);
+  const known = { ...context, ...changes, ...woken.changes };
+  return join({ changes, effects: [] }, woken, redial(known, event, row));
+}
+
+// g[impl dial.worked]
+/** A node that lost its last link ends the back-off of its other hub, which may have come back meanwhile. */
+function wakeHubs(context: DialContext, lost: string): DialStep {
+  const rested = (isAlone(context) ? lastReached(context.book) : []).filter((fingerprint) => {
+    const row = context.book[fingerprint];
+    return fingerprint !== lost && row?.phase === 'resting' && row.unsteady <= 1;
+  });
+  return {
+    changes: { book: rested.reduce((book, name) => changeRow(book, name, { phase: 'idle' }), context.book) },
+    effects: rested.map((fingerprint) => ({ do: 'stop-waiting', fingerprint })),
+  };
 }
 
 /**
@@ -186,49 +259,16 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
  * peer. Links that keep closing within a round get a growing back-off.
  */
 function redial(context: DialContext, { fingerprint, error }: LinkDown, row: BookRow): DialStep {
-  const alone = Object.keys(context.linked).length === 0;
+  const alone = isAlone(context);
   const tooFew = missesLinks(context) && !isMesh(context) && row.unsteady === 0;
   if (row.phase !== 'idle') return nothing;
   if (row.unsteady > 1) return error || alone ? rest(context, fingerprint, row.unsteady - 1) : nothing;
+  if (error && spreadMsOf(context, row) > 0) {
+    const others: DialEffect[] = alone ? [{ do: 'want', fingerprints: null }] : [];
+    return join(rest(context, fingerprint, 1), { changes: {}, effects: others });
+  }
   if (alone || (tooFew && !error)) return { changes: {}, effects: [{ do: 'want', fingerprints: null }] };
   return error ? { changes: {}, effects: [{ do: 'want', fingerprints: [fingerprint] }] } : nothing;
-}
-
-// g[impl dial.hinted]
-export function hintsHeard(context: DialContext, event: HintsHeard): DialStep {
-  const { from } = event;
-  if (!isOther(context, from)) return nothing;
-  const looked = context.hintsLooked[from] ?? 0;
-  const { fingerprint: own, members, ownAddresses, listensOnLoopback } = context;
-  const addressesLeft = hintsPerSenderMax - looked;
-  const circumstances = {
-    own,
-    from,
-    members,
-    ownAddresses,
-    listensOnLoopback,
-    book: context.book,
-    addressesLeft,
-  };
-  const judged = judgeHints(event.entries, circumstances);
-  const learnt = new Map<string, BookRow>();
-  const effects: DialEffect[] = [];
-  for (const { fingerprint, addresses } of judged.accepted) {
-    const row = context.book[fingerprint] ?? emptyRow;
-    const known = addHints(row.addresses, { addresses, from, isThePeer: from === fingerprint });
-    if (known === row.addresses) continue;
-    const rests = row.phase === 'resting';
-    learnt.set(fingerprint, { ...row, addresses: known, phase: rests ? 'idle' : row.phase });
-    if (rests) effects.push({ do: 'stop-waiting', fingerprint });
-  }
-  const changed = [...learnt.keys()];
-  const hintsLooked = recordWith(context.hintsLooked, [[from, looked + judged.looked]]);
-  if (changed.length === 0) return { changes: { hintsLooked }, effects: [] };
-  // Most hints come to nodes that miss nobody.
-  if (missesLinks(context)) effects.push({ do: 'want', fingerprints: changed });
-  const book = recordWith(context.book, learnt);
-  const news = learnt.has(from) ? tellLater(context, newsOf(from)) : nothing;
-  return join({ changes: { book, hintsLooked }, effects }, remember(context, changed), news);
 }
 
 // g[impl dial.told]
@@ -322,7 +362,10 @@ export function wake(context: DialContext): DialStep {
     if (rests) effects.push({ do: 'stop-waiting', fingerprint });
     return [fingerprint, { ...row, phase: rests ? 'idle' : row.phase, failures: 0, unsteady: 0 }];
   });
-  return { changes: { book: Object.fromEntries(rows) }, effects: [...effects, { do: 'want-round' }] };
+  return {
+    changes: { book: Object.fromEntries(rows), failedDialsLeft: failedDialsSavedMax },
+    effects: [...effects, { do: 'want-round' }],
+  };
 }
 
 export function addressesChanged(context: DialContext, event: AddressesChanged): DialStep {
@@ -353,7 +396,7 @@ export function saveBook(context: DialContext): DialStep {
 function carryOut(context: DialContext, plan: DialPlan): DialStep {
   const dialled = plan.dials.map(({ fingerprint, trading }): [string, BookRow] => [
     fingerprint,
-    { ...(context.book[fingerprint] ?? emptyRow), phase: 'dialling', trading },
+    { ...(context.book[fingerprint] ?? emptyRow), phase: 'dialling', trading, isFresh: false },
   ]);
   const book = dialled.length === 0 ? context.book : recordWith(context.book, dialled);
   const { random, more, unverifiedLeft } = plan;
@@ -368,8 +411,11 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
   };
 }
 
-/** A dial failed. A peer with an inbound link needs no back-off. */
-function failed(context: DialContext, fingerprint: string, error: string): DialStep {
+/**
+ * A dial failed: at so many `addresses`, or with 0 because the peer refused the link after the handshake. A peer with an
+ * inbound link needs no back-off.
+ */
+function failed(context: DialContext, fingerprint: string, error: string, addresses = 0): DialStep {
   const row = context.book[fingerprint] ?? emptyRow;
   const next = letNextOneGo(context);
   if (context.linked[fingerprint] !== undefined) {
@@ -379,7 +425,33 @@ function failed(context: DialContext, fingerprint: string, error: string): DialS
   const failures = row.failures + 1;
   const lastError = printable(error, lastErrorCharactersMax);
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
-  return join(rest({ ...context, book }, fingerprint, failures), { changes: {}, effects: next });
+  const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsOwedMax);
+  const known = { ...context, book };
+  const restMaxMs = addresses === 0 ? dialDelays.restMax : restMaxOf(known, fingerprint);
+  return join(rest(known, fingerprint, failures, restMaxMs), { changes: { failedDialsLeft }, effects: next });
+}
+
+/** A leader retries its hub quickly for this many failures, about ten minutes: its other links may lead nowhere. */
+const quickRetriesMax = 20;
+
+// g[impl dial.back-off] g[impl dial.worked]
+/** The longest back-off after a dial without an answer. */
+function restMaxOf(context: DialContext, fingerprint: string): number {
+  const row = context.book[fingerprint] ?? emptyRow;
+  if (!mayAnswer(row)) return dialDelays.restSilentMax;
+  const isUrgent =
+    isAlone(context) || (context.leads && !context.wasDialled && row.failures <= quickRetriesMax);
+  return isUrgent && lastReached(context.book).includes(fingerprint)
+    ? dialDelays.restAloneMax
+    : dialDelays.restMax;
+}
+
+// g[impl dial.spread]
+/** The time over which the members of a hub spread their dials; 0 where they are too few to overrun it. */
+function spreadMsOf(context: DialContext, row: BookRow | undefined): number {
+  const { members, linked } = context;
+  const isHub = hasAnswered(row) && Object.keys(linked).length < lastReachedMax;
+  return isHub && members.length > peersEntriesMax ? members.length * spreadMsPerMember : 0;
 }
 
 function letNextOneGo(context: DialContext): readonly DialEffect[] {
@@ -388,10 +460,18 @@ function letNextOneGo(context: DialContext): readonly DialEffect[] {
 
 // g[impl dial.back-off]
 /** After a short back-off the peer is dialled at once, after a long one in the next round. */
-function rest(context: DialContext, fingerprint: string, failures: number): DialStep {
-  const [delayMs, random] = restDelay(failures, dialTimings, context.random);
+function rest(
+  context: DialContext,
+  fingerprint: string,
+  failures: number,
+  restMaxMs = dialDelays.restMax,
+): DialStep {
+  const [backOffMs, drawn] = restDelay(failures, { ...dialTimings, restMaxMs }, context.random);
+  const spreadMs = spreadMsOf(context, context.book[fingerprint]);
+  const [share, random] = spreadMs === 0 ? [0, drawn] : nextFloat(drawn);
+  const delayMs = backOffMs + Math.round(share * spreadMs);
   const book = changeRow(context.book, fingerprint, { phase: 'resting' });
-  const retry = delayMs < dialTimings.roundMs;
+  const retry = backOffMs <= dialTimings.roundMs;
   return {
     changes: { book, random },
     effects: [
@@ -401,20 +481,10 @@ function rest(context: DialContext, fingerprint: string, failures: number): Dial
   };
 }
 
-/** Marks rows as unsaved. The first changed row starts the timer that saves all rows together. */
-function remember(context: DialContext, fingerprints: readonly string[]): DialStep {
-  const unsaved = [...new Set([...context.unsaved, ...fingerprints])];
-  return { changes: { unsaved }, effects: context.unsaved.length === 0 ? [{ do: 'save-later' }] : [] };
-}
-
 /** Links that lasted until a round are steady. */
 function steadied(book: Book, linked: DialContext['linked']): Book {
   const lasted = Object.keys(linked).filter((fingerprint) => (book[fingerprint]?.unsteady ?? 0) > 0);
   return lasted.reduce((rows, fingerprint) => changeRow(rows, fingerprint, { unsteady: 0 }), book);
-}
-
-function isOther(context: DialContext, fingerprint: string): boolean {
-  return fingerprint !== context.fingerprint && isListed(context.members, fingerprint);
 }
 
 function provenList({ addresses }: Pick<BookRow, 'addresses'>): string {

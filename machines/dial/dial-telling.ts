@@ -1,16 +1,27 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
-import { choosePeers, entriesOf } from '../../src/protocol/index.ts';
-import type { DialContext, DialStep, Untold } from './dial-context.ts';
+import { choosePeers, entriesOf, linksToTell } from '../../src/protocol/index.ts';
+import { type DialContext, type DialStep, nothing, type Untold } from './dial-context.ts';
 
 // g[impl hint.when]
 export function tellPeers(context: DialContext): DialStep {
   const { book, linked, listensOnLoopback, at, untold } = context;
-  const own = { fingerprint: context.fingerprint, addresses: context.ownAddresses };
+  const links = linksToTell(context);
+  const says = {
+    links,
+    ...(context.metered && { metered: true as const }),
+    ...(context.wasDialled && { dialled: true as const }),
+  };
+  const own = { fingerprint: context.fingerprint, addresses: context.ownAddresses, says };
   const view = { book, linked, own, listensOnLoopback, at, random: context.random };
   const [entries, random] = choosePeers(view);
-  const news = untold?.everything ? entries : entriesOf(view, untold?.members ?? []);
+  const changed = untold?.members ?? [];
+  const isOwnNews = links !== context.linksTold || changed.includes(own.fingerprint);
+  const others = changed.filter((fingerprint) => fingerprint !== own.fingerprint);
+  const news = untold?.everything
+    ? entries
+    : entriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
   return {
-    changes: { untold: null, random },
+    changes: { untold: null, random, linksTold: links },
     effects: [{ do: 'send', event: { type: 'peers.changed', entries, news } }],
   };
 }
@@ -20,6 +31,14 @@ export function tellLater({ untold }: DialContext, more: Untold): DialStep {
   if (untold === null) return { changes: { untold: more }, effects: [{ do: 'tell-later' }] };
   const members = [...new Set([...untold.members, ...more.members])];
   return { changes: { untold: { everything: untold.everything || more.everything, members } }, effects: [] };
+}
+
+// g[impl hint.links]
+/** Has the peers told when the node has come to have too few links, or enough. */
+export function tellLinks(context: DialContext): DialStep {
+  return context.untold === null && linksToTell(context) !== context.linksTold
+    ? tellLater(context, newsOf())
+    : nothing;
 }
 
 export function newsOf(...members: readonly string[]): Untold {

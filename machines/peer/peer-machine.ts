@@ -23,6 +23,7 @@ import {
   refuseHello,
   reportClosed,
   revoke,
+  say,
   submitCandidate,
 } from './peer-steps.ts';
 
@@ -111,10 +112,7 @@ export const peerMachine = base
         changes: {},
         effects: [{ do: 'tell', event: { type: 'peer.hints', fingerprint, entries } }],
       })),
-      say: on('peer.say', (_context, { message }) => ({
-        changes: {},
-        effects: [{ do: 'say', event: message }],
-      })),
+      say: on('peer.say', say),
       noteAbort: on('abort', (_context, { reason }) => ({
         changes: { aborted: reason, closing: { code: closeCodes.aborted, reason: 'the peer aborted' } },
         effects: [],

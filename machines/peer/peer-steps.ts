@@ -5,6 +5,7 @@
 import {
   abortReasonText,
   closeCodes,
+  entriesForMetered,
   type HelloVerdict,
   judgeHello,
   nilUuid,
@@ -18,6 +19,7 @@ import type {
   HelloEvent,
   PeerClosed,
   PeerRevoke,
+  PeerSay,
   VersionEvent,
   WireClosed,
 } from './peer-events.ts';
@@ -79,6 +81,17 @@ export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): 
 export function introduce({ linkId, hello }: PeerContext): PeerStep {
   if (hello === null) return nothing;
   return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.greeted', linkId, hello } }] };
+}
+
+// g[impl hint.metered]
+/** A metered peer is sent only the addresses that it can use. */
+export function say({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
+  if (message.type !== 'peers' || hello?.metered !== true)
+    return { changes: {}, effects: [{ do: 'say', event: message }] };
+  const entries = entriesForMetered(message.entries, ownFingerprint);
+  return entries.length === 0
+    ? nothing
+    : { changes: {}, effects: [{ do: 'say', event: { type: 'peers', entries } }] };
 }
 
 export function submitCandidate(context: PeerContext, message: VersionEvent): PeerStep {

@@ -53,6 +53,8 @@ export interface SupervisorInput {
   readonly strictTimestampWindow: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
+  /** The node is on a metered line. */
+  readonly metered?: boolean;
   /** The process before this one crashed. */
   readonly wasInterrupted?: boolean;
   /** Default: the protocol's. */

@@ -344,7 +344,17 @@ export function suspect(_context: SupervisorContext, on: boolean): SupervisorSte
   return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'revocation.suspected', on } }] };
 }
 
-export function offerSurplus(_context: SupervisorContext, { fingerprint }: LinkRetire): SupervisorStep {
+// g[impl dial.metered]
+/** The tree keeps a link that carries payloads. A metered node closes it all the same. */
+export function offerSurplus(
+  { input, links }: SupervisorContext,
+  { fingerprint }: LinkRetire,
+): SupervisorStep {
+  if (input.metered) {
+    const event = { type: 'peer.close' as const, code: closeCodes.ok, reason: 'this node keeps one link' };
+    const ofPeer = Object.values(links).filter((link) => link.fingerprint === fingerprint);
+    return { changes: {}, effects: ofPeer.map(({ linkId }) => ({ do: 'peer', linkId, event })) };
+  }
   return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.surplus', fingerprint } }] };
 }
 

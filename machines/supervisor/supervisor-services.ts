@@ -92,7 +92,8 @@ export function dialInput(context: SupervisorContext): DialInput {
   const members = membersToDial(context);
   const rows = book.filter((row) => isListed(members, row.fingerprint));
   const leads = !context.revoked && context.standing?.role === 'leader';
-  return { fingerprint, members, leads, rows, ownAddresses, listensOnLoopback, seed, at };
+  const line = input.metered ? { metered: true } : {};
+  return { fingerprint, members, leads, rows, ownAddresses, listensOnLoopback, seed, at, ...line };
 }
 
 /** A leader whose departure failed has links already: who is there has greeted it. */

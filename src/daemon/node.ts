@@ -19,7 +19,7 @@ import {
   refuse,
   serveOperators,
 } from '../operator/index.ts';
-import { parseAddress } from '../protocol/index.ts';
+import { inboundLinksMaxFor, parseAddress } from '../protocol/index.ts';
 import { type NodeStore, openStore } from '../store/index.ts';
 import {
   createEndpoint,
@@ -69,6 +69,10 @@ export interface NodeOptions {
   readonly strictTimestampWindow?: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
+  /** The node is on a metered line: it keeps one link. */
+  readonly metered?: boolean;
+  /** Lowers the bound on inbound links, which otherwise follows the number of members. */
+  readonly inboundLinksMax?: number;
   /** @deprecated Has no effect: a leader always sends a payload before it answers. */
   readonly answersFirst?: boolean;
   /** Definitions of apps, applied at the start. */
@@ -205,7 +209,12 @@ function assemble(
   const { dataDir, log, advertise = [] } = options;
   const uptimeSeconds = countSeconds();
   const unlisted = new UnlistedMembers(store, systemClock);
-  const transport = unlisted.watching(createGroveLinks(endpoint, { advertise }));
+  const transport = unlisted.watching(
+    createGroveLinks(endpoint, {
+      advertise,
+      connectionsMaxFor: (peer): number => inboundLinksMaxFor(peer, system.standing, options.inboundLinksMax),
+    }),
+  );
   const { loopbackOnly, onLoopback } = reachOf(endpoint.listening, advertise);
   const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
   // Some happen while it starts.
@@ -414,6 +423,8 @@ function createSystem(
     listensOnLoopback,
     strictTimestampWindow: options.strictTimestampWindow ?? false,
     ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
+    metered: options.metered,
+    inboundLinksMax: options.inboundLinksMax,
     ...(observers.length === 0 ? {} : { inspect }),
     failed: (detail) => {
       log.error({ detail }, 'the node cannot go on');

@@ -105,6 +105,7 @@ export type ProblemCode =
   | 'keys-file'
   | 'keys-unconfirmed'
   | 'no-links'
+  | 'hub-full'
   | 'no-ipv4'
   | 'peer-behind'
   | 'tcp-port-taken'

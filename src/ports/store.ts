@@ -119,6 +119,8 @@ export interface ParamRow extends Param {
 export interface AddressRow {
   readonly address: string;
   readonly source: 'configured' | 'verified' | 'hint';
+  /** Whether it can be dialled, as the address book knows it. */
+  readonly reach?: 'dialled' | 'marked' | 'source';
 }
 
 export interface PeerRow {

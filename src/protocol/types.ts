@@ -139,6 +139,8 @@ export interface HelloMessage {
   readonly nonce: string;
   /** Absent from implementations that lack it, which are sent whole payloads. */
   readonly push?: PushMode;
+  /** The sender is on a metered line. */
+  readonly metered?: true;
   /** The sender can apply a patch to the payload it holds. Absent from implementations that lack it. */
   readonly patches?: boolean;
   /** The terms that `our_seq` belongs to, as in `Version`. */
@@ -176,6 +178,12 @@ export interface PeerEntry {
   readonly names?: readonly string[];
   /** Null: the sender omits the time. This program always sends a time, because some versions reject null. */
   readonly last_seen: string | null;
+  /** In the sender's entry about itself: it has at least so many links. Fewer than six are too few. */
+  readonly links?: number;
+  /** A dial has reached this member. */
+  readonly dialled?: true;
+  /** This member is on a metered line. */
+  readonly metered?: true;
 }
 
 export interface PeersMessage {

@@ -93,7 +93,9 @@ function payloadSide(durable: Connection): Pick<PeersTable, 'followPayload' | 'c
  * Limits the number of addresses: hints are dropped first and configured addresses last. Otherwise the order stays.
  */
 function boundAddresses(addresses: readonly AddressRow[]): readonly AddressRow[] {
-  const plain = addresses.map(({ address, source }) => ({ address, source }));
+  const plain = addresses.map(({ address, source, reach }) =>
+    reach === undefined ? { address, source } : { address, source, reach },
+  );
   if (plain.length <= storedAddressesPerPeerMax) return plain;
   const bySource = (source: AddressRow['source']) => plain.filter((row) => row.source === source);
   return [...bySource('configured'), ...bySource('verified'), ...bySource('hint')].slice(

@@ -17,6 +17,8 @@ export interface GroveLinksOptions {
   readonly advertise?: readonly string[];
   /** Inbound connections at once. */
   readonly connectionsMax?: number;
+  /** In place of `connectionsMax`: asked for each inbound connection of a trusted peer. */
+  readonly connectionsMaxFor?: (fingerprint: string) => number;
   /** An inbound connection must open its stream this long after the handshake. */
   readonly firstStreamMs?: number;
   /** Time for the peer to close its side after our last line. */
@@ -59,6 +61,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     alpn: groveAlpn,
     trust: (fingerprint, address) => judge(fingerprint, address),
     connectionsMax: options.connectionsMax ?? connectionsMaxDefault,
+    connectionsMaxFor: options.connectionsMaxFor,
     streamsPerConnectionMax,
     accept: (connection) =>
       links.awaitStream(connection, firstStreamMs, (link) => {

@@ -105,7 +105,7 @@ export class ProtocolRegistry {
       quietest.closeNow(closeCodes.duplicate, 'replaced by a newer connection');
       return null;
     }
-    if (inbound.length < protocol.connectionsMax) return null;
+    if (inbound.length < (protocol.connectionsMaxFor?.(fingerprint) ?? protocol.connectionsMax)) return null;
     return { code: closeCodes.busy, reason: 'too many connections', counter: 'connections_max' };
   }
 

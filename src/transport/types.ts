@@ -19,6 +19,8 @@ export interface ProtocolRegistration {
    * cannot starve another.
    */
   readonly connectionsMax: number;
+  /** In place of `connectionsMax`, where the bound changes or depends on the peer. */
+  readonly connectionsMaxFor?: ((fingerprint: string) => number) | undefined;
   /**
    * Inbound connections of one fingerprint at once; 2 when absent. The next is closed with `busy`, or replaces one
    * that fell silent.

@@ -1,4 +1,4 @@
-/** What the reports of members show beside their state: followed params that do not exist, copied keys, and who follows a param. */
+/** What the reports of members show beside their state: followed params that do not exist, copied keys, full hubs, and who follows a param. */
 import { missingFollows } from '../../../actors/index.ts';
 import type { ParamStatus, Problem } from '../../operator/index.ts';
 import { conflictsOf, countFollowers, detailsOf, shortFingerprint } from '../../protocol/index.ts';
@@ -14,8 +14,8 @@ export function reportedProblems(parts: ControlSources): readonly Problem[] {
   const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
   const labelOf = (fingerprint: string) => labels.get(fingerprint) ?? shortFingerprint(fingerprint);
   const ofOthers = parts.system.standing?.role === 'leader' ? missingElsewhere(parts, labelOf) : [];
-  return [missingHere(parts), ofOthers, identityConflicts(parts, labelOf)].flatMap((some) =>
-    some.slice(0, problemsMax),
+  return [missingHere(parts), ofOthers, identityConflicts(parts, labelOf), fullHubs(parts, labelOf)].flatMap(
+    (some) => some.slice(0, problemsMax),
   );
 }
 
@@ -49,6 +49,19 @@ function missingElsewhere(
     const message = `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
     return { code: 'param-missing', message };
   });
+}
+
+// g[impl dial.hub-full]
+function fullHubs(parts: ControlSources, labelOf: (fingerprint: string) => string): readonly Problem[] {
+  const { system, ownFingerprint } = parts;
+  const reports = system.standing?.role === 'leader' ? [...knownReports(parts).known] : [];
+  const others = reports.flatMap(([fingerprint, { report }]) =>
+    fingerprint !== ownFingerprint && report.problems.includes('hub-full') ? [labelOf(fingerprint)] : [],
+  );
+  return [...(system.reporter.isFull ? ['this node'] : []), ...others].map((who) => ({
+    code: 'hub-full',
+    message: `${who} has as many inbound links as its inbound_links_max allows, and refuses further members. Raise or remove that setting and restart the node, or add a second member that others can dial`,
+  }));
 }
 
 // g[impl report.conflicts]

@@ -12,6 +12,7 @@ import {
   type AddressKind,
   announceFirstBytesMax,
   decodeEnrolmentToken,
+  inboundLinksSettingMax,
   parseAddress,
   peerAddressProblem,
   printable,
@@ -48,6 +49,10 @@ export interface Configuration {
   readonly logFormat?: LogFormat;
   readonly strictTimestampWindow: boolean;
   readonly announceFirstBytes: number;
+  /** The node is on a metered line. Absent: it is not. */
+  readonly metered?: true;
+  /** Absent: the bound follows the number of members. */
+  readonly inboundLinksMax?: number;
   /** Definitions of apps, applied at the start. Absent: none. */
   readonly appsDir?: string;
   /** The socket of the helper for system apps. Only the environment names it, as the unit does. */
@@ -96,6 +101,7 @@ function isOneOf(text: string, kinds: readonly AddressKind[]): boolean {
 }
 
 const announceRule = `must be a whole number of bytes, at most ${versionLineBytesMax}`;
+const inboundRule = `must be a whole number from 1 to ${inboundLinksSettingMax}`;
 
 // i[impl daemon.configuration]
 const settingsSchema = z.strictObject({
@@ -122,6 +128,12 @@ const settingsSchema = z.strictObject({
     .int(announceRule)
     .min(0, announceRule)
     .max(versionLineBytesMax, announceRule)
+    .optional(),
+  metered: z.boolean('must be true or false').optional(),
+  inbound_links_max: z
+    .int(inboundRule)
+    .min(1, inboundRule)
+    .max(inboundLinksSettingMax, inboundRule)
     .optional(),
   apps_dir: z.string().refine(isPath, 'must be a full path, beginning with / or ~/').optional(),
   join: z
@@ -176,6 +188,8 @@ export function readConfiguration(
     ...(settings.log_format === undefined ? {} : { logFormat: settings.log_format }),
     strictTimestampWindow: settings.strict_timestamp_window ?? false,
     announceFirstBytes: settings.announce_first_bytes ?? announceFirstBytesMax,
+    ...(settings.metered ? { metered: true } : {}),
+    ...(settings.inbound_links_max === undefined ? {} : { inboundLinksMax: settings.inbound_links_max }),
     ...(settings.apps_dir === undefined ? {} : { appsDir: home(settings.apps_dir) }),
     ...(helper === undefined ? {} : { helper }),
     ...(settings.join === undefined ? {} : { join: home(settings.join) }),
@@ -215,6 +229,8 @@ function readCommandLine(argv: readonly string[]): CommandLine {
       logFormat?: string;
       strictTimestampWindow?: boolean;
       announceFirstBytes?: number;
+      metered?: boolean;
+      inboundLinksMax?: number;
       appsDir?: string;
       join?: string;
       newIdentity?: true;
@@ -232,6 +248,8 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     log_format: options.logFormat,
     strict_timestamp_window: options.strictTimestampWindow,
     announce_first_bytes: options.announceFirstBytes,
+    metered: options.metered,
+    inbound_links_max: options.inboundLinksMax,
     apps_dir: options.appsDir,
     join: options.join,
     ...inspectorFromLine(options),
@@ -289,6 +307,13 @@ export function daemonCommand(): Command {
         `announce longer payloads before sending them [SEEDLING_ANNOUNCE_FIRST_BYTES] (default ${announceFirstBytesMax})`,
       ).argParser(numberOf),
     )
+    .addOption(new Option('--metered', 'keep one link only, to save bytes [SEEDLING_METERED]'))
+    .addOption(
+      new Option(
+        '--inbound-links-max <n>',
+        'accept links of at most so many members [SEEDLING_INBOUND_LINKS_MAX] (default: of all)',
+      ).argParser(numberOf),
+    )
     .addOption(
       new Option('--apps-dir <dir>', 'definitions of apps, applied at the start [SEEDLING_APPS_DIR]'),
     )
@@ -309,6 +334,7 @@ function readEnvironment(environment: Environment): object {
   const list = (name: string) =>
     nonEmpty(environment[name]) === undefined ? undefined : wordsOf(environment[name] ?? '');
   const announceFirst = nonEmpty(environment['SEEDLING_ANNOUNCE_FIRST_BYTES']);
+  const inboundLinks = nonEmpty(environment['SEEDLING_INBOUND_LINKS_MAX']);
   return defined({
     listen: list('SEEDLING_LISTEN'),
     advertise: list('SEEDLING_ADVERTISE'),
@@ -317,6 +343,8 @@ function readEnvironment(environment: Environment): object {
     log_level: nonEmpty(environment['SEEDLING_LOG_LEVEL']),
     log_format: nonEmpty(environment['SEEDLING_LOG_FORMAT']),
     strict_timestamp_window: truth(nonEmpty(environment['SEEDLING_STRICT_TIMESTAMP_WINDOW'])),
+    metered: truth(nonEmpty(environment['SEEDLING_METERED'])),
+    inbound_links_max: inboundLinks === undefined ? undefined : numberOf(inboundLinks),
     apps_dir: nonEmpty(environment['SEEDLING_APPS_DIR']),
     join: nonEmpty(environment['SEEDLING_JOIN']),
     ...inspectorFromEnvironment((name) => nonEmpty(environment[name]), list),
@@ -363,7 +391,7 @@ function defaultFile(dataDir: string): string | null {
 }
 
 const listSettings = ['listen', 'advertise', 'inspect_hosts'];
-const numberSettings = ['announce_first_bytes'];
+const numberSettings = ['announce_first_bytes', 'inbound_links_max'];
 
 /** Normalises a single value to a list, and quoted numbers and booleans to what they say. The schema judges the result. */
 function asSettings(value: Json): unknown {

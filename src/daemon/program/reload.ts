@@ -95,6 +95,8 @@ function settingsOf(configuration: Configuration): Settings {
     log_format: configuration.logFormat ?? 'auto',
     strict_timestamp_window: configuration.strictTimestampWindow,
     announce_first_bytes: configuration.announceFirstBytes,
+    metered: configuration.metered ?? false,
+    inbound_links_max: configuration.inboundLinksMax ?? null,
     apps_dir: configuration.appsDir ?? null,
     join: configuration.join ?? null,
     inspect: inspector?.address ?? null,

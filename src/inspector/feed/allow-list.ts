@@ -32,8 +32,9 @@ const hello = plain(
   'patches',
   'reports',
   'recovering',
+  'metered',
 );
-const lostMember = fields(plain('fp', 'since', 'left', 'sinceMs', 'hasLeft'));
+const lostMember = fields(plain('fp', 'since', 'left', 'sinceMs', 'hasLeft', 'isTold'));
 const reportOfMember = fields({
   ...plain('seq', 'hash', 'at', 'count'),
   ...plain('program', 'boot', 'takes', 'follows', 'follows_cut'),
@@ -47,7 +48,10 @@ const reportOfMember = fields({
   grove_id: 'hidden',
   signature: 'hidden',
 });
-const peerEntry = fields({ ...plain('fingerprint', 'last_seen'), addresses: each('plain') });
+const peerEntry = fields({
+  ...plain('fingerprint', 'last_seen', 'links', 'dialled', 'metered'),
+  addresses: each('plain'),
+});
 /** Any message of the wire. A `version` that is sent is named by number and hash. */
 const message = fields({
   ...plain('type', 'leader_key', 'seq', 'hash', 'base', 'step', 'left_out'),
@@ -79,8 +83,12 @@ const row = fields({
     'unsteady',
     'lastError',
     'trading',
+    'direction',
+    'links',
+    'metered',
+    'isFresh',
   ),
-  addresses: each(fields(plain('address', 'source', 'proven', 'from'))),
+  addresses: each(fields(plain('address', 'source', 'proven', 'from', 'reach'))),
 });
 const patch = fields(plain('base', 'lineBytes'));
 const offer = fields({ ...plain('lineBytes'), version, patch });
@@ -184,6 +192,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     known: each(
       fields({
         ...plain('heardMs', 'sinceMs', 'isRelayed', 'clonedMs'),
+        earlierLost: each(lostMember),
         boots: each('plain'),
         report: reportOfMember,
       }),
@@ -194,6 +203,8 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   dialLoop: {
     ...plain('fingerprint', 'leads', 'listensOnLoopback', 'roundMs', 'more', 'unverifiedLeft'),
+    ...plain('metered', 'failedDialsLeft', 'roundsSinceAllowance', 'roundsUnheard', 'isInDoubt'),
+    ...plain('wasDialled', 'linksTold'),
     ...plain('roundsSinceTelling', 'roundsToTrade', 'at', 'replacing'),
     members: each('plain'),
     book: each(row),

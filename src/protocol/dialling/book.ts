@@ -10,11 +10,18 @@ import {
   configuredPerPeerMax,
   hintsPerPeerFromOneMax,
   hintsPerPeerMax,
+  sourcesPerPeerMax,
   verifiedPerPeerMax,
 } from './dial-limits.ts';
 import { normalisePeerAddress } from './named-address.ts';
 
 export type AddressSource = 'configured' | 'verified' | 'hint';
+
+/**
+ * Whether an address can be dialled. `dialled`: a dial of this node reached the member there. `marked`: a hint says that
+ * a dial did. `source`: it is known only as the source of an inbound link, and may be the mapping of a NAT.
+ */
+export type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
   /** Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer told may be `name:port`. */
@@ -24,6 +31,8 @@ export interface KnownAddress {
   readonly proven: boolean;
   /** Who told us a hint; null when unknown, and for every other source. */
   readonly from: string | null;
+  /** Absent: nothing is known. */
+  readonly reach?: AddressReach;
 }
 
 /**
@@ -47,6 +56,14 @@ export interface BookRow {
   readonly lastError: string | null;
   /** The dial under way is to replace another link. */
   readonly trading: boolean;
+  /** Who dialled the newest link that is up; null without one. */
+  readonly direction: 'inbound' | 'outbound' | null;
+  /** The links that a linked peer says it has; null when it has said nothing, as peers of earlier releases. */
+  readonly links: number | null;
+  /** The member is on a metered line. */
+  readonly metered: boolean;
+  /** A hint brought a new address or a mark since the last dial. */
+  readonly isFresh: boolean;
 }
 
 /** By fingerprint. Members without a known address have no row. */
@@ -55,7 +72,7 @@ export type Book = Readonly<Record<string, BookRow>>;
 /** A row of the address book as the store keeps it. */
 export interface SavedRow {
   readonly fingerprint: string;
-  readonly addresses: readonly { readonly address: string; readonly source: AddressSource }[];
+  readonly addresses: readonly Pick<KnownAddress, 'address' | 'source' | 'reach'>[];
   readonly lastConnectedAt: string | null;
   readonly lastSeenAt: string | null;
 }
@@ -69,6 +86,10 @@ export const emptyRow: BookRow = {
   unsteady: 0,
   lastError: null,
   trading: false,
+  direction: null,
+  links: null,
+  metered: false,
+  isFresh: false,
 };
 
 /** Builds the book from stored and configured rows. Rows of non-members and invalid addresses are dropped. */
@@ -76,11 +97,11 @@ export function bookFromRows(rows: readonly SavedRow[], isMember: (fingerprint: 
   const book: Record<string, BookRow> = {};
   for (const row of rows) {
     if (!isMember(row.fingerprint)) continue;
-    const known = row.addresses.flatMap(({ address, source }): KnownAddress[] => {
+    const known = row.addresses.flatMap(({ address, source, reach }): KnownAddress[] => {
       const canonical = source === 'verified' ? normaliseAddress(address) : normalisePeerAddress(address);
       return canonical === null
         ? []
-        : [{ address: canonical, source, proven: source === 'verified', from: null }];
+        : [withReach({ address: canonical, source, proven: source === 'verified', from: null }, reach)];
     });
     const { lastConnectedAt, lastSeenAt } = row;
     book[row.fingerprint] = { ...emptyRow, addresses: arrange(known), lastConnectedAt, lastSeenAt };
@@ -91,7 +112,9 @@ export function bookFromRows(rows: readonly SavedRow[], isMember: (fingerprint: 
 export function savedRow(fingerprint: string, row: BookRow): SavedRow {
   return {
     fingerprint,
-    addresses: row.addresses.map(({ address, source }) => ({ address, source })),
+    addresses: row.addresses.map(({ address, source, reach }) =>
+      reach === undefined ? { address, source } : { address, source, reach },
+    ),
     lastConnectedAt: row.lastConnectedAt,
     lastSeenAt: row.lastSeenAt,
   };
@@ -103,13 +126,67 @@ export function changeRow(book: Book, fingerprint: string, changes: Partial<Book
 
 // g[impl hint.proven]
 /** A handshake at `address` showed the right fingerprint: it goes to the front of the proven ones. */
-export function proveAddress(known: readonly KnownAddress[], address: string): readonly KnownAddress[] {
+export function proveAddress(
+  known: readonly KnownAddress[],
+  address: string,
+  direction?: 'inbound' | 'outbound',
+): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
   if (canonical === null) return known;
   const earlier = known.find((candidate) => candidate.address === canonical);
   const source = earlier?.source === 'configured' ? 'configured' : 'verified';
   const others = known.filter((candidate) => candidate !== earlier);
-  return arrange([{ address: canonical, source, proven: true, from: null }, ...others]);
+  const reach = direction === undefined ? earlier?.reach : reachAfter(earlier, direction);
+  const all = [withReach({ address: canonical, source, proven: true, from: null }, reach), ...others];
+  const stale = all.filter((candidate) => candidate.reach === 'source').slice(sourcesPerPeerMax);
+  return arrange(all.filter((candidate) => !stale.includes(candidate)));
+}
+
+// g[impl dial.reach]
+/** A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other dials. */
+function reachAfter(
+  earlier: KnownAddress | undefined,
+  direction: 'inbound' | 'outbound',
+): AddressReach | undefined {
+  if (direction === 'outbound') return earlier?.reach === 'source' ? 'source' : 'dialled';
+  return earlier === undefined ? 'source' : earlier.reach;
+}
+
+// g[impl hint.marks]
+/**
+ * Takes in what a hint says of known addresses. An address that the member names itself is no NAT mapping. Returns
+ * `known` itself when nothing changes.
+ */
+export function markAddresses(
+  known: readonly KnownAddress[],
+  hint: { readonly addresses: readonly string[]; readonly isThePeer: boolean; readonly dialled: boolean },
+): readonly KnownAddress[] {
+  const marked = known.map((candidate) => {
+    const { address, reach } = candidate;
+    if (reach === 'dialled' || reach === 'marked' || !hint.addresses.includes(address)) return candidate;
+    if (hint.dialled) return withReach(candidate, 'marked');
+    return hint.isThePeer && reach === 'source' ? withReach(candidate, undefined) : candidate;
+  });
+  return marked.every((candidate, index) => candidate === known[index]) ? known : marked;
+}
+
+function withReach({ reach: _, ...known }: KnownAddress, reach: AddressReach | undefined): KnownAddress {
+  return reach === undefined ? known : { ...known, reach };
+}
+
+export function hasReach(row: Pick<BookRow, 'addresses'> | undefined, reach: AddressReach): boolean {
+  return row?.addresses.some((known) => known.reach === reach) === true;
+}
+
+/** A dial has reached the member: one of this node, or of another as a hint says. */
+export function hasAnswered(row: Pick<BookRow, 'addresses'> | undefined): boolean {
+  return hasReach(row, 'dialled') || hasReach(row, 'marked');
+}
+
+/** The member has answered a dial, an operator gave its address, or a link came from an address that no NAT changed. */
+export function mayAnswer(row: Pick<BookRow, 'addresses'> | undefined): boolean {
+  const isLikely = ({ source, reach }: KnownAddress) => source !== 'hint' && reach !== 'source';
+  return hasAnswered(row) || row?.addresses.some(isLikely) === true;
 }
 
 // g[impl hint.sources]
@@ -156,7 +233,8 @@ export function addConfigured(
     const address = normalisePeerAddress(text);
     if (address === null) return [];
     const proven = known.find((candidate) => candidate.proven && candidate.address === address);
-    return [proven ?? { address, source: 'configured', proven: false, from: null }];
+    if (proven === undefined) return [{ address, source: 'configured', proven: false, from: null }];
+    return [proven.reach === 'source' ? withReach(proven, undefined) : proven];
   });
   return arrange([...told, ...known]);
 }

@@ -4,14 +4,19 @@ import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
 import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits.ts';
 import type { PeerEntry } from '../types.ts';
 import { parseAddress } from './address.ts';
-import type { Book, BookRow } from './book.ts';
+import { type Book, type BookRow, mayAnswer } from './book.ts';
 import { isTellable } from './judge-hints.ts';
 import { parseNamedAddress } from './named-address.ts';
 
 export interface PeersView {
   readonly book: Book;
   readonly linked: Readonly<Record<string, number>>;
-  readonly own: { readonly fingerprint: string; readonly addresses: readonly string[] };
+  readonly own: {
+    readonly fingerprint: string;
+    readonly addresses: readonly string[];
+    /** What the node says of its links, its line and its reach. */
+    readonly says?: Pick<PeerEntry, 'links' | 'metered' | 'dialled'>;
+  };
   readonly listensOnLoopback: boolean;
   /** The latest time known from events, RFC 3339 UTC. */
   readonly at: string;
@@ -21,7 +26,7 @@ export interface PeersView {
 // g[impl hint.tell]
 /**
  * At most 64 entries of 4 addresses: ourselves, the peers we are linked to, then others at random, so that different
- * nodes tell of different members.
+ * nodes tell of different members. Members behind NAT come last, because a hub has more peers than a list has room.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -31,7 +36,10 @@ export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
     known.filter((fingerprint) => !isLinked(fingerprint)),
     view.random,
   );
-  return [entriesOf(view, [own.fingerprint, ...known.filter(isLinked), ...others]), random];
+  const all = [...known.filter(isLinked), ...others];
+  const isLikely = (fingerprint: string) => mayAnswer(book[fingerprint]);
+  const ordered = [...all.filter(isLikely), ...all.filter((fingerprint) => !isLikely(fingerprint))];
+  return [entriesOf(view, [own.fingerprint, ...ordered]), random];
 }
 
 /** The address entries of these members, in order, as many as fit one `peers` message. */
@@ -42,7 +50,21 @@ export function entriesOf(view: PeersView, fingerprints: readonly string[]): rea
     const entry = entryOf(view, fingerprint);
     if (entry !== null) entries.push(entry);
   }
-  return entries;
+  return view.own.says?.metered ? entriesForMetered(entries, view.own.fingerprint) : entries;
+}
+
+// g[impl hint.metered]
+/** The entries that are worth their bytes on a metered line: the sender's own, and those of members that can be dialled. */
+export function entriesForMetered(entries: readonly PeerEntry[], sender: string): readonly PeerEntry[] {
+  return entries.filter(({ fingerprint, dialled }) => dialled === true || fingerprint === sender);
+}
+
+// g[impl hint.marks]
+/** A mark is passed on only for an address that this node has proven. */
+export function isMarkTold(row: Pick<BookRow, 'addresses'> | undefined): boolean {
+  return (
+    row?.addresses.some(({ proven, reach }) => proven && (reach === 'dialled' || reach === 'marked')) === true
+  );
 }
 
 function entryOf(
@@ -61,8 +83,12 @@ function entryOf(
   const addresses = tellable(known, listensOnLoopback);
   // g[impl hint.names]
   const names = isOurs ? own.addresses.filter(isName).slice(0, namesPerPeerMax) : [];
-  if (addresses.length + names.length === 0) return null;
-  return { fingerprint, addresses, ...(names.length === 0 ? {} : { names }), last_seen: lastSeen };
+  // A node without an address still says how many links it has.
+  if (addresses.length + names.length === 0 && !(isOurs && own.says !== undefined)) return null;
+  const says = isOurs
+    ? own.says
+    : { ...(isMarkTold(row) && { dialled: true as const }), ...(row?.metered && { metered: true as const }) };
+  return { fingerprint, addresses, ...(names.length === 0 ? {} : { names }), last_seen: lastSeen, ...says };
 }
 
 function isName(text: string): boolean {

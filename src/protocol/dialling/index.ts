@@ -5,4 +5,6 @@ export * from './book.ts';
 export * from './choose-peers.ts';
 export * from './dial-limits.ts';
 export * from './judge-hints.ts';
+export * from './needed-links.ts';
 export * from './plan-round.ts';
+export * from './worth-dialling.ts';

@@ -1,24 +1,21 @@
 /** Plans which peers to dial and which links to close, from the address book and the open links. */
 import { type Drawn, nextBelow, type RandomState, shuffle } from '../crypto/random.ts';
-import type { Book, BookRow } from './book.ts';
+import { type BookRow, hasAnswered } from './book.ts';
+import { dialsMax, lastReachedMax, surplusShare } from './dial-limits.ts';
 import {
-  dialsMax,
-  leaderLinksMax,
-  leaderLinksMin,
-  linksMax,
-  linksMin,
-  meshMembersMax,
-  surplusShare,
-} from './dial-limits.ts';
+  countedLinks,
+  isMesh,
+  knowsSilentMembers,
+  type LinksView,
+  linkBounds,
+  missesLinks,
+  spareLinks,
+} from './needed-links.ts';
+import { byReach, isAlone, isCutOff, lastReached, type ReachView, worthDialling } from './worth-dialling.ts';
 
-export interface DialView {
-  /** Fingerprints of all members of the grove, ourselves included. */
-  readonly members: readonly string[];
-  readonly book: Book;
-  /** Links up, by fingerprint of the peer; absent means none. */
-  readonly linked: Readonly<Record<string, number>>;
-  /** This node leads the grove. */
-  readonly leads: boolean;
+export { isMesh, missesLinks };
+
+export interface DialView extends ReachView {
   /** The node trades a link again after this many rounds; 0: in this one. */
   readonly roundsToTrade: number;
   /** Dials to unproven addresses that are still allowed. */
@@ -51,36 +48,48 @@ export interface DialPlan {
 
 /** Plans a round: dials for missing links first, then a trade, or the closing of surplus links. */
 export function planRound(view: DialView): DialPlan {
-  const missing = planDials(view, null);
-  const links = Object.keys(view.linked);
-  if (missesLinks(view)) return missing;
-  if (links.length > linkBounds(view).most) return planRetirement(view, links);
+  if (missesLinks(view)) return planDials(view, null);
+  if (countedLinks(view).length > linkBounds(view).most) {
+    const retirement = planRetirement(view);
+    if (retirement.retire.length > 0) return retirement;
+  }
   return planTrade(view);
 }
 
 // g[impl dial.mesh] g[impl dial.parallel] g[impl dial.enough]
 /** Dials for missing links only, to `only` these peers or, with null, to anybody. */
 export function planDials(view: DialView, only: readonly string[] | null): DialPlan {
-  const candidates = waiting(view, only);
+  const candidates = waiting(view, only, false);
   const inFlight = dialsInFlight(view);
-  const missing = linkBounds(view).enough - Object.keys(view.linked).length - inFlight;
+  const missing = linkBounds(view).enough - countedLinks(view).length - inFlight.length;
   const needed = isMesh(view) ? candidates.length : missing;
   const wanted = Math.min(needed, candidates.length);
-  const count = Math.max(0, Math.min(wanted, dialsMax - inFlight));
+  const count = Math.max(0, Math.min(wanted, dialsMax - inFlight.length));
   const [chosen, random] = choose(candidates, view, count);
-  const { dials, unverifiedLeft } = withTargets(chosen, view, { count, trading: false });
-  return { dials, retire: [], more: (isMesh(view) || view.leads) && wanted > count, unverifiedLeft, random };
+  const { dials, unverifiedLeft } = withTargets(leaveRoom(view, chosen, inFlight), view, {
+    count,
+    trading: false,
+  });
+  const isNextWaiting = view.metered === true && isAlone(view) && candidates.length > dials.length;
+  const more = isNextWaiting || ((isMesh(view) || view.leads) && wanted > count);
+  return { dials, retire: [], more, unverifiedLeft, random };
 }
 
-/** Whether links are missing, so that `planDials` may find a peer to dial. */
-export function missesLinks(view: Pick<DialView, 'members' | 'linked' | 'leads'>): boolean {
-  return isMesh(view) || Object.keys(view.linked).length < linkBounds(view).enough;
-}
-
-// g[impl dial.leader]
-/** A node of a larger grove dials until it has enough links, and closes surplus ones above the most it keeps. */
-function linkBounds({ leads }: Pick<DialView, 'leads'>): { readonly enough: number; readonly most: number } {
-  return leads ? { enough: leaderLinksMin, most: leaderLinksMax } : { enough: linksMin, most: linksMax };
+// g[impl dial.worked]
+/** Dials that nobody answers take their full time-out. They must not keep a node without a link from dialling its hub. */
+function leaveRoom(
+  view: DialView,
+  chosen: readonly string[],
+  inFlight: readonly string[],
+): readonly string[] {
+  const hubs = isAlone(view) && view.replacing == null ? lastReached(view.book) : [];
+  if (hubs.length === 0) return chosen;
+  const isDoubtful = (fingerprint: string) =>
+    !hubs.includes(fingerprint) &&
+    !(hasAnswered(view.book[fingerprint]) && view.book[fingerprint]?.failures === 0);
+  const room = Math.max(0, dialsMax - lastReachedMax - inFlight.filter(isDoubtful).length);
+  const surplus = new Set(chosen.filter(isDoubtful).slice(room));
+  return chosen.filter((fingerprint) => !surplus.has(fingerprint));
 }
 
 /** Dials for these members at once, regardless of other dials. */
@@ -92,47 +101,54 @@ export function planTold(view: DialView, fingerprints: readonly string[]): DialP
 // g[impl dial.trade]
 /** Dials one random member whose link will replace an existing one, if a trade is due and no other dial is running. */
 function planTrade(view: DialView): DialPlan {
-  const [shuffled, random] = shuffle(waiting(view, null), view.random);
-  const count = view.roundsToTrade === 0 && dialsInFlight(view) === 0 ? 1 : 0;
-  const { dials, unverifiedLeft } = withTargets(shuffled, view, { count, trading: true });
+  // A metered node replaces its link only when that leads nowhere, or costs a metered peer a second one.
+  const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
+  const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
+  const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
+  const [shuffled, random] = shuffle(candidates, view.random);
+  const { dials, unverifiedLeft } = withTargets(shuffled, view, { count: 1, trading: true });
   return { dials, retire: [], more: false, unverifiedLeft, random };
 }
 
-/** The link that closes after a trade: any link but the new one, or none when fewer than the minimum would remain. */
+/** The link that closes after a trade: any spare link but the new one, or none when fewer than the minimum would remain. */
 export function tradedAway(
-  view: Pick<DialView, 'members' | 'linked' | 'leads' | 'random'>,
+  view: LinksView & Pick<DialView, 'random'>,
   newcomer: string,
 ): Drawn<string | null> {
-  const others = Object.keys(view.linked).filter((fingerprint) => fingerprint !== newcomer);
-  if (isMesh(view) || others.length < linkBounds(view).enough) return [null, view.random];
-  const [shuffled, random] = shuffle(others, view.random);
+  const isOther = (fingerprint: string) => fingerprint !== newcomer;
+  if (isMesh(view) || countedLinks(view).filter(isOther).length < linkBounds(view).enough)
+    return [null, view.random];
+  const [shuffled, random] = shuffle(spareLinks(view).filter(isOther), view.random);
   return [shuffled[0] ?? null, random];
 }
 
 // g[impl dial.surplus]
-function planRetirement(view: DialView, links: readonly string[]): DialPlan {
-  const count = Math.ceil((links.length - linkBounds(view).most) / surplusShare);
-  const [shuffled, random] = shuffle(links, view.random);
-  const { unverifiedLeft } = view;
-  return { dials: [], retire: shuffled.slice(0, count), more: false, unverifiedLeft, random };
+function planRetirement(view: DialView): DialPlan {
+  const surplus = countedLinks(view).length - linkBounds(view).most;
+  const [shuffled, random] = shuffle(spareLinks(view), view.random);
+  // A metered node keeps a link that it chose itself.
+  const isOwn = (fingerprint: string) => Number(view.book[fingerprint]?.direction === 'outbound');
+  const retire = view.metered
+    ? shuffled.toSorted((left, right) => isOwn(left) - isOwn(right)).slice(0, -1)
+    : shuffled.slice(0, Math.ceil(surplus / surplusShare));
+  return { dials: [], retire, more: false, unverifiedLeft: view.unverifiedLeft, random };
 }
 
-/** In a small grove all members are linked with each other. */
-export function isMesh(view: { readonly members: readonly unknown[] }): boolean {
-  return view.members.length <= meshMembersMax;
-}
-
-function dialsInFlight({ book, linked }: DialView): number {
+function dialsInFlight({ book, linked }: DialView): readonly string[] {
   return Object.keys(book).filter((fingerprint) => {
     const phase = book[fingerprint]?.phase;
     return (phase === 'dialling' || phase === 'settling') && linked[fingerprint] === undefined;
-  }).length;
+  });
 }
 
-function waiting({ book, linked }: DialView, only: readonly string[] | null): readonly string[] {
+function waiting(view: DialView, only: readonly string[] | null, isTrade: boolean): readonly string[] {
+  const { book, linked } = view;
+  const isWorth = worthDialling(view, isTrade);
   return (only ?? Object.keys(book)).filter((fingerprint) => {
     const row = book[fingerprint];
-    return row?.phase === 'idle' && row.addresses.length > 0 && linked[fingerprint] === undefined;
+    if (row?.phase !== 'idle' || row.addresses.length === 0 || linked[fingerprint] !== undefined)
+      return false;
+    return isWorth(row);
   });
 }
 
@@ -140,20 +156,18 @@ function waiting({ book, linked }: DialView, only: readonly string[] | null): re
 /**
  * Picks peers to dial: half of them those without a link for the longest time, the other half at random, so that
  * many dead members cannot block the reachable ones. The remaining peers follow as substitutes for peers without a
- * usable address.
+ * usable address. A node without a link, or whose dials go unanswered, takes those first that answered before.
  */
-function choose(
-  candidates: readonly string[],
-  { book, random }: DialView,
-  count: number,
-): Drawn<readonly string[]> {
+function choose(candidates: readonly string[], view: DialView, count: number): Drawn<readonly string[]> {
+  const { book, random } = view;
   if (count === 0) return [[], random];
   const [shuffled, afterShuffle] = shuffle(candidates, random);
   const [extra, next] = nextBelow(1 + (count % 2), afterShuffle);
   const since = (fingerprint: string) => book[fingerprint]?.lastConnectedAt ?? '';
   const longest = shuffled.toSorted((left, right) => compare(since(left), since(right)));
   const first = longest.slice(0, Math.floor(count / 2) + extra);
-  return [[...first, ...shuffled.filter((fingerprint) => !first.includes(fingerprint))], next];
+  const chosen = [...first, ...shuffled.filter((fingerprint) => !first.includes(fingerprint))];
+  return [isAlone(view) || knowsSilentMembers(view) ? byReach(book, chosen) : chosen, next];
 }
 
 function compare(left: string, right: string): number {

@@ -98,9 +98,10 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
     return { ...known, isAwaited: true };
   const lastMs = heard === null ? seenMs : Math.max(heard.heardMs, seenMs ?? heard.heardMs);
   if (!leads || lastMs === null) return { ...known, hasJoined };
-  // Reports from before a start would otherwise count for an hour. In a large grove others are linked with the member.
+  // Reports from before a start would otherwise count for an hour. In a large grove others are linked with the member,
+  // and so is the hub of a member that never had a link with the leader.
   const isBeforeStart = lastMs < startedMs;
-  if (links.size > 0 && !(isBeforeStart && isMesh(payload))) return known;
+  if (links.size > 0 && !(isBeforeStart && seenMs !== null && isMesh(payload))) return known;
   if (isBeforeStart && nowMs < startedMs + linkedWithinMs)
     return { ...known, isAwaited: true, seenMs: lastMs };
   // A member that the leader heard through others was cut off with the leader's last link.

@@ -1,4 +1,5 @@
 /** Derives which members are off, and since when, from the links that this node and others have lost. */
+import { reportLostMax } from '../limits.ts';
 import type { Report } from '../types.ts';
 
 /** A member whose last link with one node ended. Times are milliseconds by this node's monotonic clock. */
@@ -7,6 +8,8 @@ export interface LostLink {
   readonly sinceMs: number;
   /** The member said that it leaves the grove. */
   readonly hasLeft: boolean;
+  /** A report has named this loss. Noted only while the node has more losses than a report holds. */
+  readonly isTold?: true;
 }
 
 /** A received report with the time of its arrival. */
@@ -16,6 +19,8 @@ export interface HeardReport {
   readonly heardMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
+  /** Losses in earlier reports of this author, for which this one has no room. */
+  readonly earlierLost?: readonly LostLink[];
 }
 
 /** How a member vanished. */
@@ -49,7 +54,7 @@ export function lossesOf(
   const losses = new Map<string, Loss>();
   for (const row of heard) {
     if (row.fingerprint === own?.fingerprint) continue;
-    for (const link of lostLinksOf(row)) {
+    for (const link of [...(row.earlierLost ?? []), ...lostLinksOf(row)]) {
       if (isHeardAfter(link) || hasLostToo(link, row.fingerprint)) continue;
       const before = losses.get(link.fp);
       losses.set(link.fp, {
@@ -75,6 +80,39 @@ export function lossesOf(
 
 /** The peers of a member that vanishes without a word notice it within this time of each other. */
 const noticedWithinMs = 45_000;
+
+// g[impl report.lost-in-turn]
+/** The losses for the next report: those that no report has named yet, the latest first. */
+export function lossesToTell(lost: readonly LostLink[]): readonly LostLink[] {
+  if (lost.length <= reportLostMax) return lost;
+  return [...lost.filter(({ isTold }) => isTold), ...lost.filter(({ isTold }) => !isTold)].slice(
+    -reportLostMax,
+  );
+}
+
+export function markTold(lost: readonly LostLink[], told: Report['lost']): readonly LostLink[] {
+  return lost.map((link) => (told.some(({ fp }) => fp === link.fp) ? { ...link, isTold: true } : link));
+}
+
+// g[impl report.lost-in-turn]
+/**
+ * The losses to remember when `report` replaces an earlier report of its author: each until the lost member reports. A
+ * report with room left names all losses of its author. Members without any report are not remembered, which bounds the list.
+ */
+export function earlierLosses(
+  before: Omit<HeardReport, 'fingerprint'>,
+  report: Pick<Report, 'lost'>,
+  known: { get(fingerprint: string): { readonly heardMs: number } | undefined },
+): readonly LostLink[] {
+  if (report.lost.length < reportLostMax) return [];
+  const latest = new Map(
+    [...(before.earlierLost ?? []), ...lostLinksOf(before)].map((link) => [link.fp, link]),
+  );
+  for (const { fp } of report.lost) latest.delete(fp);
+  return [...latest.values()].filter(
+    ({ fp, sinceMs }) => (known.get(fp)?.heardMs ?? Number.POSITIVE_INFINITY) <= sinceMs + travelMsMax,
+  );
+}
 
 /** Uses the age of each loss, because clocks of different machines differ. */
 export function lostLinksOf({ report, heardMs }: Pick<HeardReport, 'report' | 'heardMs'>): LostLink[] {

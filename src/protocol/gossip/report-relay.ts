@@ -6,12 +6,12 @@
 
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { utf8Length } from '../encoding/bytes.ts';
-import { reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
+import { reportLostMax, reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import type { Report, ReportsMessage, Version, Writable } from '../types.ts';
 import { judgeBoot } from '../wire/judge-boot.ts';
 import { ByFingerprint, recordWith } from './by-fingerprint.ts';
-import { type LostLink, lostLinksOf, travelMsMax } from './member-losses.ts';
+import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
 import { reportText } from './report.ts';
 import { detailsOf } from './report-details.ts';
 
@@ -26,6 +26,8 @@ export interface KnownReport {
   /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
+  /** On the leader: losses in earlier reports of this author, for which the newest has no room. */
+  readonly earlierLost?: readonly LostLink[];
 }
 
 /** A genuine report. `heardMs`: set for an old report that a member hands on to a new leader. */
@@ -165,6 +167,8 @@ export type RelayOutput =
   /** Answer with `report.made`. Unless `isForced`, only if there is something new to say. */
   | { readonly do: 'make-report'; readonly isForced: boolean }
   | { readonly do: 'save'; readonly fingerprints: readonly string[] }
+  /** A new report of the leader has come. */
+  | { readonly do: 'leader-heard' }
   /** Set the timer anew. */
   | { readonly do: 'wait'; readonly timer: RelayTimer; readonly ms: number };
 
@@ -304,6 +308,7 @@ class Turn {
         if (this.state.standing !== null) this.#owe('publish');
         break;
       case 'pulse.due':
+        this.#tellLossesAgain();
         this.#owe('publish');
         this.#wait('pulse', this.#leads ? relayTimes.leaderPulse : relayTimes.pulse);
         break;
@@ -434,9 +439,28 @@ class Turn {
     }
     const { fingerprint } = this.state;
     this.#note([{ fingerprint, report }], now, fingerprint);
+    this.#goOnWithLosses(report);
     if (!this.#leads) this.#queue([fingerprint]);
     else if (this.state.telling === 'idle') this.#tellEverybody();
     else this.state.telling = 'owed';
+  }
+
+  // g[impl report.lost-in-turn]
+  /** A hub has lost more members than one report holds, and reports the next ones after its shortest rest. */
+  #goOnWithLosses({ lost }: Report): void {
+    if (this.state.lost.length <= reportLostMax) return;
+    this.state.lost = markTold(this.state.lost, lost);
+    if (this.#leads || this.state.lost.every(({ isTold }) => isTold)) return;
+    this.state.owes ??= 'change';
+    this.state.restMs = this.#shortRest;
+    this.#wait('report', this.#shortRest);
+  }
+
+  /** The leader keeps earlier losses in memory only, and may have missed a report. */
+  #tellLossesAgain(): void {
+    if (this.state.lost.length <= reportLostMax) return;
+    this.state.lost = this.state.lost.map(({ isTold: _, ...link }) => link);
+    this.#owe('change');
   }
 
   // Links.
@@ -457,6 +481,7 @@ class Turn {
       this.state.lost = this.state.lost.filter(({ fp }) => fp !== fingerprint);
       this.#owe('change');
     }
+    if (fingerprint === this.state.standing?.leaderFingerprint) this.#tellLossesAgain();
     if (readsReports) this.#tellLeaderOver(link);
     if (this.state.outbox.length > 0) this.#handOnSoon();
   }
@@ -537,6 +562,7 @@ class Turn {
         (leaderCount !== null && this.state.rank === null))
     ) {
       this.state.rank = rank + 1;
+      this.outputs.push({ do: 'leader-heard' });
       this.#tellLeader(linkId);
     }
     const authors = fresh.map(({ fingerprint }) => fingerprint);
@@ -578,7 +604,15 @@ class Turn {
     const noted = reports.map(({ fingerprint, report, heardMs = now }): [string, KnownReport] => {
       const before = this.state.known.get(fingerprint);
       const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : heardMs;
-      const known = { report, heardMs, sinceMs, isRelayed: from !== fingerprint };
+      const earlierLost =
+        this.#leads && before !== undefined ? earlierLosses(before, report, this.state.known) : [];
+      const known = {
+        report,
+        heardMs,
+        sinceMs,
+        isRelayed: from !== fingerprint,
+        ...(earlierLost.length > 0 && { earlierLost }),
+      };
       // This node's own report of an earlier process may come back as a reminder.
       return [fingerprint, fingerprint === this.state.fingerprint ? known : withBoot(known, before)];
     });

@@ -250,10 +250,11 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
       return helloText(message);
     case 'peers': {
       assert(message.entries.length <= peersEntriesMax, 'too many peer entries');
-      const entries = message.entries.map(({ fingerprint, addresses, names, last_seen }) => {
+      const entries = message.entries.map(({ fingerprint, addresses, names, last_seen, ...said }) => {
         assert(addresses.length <= addressesPerPeerMax, 'too many addresses for one peer');
         assert((names?.length ?? 0) <= namesPerPeerMax, 'too many names for one peer');
-        return { fingerprint, addresses, last_seen, names };
+        const { links, dialled, metered } = said;
+        return { fingerprint, addresses, last_seen, names, links, dialled, metered };
       });
       return JSON.stringify({ type: 'peers', entries });
     }
@@ -293,7 +294,8 @@ function helloText(message: HelloMessage): string {
   const line = message.line === undefined ? '' : `,"line":"${message.line}"`;
   const reports = message.reports === undefined ? '' : `,"reports":${message.reports}`;
   const recovering = message.recovering === true ? ',"recovering":true' : '';
-  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}}`;
+  const metered = message.metered === true ? ',"metered":true' : '';
+  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}${metered}}`;
 }
 
 function isNonce(digits: string): boolean {
@@ -340,6 +342,7 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
   if (line !== undefined) hello.line = line;
   if (value.reports === true) hello.reports = true;
   if (value.recovering === true) hello.recovering = true;
+  if (value.metered === true) hello.metered = true;
   return { ok: true, value: hello };
 }
 
@@ -386,7 +389,10 @@ function readPeerEntry(entry: Json): PeerEntry | null {
   if (texts.length !== addresses.length) return null;
   const isTime = typeof last_seen === 'string' && parseTimestamp(last_seen) !== null;
   if (!isTime && last_seen !== null) return null;
-  const plain = { fingerprint, addresses: texts, last_seen };
+  const plain: Writable<PeerEntry> = { fingerprint, addresses: texts, last_seen };
+  if (typeof entry.links === 'number' && entry.links >= 0) plain.links = entry.links;
+  if (entry.dialled === true) plain.dialled = true;
+  if (entry.metered === true) plain.metered = true;
   if (names === undefined) return plain;
   const areNames = Array.isArray(names) && names.length <= namesPerPeerMax && names.every(isNamedAddress);
   return areNames ? { ...plain, names: names as string[] } : null;

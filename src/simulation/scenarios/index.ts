@@ -13,6 +13,7 @@ import { coldStart } from './cold-start.ts';
 import { crashOfApps, crashOfFollowers, crashOfTheLeader } from './crashes.ts';
 import { fullDisks, slowDisks } from './disks.ts';
 import { everything, everythingBriefly } from './everything.ts';
+import { behindNat } from './hubs.ts';
 import { joinThroughEveryMember, leaveAndRejoin } from './joins.ts';
 import { thousandNodes } from './large.ts';
 import { leaderChanges } from './leaders.ts';
@@ -64,6 +65,7 @@ export const scenarios: readonly Scenario[] = [
   partitionFlapping,
   revokeDuringPartition,
   revokeAndInviteUnheard,
+  ...behindNat,
   heavyLoss,
   unrulyNetwork,
   satellite,

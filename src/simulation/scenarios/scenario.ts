@@ -22,7 +22,7 @@ export interface Scenario {
 
 /** A scenario with its choices made. */
 export interface Script
-  extends Pick<PlayOptions, 'members' | 'asleep' | 'conditions' | 'fillerBytes' | 'warmUp'> {
+  extends Pick<PlayOptions, 'members' | 'asleep' | 'conditions' | 'sites' | 'fillerBytes' | 'warmUp'> {
   readonly plan: Plan;
   /** Nodes that must be members at the end, even if an action of the plan removed them. */
   readonly mustBeIn?: readonly number[];

@@ -35,6 +35,8 @@ export function foundGrove(
     readonly fillerBytes: number;
     /** Number of nodes that are members at the start. The others belong to no grove. */
     readonly members: number;
+    /** The one node that all others know. Default: each knows some at random. */
+    readonly inviter?: number | undefined;
   },
 ): Genesis {
   const { random, shared, fillerBytes } = options;
@@ -50,21 +52,31 @@ export function foundGrove(
     });
   });
   for (const [number, store] of stores.slice(0, options.members).entries()) {
-    introduce(store, number, inside, random);
+    const { inviter } = options;
+    const known = inviter === undefined ? someOthers(number, inside, random) : [inviter];
+    introduce(
+      store,
+      known.filter((other) => other !== number),
+      inside,
+    );
   }
   return { groveId, stores };
 }
 
-/** Writes addresses of some random members into the node's store, as earlier links would have left them. */
-function introduce(store: NodeStore, own: number, founders: readonly Founder[], random: SeededRandom): void {
+function someOthers(own: number, founders: readonly Founder[], random: SeededRandom): readonly number[] {
   const numbers = new Set<number>();
   const wanted = Math.min(acquaintances, founders.length - 1);
   while (numbers.size < wanted) {
     const number = random.below(founders.length);
     if (number !== own) numbers.add(number);
   }
+  return [...numbers];
+}
+
+/** Writes the addresses of these members into the node's store, as earlier links would have left them. */
+function introduce(store: NodeStore, numbers: readonly number[], founders: readonly Founder[]): void {
   store.savePeers(
-    [...numbers].flatMap((number) => {
+    numbers.flatMap((number) => {
       const founder = founders[number];
       if (founder === undefined) return [];
       const { signer, address } = founder;

@@ -25,6 +25,7 @@ import type { SharedPayloads } from './shared-payloads.ts';
 import { type CrashPoint, diskOf } from './simulated-disk.ts';
 import { SimulatedFiles } from './simulated-files.ts';
 import { SimulatedHooks, SimulatedSecrets } from './simulated-hooks.ts';
+import { asReleased, type Sites } from './sites.ts';
 import { type DiskTimers, UnflushedWrites } from './unflushed-writes.ts';
 import type { Tamper, VirtualLink, VirtualNetwork, VirtualTransport } from './virtual-network.ts';
 import type { VirtualTime } from './virtual-time.ts';
@@ -65,6 +66,7 @@ export interface NodeWorld {
   readonly groveId: string;
   readonly time: VirtualTime;
   readonly network: VirtualNetwork;
+  readonly sites: Sites;
   readonly shared: SharedPayloads;
   readonly inspector: WorldInspector | null;
   readonly mistakes: Mistakes;
@@ -183,7 +185,8 @@ export class SimulatedNode {
     if (this.#lying !== null) transport.tamper = this.#lying.spoil;
     const system = createGroveSystem({
       ports: world.mistakes.ports(this, this.#ports(clock, transport, hooks)),
-      work: world.shared.work,
+      work: world.sites.released?.includes(number) ? asReleased(world.shared.work) : world.shared.work,
+      metered: world.sites.metered?.includes(number) ?? false,
       log: { warn: (message) => world.noted(this, 'warn', message) },
       listensOnLoopback: false,
       strictTimestampWindow: this.strictTimestampWindow,

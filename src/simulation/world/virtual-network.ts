@@ -1,5 +1,5 @@
 /**
- * The network of a simulated world: the nodes' transports, the links between them, latency, loss and cuts. All of it runs
+ * The network of a simulated world: the nodes' transports, the links between them, latency, loss, cuts and NAT. All of it runs
  * on the world's virtual clock.
  */
 import type {
@@ -14,7 +14,9 @@ import type {
 import { closeCodes, linkBufferedBytesMax } from '../../protocol/index.ts';
 import { type Cut, type NetworkConditions, travel } from './conditions.ts';
 import type { Due } from './due-heap.ts';
+import { IpBytes, keepAliveMs } from './ip-bytes.ts';
 import type { SeededRandom } from './seeded-random.ts';
+import { Nat, type Sites } from './sites.ts';
 import { noNode, type VirtualTime } from './virtual-time.ts';
 
 /** A dial without an answer fails after this time. */
@@ -34,7 +36,9 @@ export interface NetworkWatch {
 export class VirtualNetwork {
   readonly time: VirtualTime;
   readonly watch: NetworkWatch;
+  readonly nat: Nat;
   conditions: NetworkConditions;
+  readonly #bytes = new IpBytes();
   readonly #random: SeededRandom;
   readonly #hosts = new Map<string, VirtualTransport>();
   readonly #links = new Set<VirtualLink>();
@@ -45,7 +49,9 @@ export class VirtualNetwork {
     readonly random: SeededRandom;
     readonly conditions: NetworkConditions;
     readonly watch: NetworkWatch;
+    readonly sites?: Sites;
   }) {
+    this.nat = new Nat(options.sites ?? {});
     this.time = options.time;
     this.#random = options.random;
     this.conditions = options.conditions;
@@ -64,22 +70,28 @@ export class VirtualNetwork {
     );
   }
 
+  /** The IP bytes of every node up to now. */
+  ipBytes(): IpBytes {
+    for (const link of this.links()) this.#countKeepAlives(link);
+    return this.#bytes;
+  }
+
   attach(
     own: { readonly node: number; readonly fingerprint: string; readonly address: string },
     clock: HostClock,
   ): VirtualTransport {
     const host = new VirtualTransport(this, own, clock);
-    this.#hosts.set(own.address, host);
+    this.#hosts.set(host.outside, host);
     return host;
   }
 
   /** Disconnects a dead process. Its peers notice only by their idle time-outs. */
   detach(host: VirtualTransport): void {
     host.isDead = true;
-    if (this.#hosts.get(host.address) === host) this.#hosts.delete(host.address);
+    if (this.#hosts.get(host.outside) === host) this.#hosts.delete(host.outside);
     for (const link of [...host.links]) {
       host.links.delete(link);
-      this.#links.delete(link);
+      this.forget(link);
       if (!link.other.isOver) this.expectSilence(link.other);
     }
   }
@@ -100,6 +112,8 @@ export class VirtualNetwork {
   }
 
   forget(link: VirtualLink): void {
+    this.#countKeepAlives(link);
+    this.nat.used(link.host.node, link.peer.node, this.time.now);
     this.#links.delete(link);
   }
 
@@ -113,6 +127,7 @@ export class VirtualNetwork {
 
   /** Delivers a line to the other end of the link after its travel time. */
   carry(from: VirtualLink, bytes: number, arrive: () => void): void {
+    this.#countKeepAlives(from);
     if (from.way.blocked) {
       from.way.held.push(() => this.carry(from, bytes, arrive));
       return;
@@ -123,6 +138,8 @@ export class VirtualNetwork {
       this.#random,
     );
     this.watch.datagrams(from.host.node, datagrams);
+    this.#bytes.line([from.host.node, from.peer.node], bytes);
+    from.way.usedAt = this.time.now;
     const leavesAt = this.#leaves(from.host, bytes);
     const at = Math.max(leavesAt + delayMs, from.way.lastArrivalAt);
     from.way.lastArrivalAt = at;
@@ -137,7 +154,8 @@ export class VirtualNetwork {
     };
     const host = this.#hosts.get(target.address);
     const latencyMs = this.#latency();
-    if (host === undefined || this.#isCut(from.node, host.node) || this.#isCut(host.node, from.node)) {
+    if (host === undefined || !this.#reaches(from, host)) {
+      this.#bytes.failedDial(from.node);
       from.later(handshakeTimeoutMs, () => fail(noAnswer));
       return;
     }
@@ -147,6 +165,7 @@ export class VirtualNetwork {
       this.#random,
     );
     this.watch.datagrams(from.node, datagrams);
+    this.#bytes.handshake([from.node, host.node]);
     from.later(delayMs + latencyMs, () => {
       if (dial.isCancelled) return;
       if (host.isDead) fail(noAnswer);
@@ -158,9 +177,7 @@ export class VirtualNetwork {
   probe(from: VirtualTransport, target: Dial['target'], done: (isReached: boolean) => void): void {
     const host = this.#hosts.get(target.address);
     const isReached =
-      host?.fingerprint === target.fingerprint &&
-      !this.#isCut(from.node, host.node) &&
-      !this.#isCut(host.node, from.node);
+      host?.fingerprint === target.fingerprint && !this.nat.hides(host.node) && this.#reaches(from, host);
     from.later(isReached ? 2 * this.#latency() : handshakeTimeoutMs, () => done(isReached));
   }
 
@@ -171,11 +188,35 @@ export class VirtualNetwork {
     far.other = near;
     for (const end of [near, far]) {
       this.#links.add(end);
+      end.way.usedAt = this.time.now;
       end.way.blocked = this.#isCut(end.host.node, end.peer.node);
       if (end.way.blocked) this.expectSilence(end.other);
     }
     this.carry(near, 300, () => host.accept(far));
+    const isTranslated = this.nat.hides(dialler.node) || this.nat.hides(host.node);
+    if (isTranslated && this.nat.mappingMs <= keepAliveMs) this.#watchMapping(near);
     return near;
+  }
+
+  /** Breaks a link when its NAT mapping expires between two keep-alives. */
+  #watchMapping(link: VirtualLink): void {
+    if (link.isOver || link.host.isDead) return;
+    const leftMs = Math.max(link.way.usedAt, link.other.way.usedAt) + this.nat.mappingMs - this.time.now;
+    if (leftMs <= 0) link.breakOff('the NAT forgot the mapping');
+    else this.time.schedule(Math.ceil(leftMs), noNode, () => this.#watchMapping(link));
+  }
+
+  /** Keep-alives are no events: they are counted when the silence of a link ends. */
+  #countKeepAlives({ way, other, host, peer }: VirtualLink): void {
+    const usedAt = Math.max(way.usedAt, other.way.usedAt);
+    const count = Math.floor((this.time.now - usedAt) / keepAliveMs);
+    if (count === 0) return;
+    this.#bytes.keepAlives([host.node, peer.node], count);
+    way.usedAt = usedAt + count * keepAliveMs;
+  }
+
+  #reaches({ node: from }: VirtualTransport, { node: to }: VirtualTransport): boolean {
+    return !this.#isCut(from, to) && !this.#isCut(to, from) && this.nat.admits(to, from, this.time.now);
   }
 
   /** Blocks or unblocks every link after a change of the cuts. */
@@ -243,6 +284,8 @@ export class VirtualTransport implements LinkTransport {
   readonly node: number;
   readonly fingerprint: string;
   readonly address: string;
+  /** The address that others see: that of its NAT, if it has one. */
+  readonly outside: string;
   readonly links = new Set<VirtualLink>();
   /** Times the trust gate was set. */
   trustChanges = 0;
@@ -269,6 +312,7 @@ export class VirtualTransport implements LinkTransport {
     this.node = own.node;
     this.fingerprint = own.fingerprint;
     this.address = own.address;
+    this.outside = network.nat.outsideOf(own);
   }
 
   /** Runs an action on this node after a delay, unless the node has died by then. */
@@ -350,6 +394,8 @@ const networkTakesBytes = 65_536;
 /** One direction of a link: the arrival time of its last line, and whether a cut blocks it. */
 class Way {
   lastArrivalAt = 0;
+  /** When a line or a counted keep-alive was last sent. */
+  usedAt = 0;
   /** Lines sent during a cut. The lines are retransmitted when the partition ends. */
   held: (() => void)[] = [];
   blocked = false;
@@ -406,7 +452,7 @@ export class VirtualLink implements Link {
   }
 
   get address(): string {
-    return this.peer.address;
+    return this.peer.outside;
   }
 
   get isOver(): boolean {

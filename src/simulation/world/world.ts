@@ -17,6 +17,7 @@ import { SeededRandom } from './seeded-random.ts';
 import { type SharedPayloads, sharePayloads } from './shared-payloads.ts';
 import type { Mistakes, NodeWorld, WorldInspector } from './simulated-node.ts';
 import { SimulatedNode } from './simulated-node.ts';
+import type { Sites } from './sites.ts';
 import { SpreadBook } from './spread.ts';
 import { Trace } from './trace.ts';
 import { Traffic } from './traffic.ts';
@@ -64,6 +65,8 @@ export interface WorldOptions {
   /** How many of the nodes are in the grove from the beginning, the leader included. Default: all. */
   readonly members?: number;
   readonly conditions?: Partial<NetworkConditions>;
+  /** Default: every node can dial every other. */
+  readonly sites?: Sites;
   /** Bytes of a param that every payload carries. */
   readonly fillerBytes?: number;
   readonly checks?: readonly Check[];
@@ -84,6 +87,7 @@ export class World implements NodeWorld {
   readonly seed: number;
   readonly time = new VirtualTime();
   readonly network: VirtualNetwork;
+  readonly sites: Sites;
   readonly shared: SharedPayloads;
   readonly verdicts = new SignatureVerdicts();
   /** The recovery key, which is on no node. */
@@ -125,7 +129,9 @@ export class World implements NodeWorld {
     this.trace = new Trace({ keeps: options.keepsTrace ?? false });
     this.traffic = new Traffic(count);
     this.spreads = new SpreadBook(count);
+    this.sites = options.sites ?? {};
     this.network = new VirtualNetwork({
+      sites: this.sites,
       time: this.time,
       random: new SeededRandom(seed, 'network'),
       conditions: { ...calmConditions, ...options.conditions },
@@ -144,6 +150,7 @@ export class World implements NodeWorld {
       shared: this.shared,
       fillerBytes: options.fillerBytes ?? 0,
       members: options.members ?? count,
+      inviter: this.sites.hubs?.[0],
     });
     this.groveId = genesis.groveId;
     const losePower = new Set(options.losePower);

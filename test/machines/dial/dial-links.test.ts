@@ -143,12 +143,12 @@ describe('links', () => {
   // g[verify dial.redial]
   it('that lasted and end in order are replaced at once in a larger grove when fewer than six remain', () => {
     const loop = startLoop(inputFor(40));
-    for (let index = 1; index <= 6; index += 1) loop.linkUp(index);
+    for (let index = 1; index <= 6; index += 1) loop.linkUp(index, 'outbound');
     loop.clock.advance(20_000);
     const before = loop.network.dials.length;
     loop.linkDown(1, false);
     expect(loop.network.dials).toHaveLength(before);
-    loop.linkUp(1);
+    loop.linkUp(1, 'outbound');
     loop.send({ type: 'round.wanted' });
     // The round's trade finds nobody, and is over.
     loop.clock.advance(dialDelays.attemptTimeout);

@@ -117,7 +117,9 @@ describe('the dial loop', () => {
     loop.linkUp(1);
     const saved = loop.take('book.save');
     expect(saved.map(({ rows }) => rows.map(({ fingerprint }) => fingerprint))).toEqual([[fingerprintOf(1)]]);
-    expect(saved[0]?.rows[0]?.addresses).toEqual([{ address: addressOf(1), source: 'verified' }]);
+    expect(saved[0]?.rows[0]?.addresses).toEqual([
+      { address: addressOf(1), source: 'verified', reach: 'source' },
+    ]);
     loop.linkDown(1, true);
     loop.linkUp(1);
     expect(loop.take('book.save')).toEqual([]);
@@ -137,14 +139,14 @@ describe('the dial loop', () => {
   });
 
   // g[verify hint.when]
-  it('sends peers several changed addresses together, and the full list every few minutes', () => {
+  it('sends peers several changed addresses together, and nothing while nothing changes', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(told(loop)).toEqual([{ entries: [own], news: [own] }]);
     loop.linkUp(1);
     loop.linkUp(2);
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: [fingerprintOf(1), fingerprintOf(2)] }]);
+    expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: membersUpTo(2) }]);
     loop.linkDown(1, true);
     loop.linkUp(1);
     loop.clock.advance(120_000);
@@ -153,8 +155,7 @@ describe('the dial loop', () => {
     const repeats = told(loop);
     expect(repeats.length).toBeGreaterThanOrEqual(9);
     expect(repeats.length).toBeLessThanOrEqual(15);
-    for (const { entries, news } of repeats)
-      expect([entries, news]).toEqual([membersUpTo(2), membersUpTo(2)]);
+    for (const { entries, news } of repeats) expect([entries, news]).toEqual([membersUpTo(2), []]);
   });
 
   // g[verify hint.when]
@@ -178,11 +179,12 @@ describe('the dial loop', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     loop.linkUp(1);
     loop.linkUp(2);
+    loop.linkUp(3);
     loop.clock.advance(dialDelays.tellPeersDelay);
     loop.take('peers.changed');
-    loop.send({ type: 'membership.changed', members: membersUpTo(1) });
+    loop.send({ type: 'membership.changed', members: membersUpTo(2) });
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: membersUpTo(1), news: [] }]);
+    expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: [] }]);
     loop.send({
       type: 'addresses.changed',
       ownAddresses: ['[::ffff:192.0.2.9]:1'],
@@ -191,7 +193,7 @@ describe('the dial loop', () => {
     loop.clock.advance(dialDelays.tellPeersDelay);
     const [changed] = loop.take('peers.changed');
     expect(changed?.news).toMatchObject([{ fingerprint: own, addresses: ['192.0.2.9:1'] }]);
-    expect(changed?.entries).toHaveLength(2);
+    expect(changed?.entries).toHaveLength(3);
     loop.send({ type: 'addresses.changed', ownAddresses: ['192.0.2.9:1'], listensOnLoopback: false });
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(told(loop)).toEqual([]);
@@ -218,12 +220,12 @@ describe('the dial loop', () => {
   });
 
   // g[verify dial.trade]
-  it('in a larger grove repeats a failed trade each round, and trades again ten rounds after it succeeded', () => {
+  it('without word of the leader repeats a failed trade each round, and trades again ten rounds after it succeeded', () => {
     const loop = startLoop(inputFor(40), ({ answers }) => {
       for (let index = 1; index <= 40; index += 1)
         answers.set(addressOf(index), { afterMs: 5, failure: 'refused' });
     });
-    for (let index = 1; index <= 6; index += 1) loop.linkUp(index);
+    for (let index = 1; index <= 6; index += 1) loop.linkUp(index, 'outbound');
     loop.clock.advance(20_000);
     const dialsInRounds = (count: number) =>
       Array.from({ length: count }, () => {
@@ -247,7 +249,7 @@ describe('the dial loop', () => {
     const loop = startLoop(inputFor(40), ({ answers }) => {
       for (let index = 1; index <= 40; index += 1) answers.set(addressOf(index), { afterMs: 5 });
     });
-    for (let index = 1; index <= 6; index += 1) loop.linkUp(index);
+    for (let index = 1; index <= 6; index += 1) loop.linkUp(index, 'outbound');
     loop.clock.advance(20_000);
     loop.take('link.dialled');
     loop.send({ type: 'revocation.suspected', on: true });
@@ -266,7 +268,7 @@ describe('the dial loop', () => {
   // g[verify dial.surplus]
   it('in a larger grove is to give up links above eight, one a round', () => {
     const loop = startLoop(inputFor(40, { rows: [] }));
-    for (let index = 1; index <= 11; index += 1) loop.linkUp(index);
+    for (let index = 1; index <= 11; index += 1) loop.linkUp(index, 'outbound');
     for (let round = 0; round < 3; round += 1) {
       loop.send({ type: 'round.wanted' });
       const retired = loop.take('link.retire');
@@ -299,8 +301,8 @@ it('in a large grove a new link is news for peers only while links are missing, 
     return told(loop).flatMap((telling) => telling.news);
   };
   news();
-  for (let member = 1; member <= 7; member += 1) loop.linkUp(member);
-  expect(news()).toEqual([1, 2, 3, 4, 5, 6].map(fingerprintOf));
+  for (let member = 1; member <= 7; member += 1) loop.linkUp(member, 'outbound');
+  expect(news()).toEqual([0, 1, 2, 3, 4, 5, 6].map(fingerprintOf));
   const fingerprint = fingerprintOf(7);
   loop.send({
     type: 'link.up',

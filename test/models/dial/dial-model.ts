@@ -68,7 +68,11 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
   const heard = isOrdered ? attempts.slice(0, 1) : attempts;
   const settling = Object.keys(memory.peers).filter((peer) => memory.peers[peer]?.phase === 'settling');
   const linked = Object.keys(memory.peers).filter((peer) => (memory.peers[peer]?.links ?? 0) > 0);
-  const happens = isOrdered ? [...settling.slice(0, 1), ...linked.slice(0, 1)] : Object.keys(memory.peers);
+  const apart =
+    start.name === 'a hub' ? Object.keys(memory.peers).filter((peer) => !linked.includes(peer)) : [];
+  const happens = isOrdered
+    ? [...settling.slice(0, 1), ...linked.slice(0, 1), ...apart.slice(0, 1)]
+    : Object.keys(memory.peers);
   return [
     ...heard.flatMap((peer) => endings(peer, (memory.peers[peer]?.failures ?? 0) < times)),
     ...happens.flatMap((peer) => linkEvents(memory, peer, times)),
@@ -90,6 +94,7 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
     ...['a', 'b'].map((peer) =>
       possible(`the operator says where ${peer} is`, { type: 'addresses.told', rows: [rowOf(peer)] }),
     ),
+    possible('the leader is heard', { type: 'leader.heard' }),
     possible('wake', { type: 'wake' }),
     possible('suspected', { type: 'revocation.suspected', on: true }),
     possible('not suspected', { type: 'revocation.suspected', on: false }),
@@ -139,8 +144,19 @@ function endings(peer: string, fails: boolean): readonly Possible<DialMachine>[]
   ];
 }
 
-function upOf(fingerprint: string): DialEvent {
-  return { type: 'link.up', fingerprint, address: addressOf(fingerprint), direction: 'inbound', at };
+function upOf(fingerprint: string, direction: 'inbound' | 'outbound' = 'inbound'): DialEvent {
+  return {
+    type: 'link.up',
+    fingerprint,
+    address: addressOf(fingerprint),
+    direction,
+    at: seenAt(fingerprint),
+  };
+}
+
+/** A later letter is seen later, so that the oracle knows who was reached last. */
+function seenAt(peer: string): string {
+  return `2026-05-07T12:00:${11 + letters.indexOf(peer)}Z`;
 }
 
 function linkEvents(memory: DialMemory, peer: string, times: number): readonly Possible<DialMachine>[] {
@@ -148,11 +164,22 @@ function linkEvents(memory: DialMemory, peer: string, times: number): readonly P
   if (known === undefined) return [];
   const may: Possible<DialMachine>[] = [];
   const down = (what: string, error: boolean, greeted = true) =>
-    possible(`${peer} ${what}`, { type: 'link.down', fingerprint: peer, error, greeted, reason: what, at });
+    possible(`${peer} ${what}`, {
+      type: 'link.down',
+      fingerprint: peer,
+      error,
+      greeted,
+      reason: what,
+      at: seenAt(peer),
+    });
   if (known.links < (times === Infinity ? 2 : 1) && known.unsteady < times) {
-    may.push(possible(`${peer} is linked`, upOf(peer)));
+    may.push(possible(`${peer} is linked`, upOf(peer, known.phase === 'settling' ? 'outbound' : 'inbound')));
   }
   if (known.links > 0) may.push(down('is lost', true), down('ends', false));
+  for (const links of known.links > 0 ? [2, 6] : []) {
+    const entries = [{ fingerprint: peer, addresses: [], last_seen: at, links }];
+    may.push(possible(`${peer} has ${links} links`, { type: 'hints', from: peer, entries }));
+  }
   if (known.phase === 'settling' && known.failures < times) {
     may.push(down('does not accept', false, false));
   }
@@ -178,6 +205,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     },
     { name: 'seven members', input: inputOf(6), only: /^[a-f] is (reached|linked)|unreachable/ },
     { name: 'a larger grove', input: inputOf(10), only: large },
+    { name: 'a hub', input: inputOf(10, { known: 0 }), only: /^[a-j] is linked$|^round$|^a has/ },
     {
       name: 'a larger grove that this node leads',
       input: inputOf(10, { leads: true }),
@@ -195,7 +223,11 @@ export const dialModel: Model<DialMachine, DialMemory> = {
         .map((peer) => {
           const { phase, failures, unsteady, addresses, trading } = context.book[peer] ?? emptyRow;
           const links = context.linked[peer] ?? 0;
-          return [peer, { phase, failures, unsteady, links, addresses: addresses.length, trading }];
+          const hasEnough = context.members.length > 8 && context.book[peer]?.links === 6;
+          return [
+            peer,
+            { phase, failures, unsteady, links, addresses: addresses.length, trading, hasEnough },
+          ];
         }),
     ),
   }),
@@ -211,14 +243,18 @@ export const dialModel: Model<DialMachine, DialMemory> = {
       return beginDial({ size: members.length, leads, peers: Object.fromEntries(peers) }, happening);
     },
     judge: judgeDial,
-    view: ({ suspected, more, telling, peers }) => ({
+    view: ({ suspected, more, telling, peers, size }) => ({
       suspected,
       more,
       telling,
       peers: Object.fromEntries(
         Object.entries(peers).map(([peer, known]) => {
           const { phase, failures, unsteady, links, trading } = known;
-          return [peer, { phase, failures, unsteady, links, addresses: addressesOf(known), trading }];
+          const hasEnough = size > 8 && known.says === 'enough';
+          return [
+            peer,
+            { phase, failures, unsteady, links, addresses: addressesOf(known), trading, hasEnough },
+          ];
         }),
       ),
     }),

@@ -24,6 +24,14 @@ export interface PeerState {
   readonly hinted: boolean;
   readonly proven: boolean;
   readonly trading: boolean;
+  /** A dial of ours has reached the peer; or its only proven address is the source of an inbound link. */
+  readonly reach: 'dialled' | 'source' | null;
+  /** The peer dialled the newest link. */
+  readonly inbound: boolean;
+  /** What a linked peer said of its links. */
+  readonly says: 'few' | 'enough' | null;
+  /** It has a new address that was not dialled yet. */
+  readonly fresh: boolean;
 }
 
 export interface DialMemory {
@@ -36,6 +44,13 @@ export interface DialMemory {
   /** A peer is due, but the limit of parallel dials is reached: it is dialled when one of them ends. */
   readonly more: boolean;
   readonly telling: boolean;
+  /** Dials that may still fail, and the rounds since they last grew. */
+  readonly allowance: number;
+  readonly sinceAllowance: number;
+  /** Rounds without a report of the leader, and whether a link broke since the last one. */
+  readonly unheard: number;
+  readonly doubts: boolean;
+  readonly wasDialled: boolean;
 }
 
 /** The limits of one step: the peers that may be dialled, and the number of links that may be closed. */
@@ -45,13 +60,23 @@ interface Course {
   readonly retires: number;
   /** Peers whose back-off starts now, with their number of failures. */
   readonly rests: { readonly [fingerprint: string]: number };
+  /** The longest of these back-offs. */
+  readonly restMostMs: number;
   readonly said: readonly string[];
 }
 
-const limits = { parallel: 4, mesh: 8, surplusShare: 8, roundsOfTrade: 10 };
+const limits = {
+  parallel: 4,
+  mesh: 8,
+  surplusShare: 8,
+  roundsOfTrade: 120,
+  roundsOfSearch: 10,
+  roundsToCutOff: 30,
+};
+const allowed = { saved: 5, advance: 3, owed: 16, rounds: 240 };
 const linksOfMember = { enough: 6, most: 8 };
 const linksOfLeader = { enough: 24, most: 26 };
-const rests = { baseMs: 1_000, mostMs: 300_000 };
+const rests = { baseMs: 1_000, mostMs: 300_000, aloneMs: 30_000, silentMs: 86_400_000 };
 
 export const newcomer: PeerState = {
   phase: 'idle',
@@ -62,13 +87,28 @@ export const newcomer: PeerState = {
   hinted: false,
   proven: false,
   trading: false,
+  reach: null,
+  inbound: false,
+  says: null,
+  fresh: false,
 };
 
 export function beginDial(
   grove: Pick<DialMemory, 'size' | 'leads' | 'peers'>,
   happening: Omit<Happening<never>, 'event' | 'planned'>,
 ) {
-  const memory = { ...grove, suspected: false, untilTrade: 0, more: false, telling: true };
+  const memory = {
+    ...grove,
+    suspected: false,
+    untilTrade: 0,
+    more: false,
+    telling: true,
+    allowance: allowed.saved,
+    sinceAllowance: 0,
+    unheard: 0,
+    doubts: true,
+    wasDialled: false,
+  };
   return judge(memory, round(still(memory)), happening);
 }
 
@@ -89,7 +129,15 @@ function judge(
   );
   demand(dialled.length === count, `dials ${dialled.length} members, should dial ${count} of ${from}`);
   const { memory } = course;
-  const next = dialled.reduce((known, peer) => withPeer(known, peer, { phase: 'dialling', trading }), memory);
+  const passed = hubs(memory).filter((peer) => from.includes(peer) && !dialled.includes(peer));
+  demand(
+    passed.length === 0 || linked(memory).length > 0 || dialled.every((peer) => hubs(memory).includes(peer)),
+    `dials ${dialled} before ${passed}, which answered last`,
+  );
+  const next = dialled.reduce(
+    (known, peer) => withPeer(known, peer, { phase: 'dialling', trading, fresh: false }),
+    memory,
+  );
   judgeSaid(course, rows);
   judgeRests(course, rows);
   const running = after.children.map(({ id }) => id.replace('dial.', '')).toSorted();
@@ -136,6 +184,7 @@ function judgeSaid({ memory, retires, said }: Course, rows: readonly Row[]): voi
   demand(given.length === retires, `gives up ${given.length} links, should give up ${retires}`);
   for (const peer of given)
     demand((memory.peers[peer]?.links ?? 0) > 0, 'only a link that is up is given up');
+  for (const peer of given) demand(!depends(memory, peer), `gives up the link that ${peer} depends on`);
   const words = events.filter(({ type }) => /^link\.dialled|^dial\.failed/.test(type));
   const spoken = words.map(({ type, fingerprint }) => `${type} ${fingerprint}`);
   demand(same(spoken, said), `says ${spoken}, should say ${said}`);
@@ -144,7 +193,7 @@ function judgeSaid({ memory, retires, said }: Course, rows: readonly Row[]): voi
   }
 }
 
-/** Between half of and all of a second, doubled with each failure, up to five minutes. */
+/** Between half of and all of a second, doubled with each failure, up to the longest. */
 function judgeRests(course: Course, rows: readonly Row[]): void {
   const started = rows.flatMap((row) => {
     if (!('raise' in row)) return [];
@@ -160,7 +209,7 @@ function judgeRests(course: Course, rows: readonly Row[]): void {
   );
   for (const { fingerprint, delay } of started) {
     const failures = course.rests[fingerprint] ?? 1;
-    const longest = Math.min(rests.baseMs * 2 ** (failures - 1), rests.mostMs);
+    const longest = Math.min(rests.baseMs * 2 ** (failures - 1), course.restMostMs);
     demand(delay >= longest / 2 - 1 && delay <= longest, `rests ${delay} ms after ${failures} failures`);
   }
 }
@@ -180,7 +229,8 @@ function happens(memory: DialMemory, event: DialEvent): Course {
           withPeer(known, peer, { ...fresh, ...(phaseOf(known, peer) === 'resting' ? idle : {}) }),
         memory,
       );
-      return memory.suspected ? still(woken) : round(still(woken));
+      const after = still({ ...woken, allowance: allowed.saved });
+      return memory.suspected ? after : round(after);
     }
     case 'revocation.suspected':
       if (event.on) return still({ ...memory, suspected: true });
@@ -189,13 +239,17 @@ function happens(memory: DialMemory, event: DialEvent): Course {
       const rested = still(withPeer(memory, event.fingerprint, idle));
       return event.retry ? wants(rested, [event.fingerprint]) : rested;
     }
+    case 'leader.heard':
+      return still({ ...memory, unheard: 0, doubts: false });
     case 'acceptance.over':
       return fails(course, event.fingerprint);
     case 'link.up':
-      return up(course, event.fingerprint);
+      return up(course, event.fingerprint, event.direction === 'inbound');
     case 'link.down':
       return down(course, event);
     case 'hints':
+      if (event.entries[0]?.links !== undefined)
+        return still(withPeer(memory, event.from, { says: event.entries[0].links < 6 ? 'few' : 'enough' }));
       // Members are told of by members.
       return event.from in memory.peers
         ? hinted(
@@ -215,21 +269,81 @@ function happens(memory: DialMemory, event: DialEvent): Course {
 const idle = { phase: 'idle' as const };
 
 function still(memory: DialMemory): Course {
-  return { memory, dials: { count: 0, from: [], trading: false }, retires: 0, rests: {}, said: [] };
+  return {
+    memory,
+    dials: { count: 0, from: [], trading: false },
+    retires: 0,
+    rests: {},
+    restMostMs: rests.mostMs,
+    said: [],
+  };
 }
 
 function round(course: Course): Course {
   const { memory } = course;
-  const steadied = linked(memory).reduce((known, peer) => withPeer(known, peer, { unsteady: 0 }), memory);
-  const links = linked(steadied).length;
+  const steadied = linked(memory).reduce(
+    (known, peer) => withPeer(known, peer, { unsteady: 0 }),
+    aged(memory),
+  );
+  const links = counted(steadied).length;
   const { enough, most } = linksOf(memory);
-  const untilTrade = memory.suspected ? 0 : Math.max(0, memory.untilTrade - 1);
+  const untilTrade = memory.suspected
+    ? 0
+    : Math.max(0, Math.min(memory.untilTrade, roundsOfTrade(steadied)) - 1);
   const next = { ...course, memory: { ...steadied, untilTrade } };
   if (isMesh(memory) || links < enough) return plans(next, Object.keys(memory.peers));
-  if (links > most) return { ...quiet(next), retires: Math.ceil((links - most) / limits.surplusShare) };
-  const waiting = waits(steadied, Object.keys(steadied.peers));
-  const count = untilTrade === 0 && inFlight(steadied) === 0 ? Math.min(1, waiting.length) : 0;
+  const retires = Math.min(spare(steadied).length, Math.ceil((links - most) / limits.surplusShare));
+  if (retires > 0) return { ...quiet(next), retires };
+  const waiting = waits(steadied, Object.keys(steadied.peers), true);
+  const count = untilTrade === 0 && inFlight(steadied).length === 0 ? Math.min(1, waiting.length) : 0;
   return { ...quiet(next), dials: { count, from: waiting, trading: true } };
+}
+
+/** One more round without a report of the leader, and towards one more dial that may fail. */
+function aged(before: DialMemory): DialMemory {
+  const memory = { ...before, unheard: before.leads ? 0 : before.unheard + 1 };
+  const cutOff = memory.unheard >= limits.roundsToCutOff;
+  if (memory.sinceAllowance + 1 < (cutOff ? limits.roundsOfSearch : allowed.rounds))
+    return { ...memory, sinceAllowance: memory.sinceAllowance + 1 };
+  const left = cutOff ? Math.max(0, memory.allowance) : memory.allowance;
+  return { ...memory, sinceAllowance: 0, allowance: Math.min(allowed.saved, left + 1) };
+}
+
+function searches({ leads, doubts, unheard }: DialMemory): boolean {
+  return !leads && (doubts || unheard >= limits.roundsToCutOff);
+}
+
+function roundsOfTrade(memory: DialMemory): number {
+  return searches(memory) ? limits.roundsOfSearch : limits.roundsOfTrade;
+}
+
+function depends({ peers }: DialMemory, peer: string): boolean {
+  const { says, inbound, reach } = peers[peer] ?? newcomer;
+  return says === null ? inbound && reach !== 'dialled' : says === 'few';
+}
+
+function spare(memory: DialMemory): readonly string[] {
+  return linked(memory).filter((peer) => !depends(memory, peer));
+}
+
+/** All links but those that dependants dialled before the last round. */
+function counted(memory: DialMemory): readonly string[] {
+  return linked(memory).filter((peer) => {
+    const { inbound, unsteady } = memory.peers[peer] ?? newcomer;
+    return !(inbound && unsteady === 0 && depends(memory, peer));
+  });
+}
+
+/** The two members that were reached last. In the model, a later letter was seen later. */
+function hubs({ peers }: DialMemory): readonly string[] {
+  return Object.keys(peers)
+    .filter((peer) => peers[peer]?.reach === 'dialled')
+    .toSorted()
+    .slice(-2);
+}
+
+function mayAnswer({ configured, proven, reach }: PeerState): boolean {
+  return configured || (proven && reach !== 'source');
 }
 
 function linksOf({ leads }: DialMemory): typeof linksOfMember {
@@ -249,19 +363,35 @@ function wants(course: Course, peers: readonly string[]): Course {
 function plans(course: Course, peers: readonly string[]): Course {
   const { memory } = course;
   const waiting = waits(memory, peers);
-  const under = inFlight(memory);
-  const missing = isMesh(memory) ? waiting.length : linksOf(memory).enough - linked(memory).length - under;
+  const under = inFlight(memory).length;
+  const missing = isMesh(memory) ? waiting.length : linksOf(memory).enough - counted(memory).length - under;
   const wanted = Math.min(missing, waiting.length);
   const count = Math.max(0, Math.min(wanted, limits.parallel - under));
   const more = (isMesh(memory) || memory.leads) && wanted > count;
-  return { ...course, memory: { ...memory, more }, dials: { count, from: waiting, trading: false } };
+  const dials = { count: Math.min(count, dialsWithRoom(memory, waiting)), from: waiting, trading: false };
+  return { ...course, memory: { ...memory, more }, dials };
+}
+
+/** A node without a link keeps two dials for members that answered. */
+function dialsWithRoom(memory: DialMemory, waiting: readonly string[]): number {
+  if (linked(memory).length > 0 || hubs(memory).length === 0) return waiting.length;
+  const isDoubtful = (peer: string) => {
+    const { reach, failures } = memory.peers[peer] ?? newcomer;
+    return !hubs(memory).includes(peer) && (reach !== 'dialled' || failures > 0);
+  };
+  const doubtful = waiting.filter(isDoubtful).length;
+  const room = Math.max(0, 2 - inFlight(memory).filter(isDoubtful).length);
+  return waiting.length - doubtful + Math.min(doubtful, room);
 }
 
 /** A peer without a link is dialled at its new address, regardless of back-off and other dials. */
 function told(course: Course, peer: string): Course {
   const known = course.memory.peers[peer];
   if (known === undefined) return course;
-  const memory = withPeer(course.memory, peer, { configured: known.configured || !known.proven });
+  const memory = withPeer(course.memory, peer, {
+    configured: known.configured || !known.proven,
+    reach: known.reach === 'source' ? null : known.reach,
+  });
   if (known.links > 0 || known.phase === 'settling') return { ...course, memory };
   return {
     ...course,
@@ -280,7 +410,15 @@ function ended(course: Course, peer: string, failures: readonly AddressFailure[]
   const wrong = failures.some(({ kind }) => kind === 'wrong_fingerprint');
   const hinted = known.hinted && !wrong;
   const memory = withPeer(course.memory, peer, { hinted, trading: false });
-  return fails({ ...course, memory }, peer);
+  return fails({ ...course, memory, restMostMs: longestRest(memory, peer) }, peer);
+}
+
+/** After a dial without an answer. */
+function longestRest(memory: DialMemory, peer: string): number {
+  const known = memory.peers[peer] ?? newcomer;
+  if (!mayAnswer(known)) return rests.silentMs;
+  const isUrgent = linked(memory).length === 0 || (memory.leads && !memory.wasDialled && known.failures < 20);
+  return isUrgent && hubs(memory).includes(peer) ? rests.aloneMs : rests.mostMs;
 }
 
 /** A peer with an inbound link has no back-off. */
@@ -291,7 +429,8 @@ function fails(course: Course, peer: string): Course {
   if (known.links > 0)
     return goOn({ ...course, memory: withPeer(memory, peer, { ...idle, trading: false }) });
   const failures = known.failures + 1;
-  const rested = withPeer(memory, peer, { phase: 'resting', failures, trading: false });
+  const allowance = Math.max(memory.allowance - 1, -allowed.owed);
+  const rested = withPeer({ ...memory, allowance }, peer, { phase: 'resting', failures, trading: false });
   return goOn({ ...course, memory: rested, rests: { ...course.rests, [peer]: failures } });
 }
 
@@ -300,23 +439,29 @@ function goOn(course: Course): Course {
   return course.memory.more ? wants(course, Object.keys(course.memory.peers)) : course;
 }
 
-function up(course: Course, peer: string): Course {
+function up(course: Course, peer: string, inbound: boolean): Course {
   const { memory } = course;
   const known = memory.peers[peer];
   if (known === undefined) return course;
   const { links, unsteady, trading, phase } = known;
-  const others = linked(memory).filter((one) => one !== peer).length;
-  const retires = trading && !isMesh(memory) && others >= linksOf(memory).enough ? 1 : 0;
+  const others = counted(memory).filter((one) => one !== peer).length;
+  const mayRetire = others >= linksOf(memory).enough && spare(memory).some((one) => one !== peer);
+  const retires = trading && !isMesh(memory) && mayRetire ? 1 : 0;
+  const isNew = !known.configured && !known.proven;
+  const wasDialled = memory.wasDialled || (inbound && known.reach !== 'dialled');
   const next = withPeer(memory, peer, {
     links: links + 1,
     failures: 0,
     unsteady: unsteady + 1,
     trading: false,
     proven: !known.configured,
+    reach: known.reach === 'source' || (inbound && isNew) ? 'source' : inbound ? known.reach : 'dialled',
+    inbound,
+    fresh: false,
     phase: phase === 'dialling' ? phase : 'idle',
   });
-  const untilTrade = trading ? limits.roundsOfTrade : memory.untilTrade;
-  return { ...goOn({ ...course, memory: { ...next, untilTrade } }), retires };
+  const untilTrade = trading ? roundsOfTrade(memory) : memory.untilTrade;
+  return { ...goOn({ ...course, memory: { ...next, untilTrade, wasDialled } }), retires };
 }
 
 function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): Course {
@@ -325,16 +470,24 @@ function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): 
   if (known === undefined) return course;
   if (known.links === 0 || greeted === false)
     return known.phase === 'settling' ? fails(course, peer) : course;
-  const next = withPeer(memory, peer, { links: known.links - 1 });
+  const fewer = withPeer(memory, peer, { links: known.links - 1 });
+  if (known.links > 1) return { ...course, memory: fewer };
+  const woken = (linked(fewer).length > 0 ? [] : hubs(fewer)).filter(
+    (hub) => hub !== peer && phaseOf(fewer, hub) === 'resting' && (fewer.peers[hub]?.unsteady ?? 0) <= 1,
+  );
+  const next = woken.reduce(
+    (after, hub) => withPeer(after, hub, idle),
+    withPeer({ ...fewer, doubts: memory.doubts || error }, peer, { inbound: false, says: null }),
+  );
   const lost = { ...course, memory: next };
-  if (known.links > 1 || known.phase !== 'idle') return lost;
+  if (known.phase !== 'idle') return lost;
   const left = linked(next).length;
   if (known.unsteady > 1) {
     if (!error && left > 0) return lost;
     const resting = withPeer(next, peer, { phase: 'resting' });
     return { ...lost, memory: resting, rests: { [peer]: known.unsteady - 1 } };
   }
-  const tooFew = left < linksOf(memory).enough && !isMesh(memory) && known.unsteady === 0;
+  const tooFew = counted(next).length < linksOf(memory).enough && !isMesh(memory) && known.unsteady === 0;
   if (left === 0 || (tooFew && !error)) return wants(lost, Object.keys(next.peers));
   return error ? wants(lost, [peer]) : lost;
 }
@@ -344,9 +497,10 @@ function hinted(course: Course, told: readonly string[]): Course {
   const news = told.filter((peer) => memory.peers[peer]?.hinted === false);
   const next = news.reduce((known, peer) => {
     const rested = phaseOf(known, peer) === 'resting' ? idle : {};
-    return withPeer(known, peer, { hinted: true, ...rested });
+    return withPeer(known, peer, { hinted: true, fresh: known.peers[peer]?.links === 0, ...rested });
   }, memory);
-  return news.length === 0 ? course : wants({ ...course, memory: next }, news);
+  const misses = isMesh(next) || counted(next).length < linksOf(next).enough;
+  return news.length > 0 && misses ? wants({ ...course, memory: next }, news) : { ...course, memory: next };
 }
 
 function changes(course: Course, { members, leads = false }: MembershipChanged): Course {
@@ -374,17 +528,22 @@ function withPeer(memory: DialMemory, peer: string, change: Partial<PeerState>):
     : { ...memory, peers: { ...memory.peers, [peer]: { ...known, ...change } } };
 }
 
-function waits({ peers }: DialMemory, among: readonly string[]): readonly string[] {
+function waits(memory: DialMemory, among: readonly string[], trading = false): readonly string[] {
   return among.filter((peer) => {
-    const known = peers[peer];
-    return known?.phase === 'idle' && addressesOf(known) > 0 && known.links === 0;
+    const known = memory.peers[peer];
+    if (known?.phase !== 'idle' || addressesOf(known) === 0 || known.links > 0) return false;
+    if (memory.allowance > 0 || linked(memory).length === 0 || (searches(memory) && mayAnswer(known)))
+      return true;
+    if (trading) return false;
+    if (known.reach === 'dialled' && (memory.leads || known.failures === 0 || known.fresh)) return true;
+    return known.fresh && memory.allowance > -allowed.advance;
   });
 }
 
-function inFlight({ peers }: DialMemory): number {
-  return Object.values(peers).filter(
-    ({ phase, links }) => ['dialling', 'settling'].includes(phase) && links === 0,
-  ).length;
+function inFlight(memory: DialMemory): readonly string[] {
+  return [...inPhase(memory, 'dialling'), ...inPhase(memory, 'settling')].filter(
+    (peer) => memory.peers[peer]?.links === 0,
+  );
 }
 
 function inPhase({ peers }: DialMemory, phase: Phase): readonly string[] {

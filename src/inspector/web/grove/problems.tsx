@@ -38,6 +38,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'keys-unconfirmed': 'A restore brought operator keys back',
   'keys-file': 'A line of authorized_keys cannot be used',
   'no-links': 'No other member is linked',
+  'hub-full': 'A hub takes no more members',
   'no-ipv4': 'No IPv4 over UDP',
   'peer-behind': 'A linked member stays behind',
   'tcp-port-taken': 'Members without QUIC cannot link here',

@@ -1,0 +1,129 @@
+/** The dial loop's step for a `peers` message: new addresses, marks, and what the sender says of its own links. */
+import {
+  addHints,
+  type BookRow,
+  emptyRow,
+  hasAnswered,
+  hintsPerSenderMax,
+  isMarkTold,
+  judgeHints,
+  markAddresses,
+  mayAnswer,
+  missesLinks,
+  peersEntriesMax,
+  recordWith,
+} from '../../src/protocol/index.ts';
+import type { PeerEntry } from '../../src/protocol/types.ts';
+import {
+  type DialContext,
+  type DialEffect,
+  type DialStep,
+  isOther,
+  join,
+  nothing,
+  remember,
+} from './dial-context.ts';
+import type { HintsHeard } from './dial-events.ts';
+import { newsOf, tellLater } from './dial-telling.ts';
+
+// g[impl dial.hinted]
+export function hintsHeard(context: DialContext, { from, entries }: HintsHeard): DialStep {
+  if (!isOther(context, from)) return nothing;
+  const looked = context.hintsLooked[from] ?? 0;
+  const { fingerprint: own, members, ownAddresses, listensOnLoopback } = context;
+  const addressesLeft = hintsPerSenderMax - looked;
+  const circumstances = {
+    own,
+    from,
+    members,
+    ownAddresses,
+    listensOnLoopback,
+    book: context.book,
+    addressesLeft,
+  };
+  const judged = judgeHints(entries, circumstances);
+  const rows = new Map<string, BookRow>();
+  const rowOf = (fingerprint: string) => rows.get(fingerprint) ?? context.book[fingerprint];
+  const fresh = new Set<string>();
+  for (const { fingerprint, addresses } of judged.accepted) {
+    const row = rowOf(fingerprint) ?? emptyRow;
+    const known = addHints(row.addresses, { addresses, from, isThePeer: from === fingerprint });
+    if (known === row.addresses) continue;
+    rows.set(fingerprint, { ...row, addresses: known });
+    fresh.add(fingerprint);
+  }
+  // A sender that has used up its hints is still heard about itself.
+  const read = entries
+    .slice(0, peersEntriesMax)
+    .filter(({ fingerprint }) => addressesLeft > 0 || fingerprint === from);
+  for (const entry of read) {
+    const row = rowOf(entry.fingerprint);
+    if (row === undefined) continue;
+    const said = withWordOf(row, entry, entry.fingerprint === from);
+    if (said !== row) rows.set(entry.fingerprint, said);
+    if (hasAnswered(said) && !hasAnswered(row)) fresh.add(entry.fingerprint);
+  }
+  const hintsLooked = recordWith(context.hintsLooked, [[from, looked + judged.looked]]);
+  if (rows.size === 0) return { changes: { hintsLooked }, effects: [] };
+
+  const effects: DialEffect[] = [];
+  for (const [fingerprint, row] of rows) {
+    if (!fresh.has(fingerprint)) continue;
+    const rests = row.phase === 'resting';
+    const isFresh = context.linked[fingerprint] === undefined;
+    rows.set(fingerprint, { ...row, isFresh, phase: rests ? 'idle' : row.phase });
+    if (rests) effects.push({ do: 'stop-waiting', fingerprint });
+  }
+  const book = recordWith(context.book, rows);
+  const misses = missesLinks({ ...context, book });
+  // Most hints come to nodes that miss nobody.
+  if (misses && fresh.size > 0) effects.push({ do: 'want', fingerprints: [...fresh] });
+  const changed = [...rows.keys()].filter((name) => book[name]?.addresses !== context.book[name]?.addresses);
+  const news = changed.filter((fingerprint) =>
+    isNews(context, { fingerprint, from, misses }, book[fingerprint]),
+  );
+  return join(
+    { changes: { book, hintsLooked }, effects },
+    changed.length === 0 ? nothing : remember(context, changed),
+    news.length === 0 ? nothing : tellLater(context, newsOf(...news)),
+  );
+}
+
+// g[impl hint.links]
+/** Only the member itself says how many links it has, and that its line is no longer metered. */
+function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow {
+  const named =
+    isThePeer && entry.names !== undefined ? [...entry.names, ...entry.addresses] : entry.addresses;
+  const addresses = markAddresses(row.addresses, {
+    addresses: named,
+    isThePeer,
+    dialled: entry.dialled === true,
+  });
+  const links = isThePeer && row.direction !== null ? (entry.links ?? null) : row.links;
+  const metered = entry.metered === true || (row.metered && !isThePeer);
+  const isSame = addresses === row.addresses && links === row.links && metered === row.metered;
+  return isSame ? row : { ...row, addresses, links, metered };
+}
+
+// g[impl hint.when] g[impl hint.routine]
+/** Whether the other peers are told of a linked peer whose addresses changed. */
+function isNews(
+  { book, linked, members }: DialContext,
+  {
+    fingerprint,
+    from,
+    misses,
+  }: { readonly fingerprint: string; readonly from: string; readonly misses: boolean },
+  row: BookRow | undefined,
+): boolean {
+  const before = book[fingerprint];
+  if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
+  // The members of a hub learn of a second hub in this way.
+  if (misses && isMarkTold(row) && !isMarkTold(before)) return true;
+  if (fingerprint !== from) return false;
+  const hasMoved = row.addresses.some(
+    ({ address }) => !before?.addresses.some((known) => known.address === address),
+  );
+  if (members.length <= peersEntriesMax) return hasMoved;
+  return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
+}

@@ -1,0 +1,97 @@
+/** Which links a node needs, and which of its links its peers depend on. */
+import { membersMax } from '../limits.ts';
+import { type Book, type BookRow, hasReach } from './book.ts';
+import { leaderLinksMax, leaderLinksMin, linksMax, linksMin, meshMembersMax } from './dial-limits.ts';
+
+export interface LinksView {
+  /** Fingerprints of all members of the grove, ourselves included. */
+  readonly members: readonly string[];
+  /** Links up, by fingerprint of the peer; absent means none. */
+  readonly linked: Readonly<Record<string, number>>;
+  /** This node leads the grove. */
+  readonly leads: boolean;
+  readonly book?: Book;
+  /** This node is on a metered line. */
+  readonly metered?: boolean;
+}
+
+/** In a small grove all members are linked with each other. */
+export function isMesh(view: { readonly members: readonly unknown[]; readonly metered?: boolean }): boolean {
+  return view.members.length <= meshMembersMax && view.metered !== true;
+}
+
+/** Whether links are missing, so that `planDials` may find a peer to dial. */
+export function missesLinks(view: LinksView): boolean {
+  return isMesh(view) || countedLinks(view).length < linkBounds(view).enough;
+}
+
+// g[impl dial.leader] g[impl dial.metered]
+/** A node of a larger grove dials until it has enough links, and closes surplus ones above the most it keeps. */
+export function linkBounds({ leads, metered }: LinksView): {
+  readonly enough: number;
+  readonly most: number;
+} {
+  if (metered) return { enough: 1, most: 1 };
+  return leads ? { enough: leaderLinksMin, most: leaderLinksMax } : { enough: linksMin, most: linksMax };
+}
+
+// g[impl dial.dependants]
+/** The peers whose links this node may close. */
+export function spareLinks(view: LinksView): readonly string[] {
+  return Object.keys(view.linked).filter((fingerprint) => !dependsOnUs(view, view.book?.[fingerprint]));
+}
+
+// g[impl dial.dependants]
+/**
+ * The peers that count towards the node's own links. A dependant counts until the next round, because every node that
+ * starts has too few links for a moment.
+ */
+export function countedLinks(view: LinksView): readonly string[] {
+  return Object.keys(view.linked).filter((fingerprint) => {
+    const row = view.book?.[fingerprint];
+    return row?.direction !== 'inbound' || row.unsteady > 0 || !dependsOnUs(view, row);
+  });
+}
+
+/** A metered node keeps the only link of a peer that dialled it, and no other link for a peer's sake. */
+function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
+  if (row === undefined || (metered && row.direction !== 'inbound')) return false;
+  if (row.links === null) return row.direction === 'inbound' && !hasReach(row, 'dialled');
+  return row.links < (metered ? 2 : linksMin);
+}
+
+// g[impl hint.links]
+/**
+ * The links that a node says it has: one, too few, or enough. A node that nobody dials and whose own dials fail
+ * cannot easily replace a link, so it never has enough.
+ */
+export function linksToTell(view: LinksView & { readonly wasDialled: boolean }): number {
+  const count = Object.keys(view.linked).length;
+  if (count <= 1) return 1;
+  const isFew = count < linksMin || (!view.wasDialled && knowsSilentMembers(view));
+  return isFew ? 2 : linksMin;
+}
+
+/** Whether a dial failed to a member that this node never reached. */
+export function knowsSilentMembers({ book = {} }: Pick<LinksView, 'book'>): boolean {
+  return Object.values(book).some((row) => row.failures > 0 && !hasReach(row, 'dialled'));
+}
+
+/** Room for links that replace others, and for nodes that join. */
+const inboundLinksSpare = 256;
+/** The highest value of the setting that lowers the bound. */
+export const inboundLinksSettingMax = membersMax + inboundLinksSpare;
+
+// g[impl dial.hub-bound]
+/**
+ * Below how many inbound links a node accepts one of this peer: one of every member, unless its operator has set fewer.
+ * The leader always finds room, because a hub without it serves nobody.
+ */
+export function inboundLinksMaxFor(
+  fingerprint: string,
+  grove: { readonly members: readonly string[]; readonly leaderFingerprint: string } | null,
+  setting = inboundLinksSettingMax,
+): number {
+  const most = (grove?.members.length ?? 0) + inboundLinksSpare;
+  return fingerprint === grove?.leaderFingerprint ? most : Math.min(most, setting);
+}

@@ -1,0 +1,76 @@
+/**
+ * Which members are worth a dial, and in which order. Most members of a grove behind NAT never answer, and each dial
+ * to one of them costs more than an hour of keep-alives.
+ */
+import { type Book, type BookRow, hasAnswered, hasReach, mayAnswer } from './book.ts';
+import { failedDialsAdvanceMax, lastReachedMax, roundsUntilCutOff } from './dial-limits.ts';
+import type { LinksView } from './needed-links.ts';
+
+export interface ReachView extends LinksView {
+  readonly book: Book;
+  /** Addresses that may still fail; negative when overdrawn. Absent: no limit. */
+  readonly failedDialsLeft?: number;
+  /** Rounds since the last new report of the leader. */
+  readonly roundsUnheard?: number;
+  /** A link broke, or the node started, and no report of the leader has come since. */
+  readonly isInDoubt?: boolean;
+  /** Not null while a takeover waits for the members that can be reached. */
+  readonly replacing?: string | null;
+}
+
+export function isAlone({ linked }: Pick<LinksView, 'linked'>): boolean {
+  return Object.keys(linked).length === 0;
+}
+
+// g[impl dial.cut-off]
+/** The node has links, perhaps many, and none of them leads to the leader. */
+export function isCutOff({ leads, roundsUnheard = 0 }: ReachView): boolean {
+  return !leads && roundsUnheard >= roundsUntilCutOff;
+}
+
+/** Whether the node looks for a way to the leader. A metered node does so only when it is cut off. */
+export function isSearching(view: ReachView): boolean {
+  return isCutOff(view) || (view.isInDoubt === true && !view.leads && view.metered !== true);
+}
+
+// g[impl dial.allowance] g[impl dial.metered]
+/** Judges whether a member may be dialled now. `isTrade`: the node does not need the link. */
+export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow) => boolean {
+  const { failedDialsLeft = 1, replacing = null, metered = false, leads } = view;
+  const alone = isAlone(view);
+  return (row) => {
+    if (replacing !== null) return true;
+    if (row.metered && !alone && !isCutOff(view)) return false;
+    if (failedDialsLeft > 0 || (alone && !metered)) return true;
+    if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
+    if (isTrade) return false;
+    // The leader hears itself on either side of a cut, and the other side may be unable to dial it.
+    if (leads && !metered && hasReach(row, 'dialled')) return true;
+    if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
+    return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;
+  };
+}
+
+// g[impl dial.worked]
+/**
+ * Members that this node reached by dialling, the latest first; then those that hints mark; then the others in the given
+ * order. Metered members are the last of their kind.
+ */
+export function byReach(book: Book, fingerprints: readonly string[]): readonly string[] {
+  const ranked = fingerprints.map((fingerprint) => {
+    const row = book[fingerprint];
+    const kind = [hasReach(row, 'dialled'), hasAnswered(row), true].indexOf(true);
+    const seenAt = kind === 0 ? (row?.lastSeenAt ?? '') : '';
+    return { fingerprint, rank: 2 * kind + Number(row?.metered === true), seenAt };
+  });
+  const latestFirst = (left: string, right: string) => Number(left < right) - Number(left > right);
+  return ranked
+    .sort((left, right) => left.rank - right.rank || latestFirst(left.seenAt, right.seenAt))
+    .map(({ fingerprint }) => fingerprint);
+}
+
+/** The members that a node without a link keeps retrying: its hubs, if it has any. */
+export function lastReached(book: Book): readonly string[] {
+  const answered = Object.keys(book).filter((fingerprint) => hasAnswered(book[fingerprint]));
+  return byReach(book, answered).slice(0, lastReachedMax);
+}

@@ -1,0 +1,176 @@
+/** The dial loop among members that cannot be dialled: whom it dials first, how seldom it fails, and what it tells. */
+import { describe, expect, it } from 'vitest';
+import type { DialInput } from '../../../machines/dial/dial-context.ts';
+import { dialDelays } from '../../../machines/dial/dial-delays.ts';
+import type { PeerEntry } from '../../../src/protocol/types.ts';
+import { addressOf, fingerprintOf, inputFor, own, rowsFor, startLoop } from './dial-harness.ts';
+
+type Loop = ReturnType<typeof startLoop>;
+const minute = 60_000;
+const day = 1_440 * minute;
+
+function entry(index: number, said: Partial<PeerEntry> = {}): PeerEntry {
+  return { fingerprint: fingerprintOf(index), addresses: [addressOf(index)], last_seen: null, ...said };
+}
+
+function hint(loop: Loop, from: number, ...entries: PeerEntry[]): void {
+  loop.send({ type: 'hints', from: fingerprintOf(from), entries });
+}
+
+/** A member that has dialled member 1, and knows all others from its hints. Nobody else answers. */
+function behindHub(peers: number, changes: Partial<DialInput> = {}): Loop {
+  const loop = startLoop(inputFor(peers, { rows: [], ...changes }));
+  loop.linkUp(1, 'outbound');
+  hint(loop, 1, ...Array.from({ length: peers - 1 }, (_, index) => entry(index + 2)));
+  return loop;
+}
+
+function hearLeader(loop: Loop, forMs: number): void {
+  for (let passed = 0; passed < forMs; passed += 5 * minute) {
+    loop.send({ type: 'leader.heard' });
+    loop.clock.advance(5 * minute);
+  }
+}
+
+function dialsOf({ network }: Loop, index: number): number[] {
+  return network.dials.flatMap(({ at, address }) => (address === addressOf(index) ? [at] : []));
+}
+
+describe('a node that hears the leader', () => {
+  // g[verify dial.allowance]
+  it.each([5, 50])('fails at most twenty dials a day among %i members, and goes on trying', (peers) => {
+    const loop = behindHub(peers);
+    hearLeader(loop, day);
+    expect(loop.network.dials.length).toBeLessThanOrEqual(20);
+    const before = loop.network.dials.length;
+    hearLeader(loop, day);
+    expect(loop.network.dials.length).toBeGreaterThan(before);
+  });
+
+  // g[verify hint.marks] g[verify dial.wake]
+  it('dials a newly marked member at once, and anybody after a change of its network', () => {
+    const loop = behindHub(50);
+    hearLeader(loop, 10 * minute);
+    const before = loop.network.dials.length;
+    hint(loop, 1, entry(33, { dialled: true }));
+    expect(loop.network.dials.slice(before).map(({ address }) => address)).toEqual([addressOf(33)]);
+    loop.send({ type: 'wake' });
+    expect(loop.network.dials).toHaveLength(before + 4);
+  });
+
+  // g[verify dial.trade]
+  it('trades a link once an hour', () => {
+    const loop = startLoop(inputFor(40), ({ answers }) => {
+      for (let index = 1; index <= 40; index += 1) answers.set(addressOf(index), { afterMs: 5 });
+    });
+    let trades = 0;
+    for (let second = 0; second < 3.5 * 3_600; second += 5) {
+      loop.send({ type: 'leader.heard' });
+      loop.clock.advance(5_000);
+      for (const { fingerprint } of loop.take('link.dialled'))
+        loop.linkUp(Number.parseInt(fingerprint, 16), 'outbound');
+      for (const { fingerprint } of loop.take('link.retire')) {
+        trades += 1;
+        loop.linkDown(Number.parseInt(fingerprint, 16), false);
+      }
+    }
+    expect(trades).toBe(4);
+  });
+});
+
+// g[verify dial.cut-off]
+it('a node without a report of the leader for 15 minutes dials again, although it has a link', () => {
+  const loop = behindHub(50);
+  hearLeader(loop, 10 * minute);
+  const before = loop.network.dials.length;
+  loop.clock.advance(8 * minute);
+  expect(loop.network.dials).toHaveLength(before);
+  loop.clock.advance(4 * minute);
+  expect(loop.network.dials.length).toBeGreaterThan(before);
+});
+
+describe('a node without a link', () => {
+  // g[verify dial.worked] g[verify dial.back-off]
+  it.each([false, true])(
+    'retries its hub within every minute, and silent members more and more seldom (metered: %s)',
+    (metered) => {
+      const loop = behindHub(20, { metered });
+      hearLeader(loop, 5 * minute);
+      loop.linkDown(1, true);
+      loop.clock.advance(day / 2);
+      const times = dialsOf(loop, 1);
+      const gaps = times.slice(1).map((at, index) => at - (times[index] ?? 0));
+      expect(Math.max(...gaps)).toBeLessThanOrEqual(minute);
+      expect(dialsOf(loop, 7).length).toBeLessThanOrEqual(17);
+    },
+  );
+
+  // g[verify dial.worked] g[verify dial.reach]
+  it('dials first after a restart whom it reached by dialling, then whom hints marked', () => {
+    const before = behindHub(50);
+    hint(before, 1, entry(33, { dialled: true }));
+    before.send({ type: 'book.flush' });
+    const rows = before.take('book.save').flatMap((saved) => saved.rows);
+    const { network } = startLoop(inputFor(50, { rows }));
+    expect(network.dials.slice(0, 2).map(({ address }) => address)).toEqual([addressOf(1), addressOf(33)]);
+  });
+
+  // g[verify dial.spread]
+  it('in a grove of 1,000 dials its lost hub at a moment of its own within six seconds', () => {
+    const delays = Array.from({ length: 20 }, (_, seed) => {
+      const loop = startLoop(inputFor(999, { rows: [], seed }));
+      loop.linkUp(1, 'outbound');
+      loop.linkDown(1, true);
+      loop.clock.advance(6_000);
+      return dialsOf(loop, 1)[0] ?? Number.NaN;
+    });
+    expect(Math.max(...delays) - Math.min(...delays)).toBeGreaterThan(3_000);
+  });
+});
+
+describe('a hub', () => {
+  // g[verify dial.dependants]
+  it('closes surplus links only of peers that say they have enough', () => {
+    const loop = startLoop(inputFor(40, { rows: [] }));
+    for (let index = 1; index <= 40; index += 1) loop.linkUp(index);
+    // The first twenty say nothing, like an earlier release.
+    for (let index = 21; index <= 40; index += 1)
+      hint(loop, index, entry(index, { links: index <= 30 ? 1 : 6 }));
+    const closed: number[] = [];
+    for (let round = 0; round < 10; round += 1) {
+      loop.send({ type: 'round.wanted' });
+      for (const { fingerprint } of loop.take('link.retire')) {
+        closed.push(Number.parseInt(fingerprint, 16));
+        loop.linkDown(Number.parseInt(fingerprint, 16), false);
+      }
+    }
+    expect(closed).toHaveLength(2);
+    expect(Math.min(...closed)).toBeGreaterThan(30);
+  });
+
+  // g[verify dial.reach]
+  it('does not mark a member that it reached only through the NAT mapping of a lost link', () => {
+    const loop = startLoop(inputFor(3, { rows: [] }));
+    loop.linkUp(1, 'inbound');
+    loop.linkDown(1, true);
+    loop.linkUp(1, 'outbound');
+    loop.linkUp(2, 'outbound');
+    loop.clock.advance(dialDelays.tellPeersDelay);
+    const marked = loop
+      .take('peers.changed')
+      .at(-1)
+      ?.entries.filter(({ dialled }) => dialled);
+    expect(marked?.map(({ fingerprint }) => fingerprint)).toEqual([own, fingerprintOf(2)]);
+  });
+});
+
+// g[verify hint.links]
+it('a node says that it has enough links at six, unless nobody dials it and its own dials fail', () => {
+  const said = (loop: Loop) => {
+    for (let index = 1; index <= 6; index += 1) loop.linkUp(index, 'outbound');
+    loop.clock.advance(2 * minute);
+    return loop.take('peers.changed').at(-1)?.entries[0]?.links;
+  };
+  expect(said(startLoop(inputFor(40, { rows: [] })))).toBe(6);
+  expect(said(startLoop(inputFor(40, { rows: rowsFor(40) })))).toBe(2);
+});
