@@ -200,13 +200,20 @@ it.runIf(canMount)(
 
       // Fills the node's own disk. The node keeps its state and continues when there is room.
       data.fill();
-      await leader.daemon.ask('grove', 'param', 'set', 'greeting', 'haere mai '.repeat(2_000));
-      await expect
-        .poll(async () => JSON.stringify(await member.daemon.ask('grove', 'status')), { timeout: 20_000 })
-        .toContain('disk');
-      expect(read(target)).toBe(long);
+      // The database's log is overwritten from its start, so some writes still fit.
+      let newest = '';
+      let round = 0;
+      const publishAndLook = async () => {
+        round += 1;
+        newest = `haere mai ${round} `.repeat(1_500);
+        await request(leader.watch, '/grove/params/set', { name: 'greeting', kind: 'text', value: newest });
+        return JSON.stringify(await request(member.watch, '/grove/status'));
+      };
+      await expect.poll(publishAndLook, { timeout: 20_000 }).toContain('disk');
+      await publishAndLook();
+      expect(read(target)).not.toBe(newest);
       data.empty();
-      await holds(member.watch, target, 'haere mai '.repeat(2_000));
+      await holds(member.watch, target, newest);
     } finally {
       for (const disk of disks) disk.unmount();
     }
