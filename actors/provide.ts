@@ -18,6 +18,7 @@ import { recordOperationActor } from './apps/record-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
+import { arrivalActor } from './links/arrival-watch.ts';
 import { dialerActor } from './links/dialer-actor.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
@@ -75,7 +76,7 @@ function provideSupervisor() {
       bookkeeper: actorWithParts(bookkeeperActor),
       replaced: actorWithParts(replacedActor),
       departGrove: actorWithParts(departGroveActor),
-      join: joinMachine.provide({ actors: { dialAttempt } }),
+      join: joinMachine.provide({ actors: { dialAttempt, arrival: actorWithParts(arrivalActor) } }),
       dialLoop,
       peer,
       applier,

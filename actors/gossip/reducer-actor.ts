@@ -91,12 +91,14 @@ export class Timers {
     return this.#armed.values();
   }
 
-  /** Replaces the timer of this name. */
-  set<Event extends EventObject>(name: string, event: Event, delayMs: number): void {
+  /** Replaces the timer of this name. `longerMs` is asked when it is due, and postpones it unless it answers 0. */
+  set<Event extends EventObject>(name: string, event: Event, delayMs: number, longerMs?: () => number): void {
     this.clear(name);
     const handle = this.#clock.setTimeout(() => {
       this.#armed.delete(name);
-      sendFrom(this.#self, this.#self, event);
+      const moreMs = longerMs?.() ?? 0;
+      if (moreMs > 0) this.set(name, event, moreMs, longerMs);
+      else sendFrom(this.#self, this.#self, event);
     }, delayMs);
     this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, handle });
   }

@@ -15,12 +15,23 @@ import {
   type TreeState,
   treeTimes,
 } from '../../src/protocol/index.ts';
+import { whileAnswering, whilePushing } from '../links/arrival-watch.ts';
+import { oncePerNode } from '../per-node.ts';
 import { type ReducerScope, type ReducerStep, reducerActor } from './reducer-actor.ts';
 
 type Output =
   | TreeOutput
   | { readonly do: 'wait'; readonly timer: 'recovery'; readonly ms: number }
   | { readonly do: 'time-refusal'; readonly refused: PayloadRefused };
+
+/** A search does not turn to another peer while bytes arrive over the link that is to bring the payload. */
+const patienceOf = oncePerNode(({ links, ports }) => ({ search, source }: TreeState) => {
+  const asked = search?.asked?.linkId;
+  const linkId = asked ?? source;
+  const link = linkId === null ? null : links.get(linkId);
+  if (link === null) return undefined;
+  return asked === undefined ? whilePushing(link, ports.clock) : whileAnswering(link, ports.clock);
+});
 
 export const treeActor = reducerActor({ id: treeName, begin, step, carryOut });
 
@@ -51,7 +62,7 @@ function step(before: TreeState, event: ToTree): ReducerStep<TreeState, Output> 
   return { state: taken.state, outputs: [...taken.outputs, { do: 'time-refusal', refused: event }] };
 }
 
-function carryOut(output: Output, _state: TreeState, { self, system, timers }: ReducerScope): void {
+function carryOut(output: Output, state: TreeState, { self, system, timers }: ReducerScope): void {
   switch (output.do) {
     case 'send-payload': {
       const { linkId, version, base } = output;
@@ -68,9 +79,11 @@ function carryOut(output: Output, _state: TreeState, { self, system, timers }: R
         reason: 'enough other links',
       });
       return;
-    case 'wait':
-      timers.set<ToTree>(output.timer, { type: `${output.timer}.due` }, output.ms);
+    case 'wait': {
+      const longerMs = output.timer === 'search' ? patienceOf(system)(state) : undefined;
+      timers.set<ToTree>(output.timer, { type: `${output.timer}.due` }, output.ms, longerMs);
       return;
+    }
     case 'stop-waiting':
       timers.clear(output.timer);
       return;

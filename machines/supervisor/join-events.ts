@@ -16,6 +16,9 @@ export interface JoinDropped {
   readonly reason: string;
 }
 
+/** From the join's own `arrival` actor: bytes arrive over the link, at the least rate or faster. */
+export type LinkReceiving = { readonly type: 'link.receiving' };
+
 export type JoinToSupervisor = JoinReached | JoinDropped;
 /** Events of the link that the join reached. */
 export type SupervisorToJoin = PeerAnswered | CandidateJudged | PeerClosed;

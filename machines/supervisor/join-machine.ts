@@ -2,7 +2,7 @@
  * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a member. The
  * supervisor then leaves `joining`, which stops this machine. So its only output is the reason for a failure.
  */
-import { assign, enqueueActions, sendTo, setup } from 'xstate';
+import { assign, enqueueActions, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import { toSupervisor } from '../actor-of-node.ts';
@@ -10,7 +10,8 @@ import { expectType } from '../changes.ts';
 import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { JoinRequest } from '../events.ts';
-import type { JoinDropped, JoinReached, SupervisorToJoin } from './join-events.ts';
+import { unprovidedActor } from '../unprovided.ts';
+import type { JoinDropped, JoinReached, LinkReceiving, SupervisorToJoin } from './join-events.ts';
 import {
   failureOfDial,
   failureOfEnd,
@@ -36,7 +37,7 @@ export interface JoinContext extends JoinInput {
 }
 
 type DialsDone = { readonly type: 'xstate.done.actor.dial.invite'; readonly output: DialAttemptOutput };
-export type JoinEvent = SupervisorToJoin | DialsDone;
+export type JoinEvent = SupervisorToJoin | LinkReceiving | DialsDone;
 
 /** Refusals by a member that may not have received the payload with our invitation yet. */
 const earlyKinds: readonly string[] = ['unauthorised', 'not-listed'];
@@ -48,8 +49,9 @@ export const joinMachine = setup({
     events: {} as JoinEvent,
     output: {} as Refusal,
   },
-  actors: { dialAttempt: dialAttemptMachine },
+  actors: { dialAttempt: dialAttemptMachine, arrival: unprovidedActor<{ linkId: string | null }>('arrival') },
   guards: {
+    awaitsPayload: stateIn({ trying: { linked: 'awaiting' } }),
     hasTargets: ({ context }) => remaining(context).length > 0,
     comesTooEarly: ({ context }) => context.retries < joinRetriesMax && hasEarlyRefusal(context),
     connected: ({ event }) => 'output' in event && event.output.outcome === 'connected',
@@ -104,6 +106,8 @@ export const joinMachine = setup({
     trying: {
       initial: 'choosing',
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
+      // Both time-outs measure silence: entering `trying` again restarts them.
+      on: { 'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting', reenter: true } },
       states: {
         // g[impl membership.join-targets]
         choosing: {
@@ -135,6 +139,11 @@ export const joinMachine = setup({
           states: {
             // g[impl membership.join-silent]
             awaiting: {
+              invoke: {
+                src: 'arrival',
+                id: 'arrival',
+                input: ({ context }) => ({ linkId: context.link?.linkId ?? null }),
+              },
               after: { joinAnswerTimeout: { target: 'closing', actions: ['noteSilence', 'dropSilent'] } },
               on: { 'peer.answered': 'answered' },
             },

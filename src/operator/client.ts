@@ -1,6 +1,6 @@
 /** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
 import type { LinkClosed } from '../ports/transport.ts';
-import { closeCodes, isObject } from '../protocol/index.ts';
+import { arrivalMsMax, closeCodes, isObject } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
@@ -151,11 +151,13 @@ type WhyOver = () => OperatorError | Promise<OperatorError>;
 
 async function requestOn(
   connection: Connection,
-  request: object,
+  request: { readonly method: string; readonly params: unknown },
   options: ConnectOptions,
   whyOver: WhyOver,
 ): Promise<Verdict<Json, Refusal>> {
-  const deadlineMs = options.answerTimeoutMs ?? answerTimeoutMsDefault;
+  // A join goes on while its payload arrives, which takes minutes on a slow line.
+  const slowMs = request.method === '/grove/join' ? arrivalMsMax : 0;
+  const deadlineMs = options.answerTimeoutMs ?? answerTimeoutMsDefault + slowMs;
   const stream = connection.openStream('bidirectional');
   if (stream === null) throw await lateReason(whyOver, options);
   const body = openBody(stream, {

@@ -34,12 +34,16 @@ export interface Link {
   readonly fingerprint: string;
   /** The key it is of, 64 hex digits; absent where links have no handshake. */
   readonly publicKey?: string;
-  /** Where the peer can be dialled as far as this end knows, `ip:port` or `[ip]:port`. Port 0: the peer did not say. */
+  /** Where the peer can be dialled as far as this end knows, `ip:port` or `[ip]:port`. Port 0: the peer did not say. `name:port` where a proxy looked the name up. */
   readonly address: string;
   /** Starts delivery. Lines that arrived earlier are delivered first. Call once. */
   open(handler: LinkHandler): void;
   /** Bytes of lines sent that still wait for the peer to read what came before. */
   readonly waitingBytes: number;
+  /** Bytes received of a line that is not complete yet. Absent where lines arrive in one piece. */
+  readonly arrivingBytes?: number;
+  /** `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives. */
+  readonly receivedBytes?: number;
   /** Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not read `linkBufferedBytesMax` bytes. */
   send(line: Uint8Array): boolean;
   /** Finishes the stream, gives the peer up to a second to read it, then closes with code and reason. Idempotent. */

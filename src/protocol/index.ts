@@ -53,6 +53,7 @@ export * from './secrets/secret-values.ts';
 export * from './secrets/secrets.ts';
 export type * from './types.ts';
 export * from './wire/abort-reasons.ts';
+export * from './wire/arrival.ts';
 export * from './wire/close-codes.ts';
 export * from './wire/framing.ts';
 export * from './wire/judge-boot.ts';

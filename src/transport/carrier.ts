@@ -9,8 +9,8 @@ export interface WireTarget {
   readonly address: Address;
   /** The listen address the dial leaves from. */
   readonly source: ListenAddress;
-  /** The system cannot reach that address, by its error code. Never called synchronously. */
-  unreachable(code: string): void;
+  /** The system cannot reach that address, by its error code; `detail` where the code says too little. Never called synchronously. */
+  unreachable(code: string, detail?: string): void;
 }
 
 export interface Carrier {

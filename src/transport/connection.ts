@@ -41,7 +41,9 @@ export interface ConnectionOptions {
 
 type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'gone';
 
-const keepAliveMomentsPerInterval = 4;
+const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
+/** So many that the acceptor's moment, rounded down, stays well behind the dialler's. */
+const keepAliveMomentsPerInterval = 15;
 /** A timer that would fire this much too early is set anew: waking an idle node costs more. */
 const earlyMsMax = 1_000;
 
@@ -60,6 +62,7 @@ export class CarriedConnection implements Connection {
   #end: LinkClosed | null = null;
   #deadline: number;
   #heardAt: number;
+  #hasHeard = false;
   #askedForLife = false;
   #wearBytes = 0;
   #worn: { readonly bytesMax: number; readonly handler: () => void } | null = null;
@@ -85,6 +88,7 @@ export class CarriedConnection implements Connection {
       heard: (wearBytes = 0) => {
         this.#wearBytes += wearBytes;
         this.#heardAt = timers.monotonicMs();
+        this.#hasHeard = true;
         this.#askedForLife = false;
       },
       changed: (when) => (when === 'now' ? this.#wake() : this.#wakeAfterReads()),
@@ -101,6 +105,10 @@ export class CarriedConnection implements Connection {
 
   get address(): string {
     return this.#options.wire.address;
+  }
+
+  get heldBytes(): number {
+    return this.#wire?.heldBytes ?? 0;
   }
 
   get alpn(): string {
@@ -374,7 +382,12 @@ export class CarriedConnection implements Connection {
     const now = this.#now();
     if (this.#phase === 'handshaking' && now >= this.#deadline) {
       // t[impl limits.handshake-deadline]
-      this.giveUp({ by: 'transport', code: null, reason: 'the handshake took too long' });
+      const isUnanswered = this.direction === 'outbound' && !this.#hasHeard && wire.heldBytes === 0;
+      this.giveUp({
+        by: 'transport',
+        code: null,
+        reason: isUnanswered ? noAnswer : 'the handshake took too long',
+      });
       return;
     }
     const timeout = wire.timeoutMs();

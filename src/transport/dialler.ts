@@ -3,33 +3,44 @@
  * moment, or at once where QUIC failed the last time. The first connection wins.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
-import { type Address, closeCodes, parseAddress, printable } from '../protocol/index.ts';
-import type { Carrier } from './carrier.ts';
+import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
+import type { Carrier, WireTarget } from './carrier.ts';
 import { dialFailureOf } from './close-reasons.ts';
 import type { CarriedConnection } from './connection.ts';
 import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
-import type { Connection, DialTarget } from './types.ts';
+import { type HostPort, parseHostPort } from './tcp/proxy-tunnel.ts';
+import type { CarrierName, Connection, DialTarget } from './types.ts';
+import type { Wire } from './wire.ts';
 
 export interface DialCallbacks {
   connected(connection: Connection): void;
   failed(failure: DialFailure): void;
 }
 
-/** The remote address of a dial and the local address that it uses. */
+type Handshake = Pick<WireTarget, 'alpn' | 'unreachable'>;
+
+/** Begins a handshake over TCP through the proxy. */
+export type ProxyDial = (to: HostPort, handshake: Handshake) => Wire;
+
+/** How one carrier reaches the address of a dial. */
 interface Route {
-  readonly address: Address;
-  readonly source: ListenAddress;
+  readonly name: CarrierName;
+  connect(handshake: Handshake): Wire;
 }
 
 /** One dial over one carrier. */
 interface Attempt {
-  readonly carrier: Carrier;
+  readonly carrier: Route;
   /** An error with a more precise cause than the carrier's, if known. */
   failure: DialFailure | null;
 }
 
-const shuttingDown: DialFailure = { kind: 'shutting_down', code: null, detail: 'this node is stopping' };
+export const shuttingDown: DialFailure = {
+  kind: 'shutting_down',
+  code: null,
+  detail: 'this node is stopping',
+};
 const cancelled: LinkClosed = { by: 'us', code: closeCodes.ok, reason: 'cancelled' };
 /** Addresses that QUIC did not reach and TCP did; the one used longest ago is forgotten. */
 const tcpAddressesMax = 1_024;
@@ -41,6 +52,7 @@ export class Dialler {
   readonly #sources: readonly ListenAddress[];
   readonly #pending = new Set<Dial>();
   readonly #tcpAddresses = new Set<string>();
+  #proxied: ProxyDial | null = null;
   #closed = false;
 
   constructor(core: EndpointCore, carriers: readonly Carrier[], sources: readonly ListenAddress[]) {
@@ -53,19 +65,24 @@ export class Dialler {
     return this.#pending.size;
   }
 
+  /** From now on no dial connects over TCP by itself. */
+  useProxy(proxied: ProxyDial): void {
+    this.#proxied = proxied;
+  }
+
   /** Returns how to cancel. */
   dial(target: DialTarget, callbacks: DialCallbacks): () => void {
-    const route = this.#routeTo(target);
-    if ('kind' in route) {
+    const routes = this.#routesTo(target);
+    if ('kind' in routes) {
       let isCancelled = false;
       queueMicrotask(() => {
-        if (!isCancelled) callbacks.failed(route);
+        if (!isCancelled) callbacks.failed(routes);
       });
       return () => {
         isCancelled = true;
       };
     }
-    const dial = new Dial(this.#core, this.#carriers, route, target, {
+    const dial = new Dial(this.#core, routes, target, {
       connected: (connection, carrier) => {
         this.#pending.delete(dial);
         this.#remember(target.address, carrier);
@@ -90,20 +107,33 @@ export class Dialler {
   }
 
   // t[impl dial.failures]
-  #routeTo({ address: text }: DialTarget): Route | DialFailure {
+  #routesTo({ address: text }: DialTarget): readonly Route[] | DialFailure {
     const { dialsMax } = this.#core.limits;
     if (this.#closed) return shuttingDown;
-    const address = parseAddress(text);
-    if (address === null || !dialable(address)) return invalidAddress(text);
+    const to = parseHostPort(text);
+    if (to === null) return invalidAddress(text);
     if (this.#pending.size >= dialsMax) {
       return { kind: 'unreachable', code: null, detail: `${dialsMax} dials are under way already` };
     }
-    const choice = chooseSource(this.#sources, address);
-    if ('detail' in choice) return { kind: 'unreachable', code: null, detail: choice.detail };
-    return { address, source: choice.source };
+    const direct = this.#directRoutes(text);
+    const proxied = this.#proxied;
+    if (proxied === null) return direct;
+    const quic = 'kind' in direct ? [] : direct.filter(({ name }) => name === 'quic');
+    return [...quic, { name: 'tcp', connect: (handshake) => proxied(to, handshake) }];
   }
 
-  #remember(address: string, { name }: Carrier): void {
+  #directRoutes(text: string): readonly Route[] | DialFailure {
+    const address = parseAddress(text);
+    if (address === null) return invalidAddress(text);
+    const choice = chooseSource(this.#sources, address);
+    if ('detail' in choice) return { kind: 'unreachable', code: null, detail: choice.detail };
+    return this.#carriers.map((carrier) => ({
+      name: carrier.name,
+      connect: (handshake) => carrier.connect({ ...handshake, address, source: choice.source }),
+    }));
+  }
+
+  #remember(address: string, { name }: Route): void {
     this.#tcpAddresses.delete(address);
     if (name !== 'tcp' || this.#carriers.length === 1) return;
     this.#tcpAddresses.add(address);
@@ -114,7 +144,7 @@ export class Dialler {
 }
 
 interface DialEnd {
-  connected(connection: CarriedConnection, carrier: Carrier): void;
+  connected(connection: CarriedConnection, carrier: Route): void;
   failed(failure: DialFailure): void;
 }
 
@@ -122,27 +152,19 @@ interface DialEnd {
 /** One dial over up to two carriers. Calls one method of `end` once, unless it is cancelled first. */
 class Dial {
   readonly #core: EndpointCore;
-  readonly #route: Route;
   readonly #target: DialTarget;
   readonly #end: DialEnd;
   readonly #rechecks: number;
   readonly #deadline: number;
-  readonly #waiting: Carrier[];
+  readonly #waiting: Route[];
   readonly #attempts = new Map<CarriedConnection, Attempt>();
-  readonly #failures: { readonly carrier: Carrier; readonly failure: DialFailure }[] = [];
+  readonly #failures: { readonly carrier: Route; readonly failure: DialFailure }[] = [];
   #timer: unknown = null;
   #settled = false;
 
-  constructor(
-    core: EndpointCore,
-    carriers: readonly Carrier[],
-    route: Route,
-    target: DialTarget,
-    end: DialEnd,
-  ) {
+  constructor(core: EndpointCore, routes: readonly Route[], target: DialTarget, end: DialEnd) {
     this.#core = core;
-    this.#waiting = [...carriers];
-    this.#route = route;
+    this.#waiting = [...routes];
     this.#target = target;
     this.#end = end;
     this.#rechecks = core.protocols.rechecksOf(target.alpn);
@@ -182,9 +204,11 @@ class Dial {
     const attempt: Attempt = { carrier, failure: null };
     const wire = carrier.connect({
       alpn: this.#target.alpn,
-      ...this.#route,
-      unreachable: (code) => {
-        attempt.failure ??= unreachable(this.#target.address, code);
+      unreachable: (code, detail) => {
+        attempt.failure ??=
+          detail === undefined
+            ? unreachable(this.#target.address, code)
+            : { kind: 'unreachable', code: null, detail };
         if (!this.#settled) connection.giveUp(cancelled);
       },
     });
@@ -252,13 +276,8 @@ class Dial {
  * Whether the answer came from a Grove node, which the other carrier would reach as well. A failed TLS handshake
  * over TCP proves little, because many programs speak TLS, and some networks answer for others.
  */
-function isAnswer({ name }: Carrier, { kind }: DialFailure): boolean {
+function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');
-}
-
-/** Whether an address names one host. Callers filter unwanted addresses. */
-function dialable(address: Address): boolean {
-  return address.kind === 'unicast' || address.kind === 'loopback';
 }
 
 function invalidAddress(text: string): DialFailure {

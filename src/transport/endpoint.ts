@@ -2,9 +2,10 @@
  * The node's one endpoint: the same addresses and ports on QUIC and on TCP, shared by every protocol and every dial. The
  * carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
  */
+import type { DialFailure } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
 import type { Carrier } from './carrier.ts';
-import { Dialler } from './dialler.ts';
+import { Dialler, shuttingDown } from './dialler.ts';
 import { EndpointCore } from './endpoint-core.ts';
 import { Gate } from './gate.ts';
 import type { Identity } from './identity.ts';
@@ -15,6 +16,7 @@ import { loadQuic } from './load-quic.ts';
 import type { TransportLog } from './log.ts';
 import { silentLog } from './log.ts';
 import { dialNamed } from './named-dial.ts';
+import { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 import { TcpCarrier } from './tcp/tcp-carrier.ts';
 import { countTimers, systemTimers, type TransportTimers } from './timers.ts';
 import type { CarrierName, DialTarget, Endpoint, EndpointStats, MissingCarrier } from './types.ts';
@@ -30,6 +32,8 @@ export interface EndpointOptions {
   readonly quic?: boolean;
   /** The same for TCP. */
   readonly tcp?: boolean;
+  /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy, which also looks up their names. */
+  readonly proxy?: string | undefined;
   /** True for an endpoint that serves no protocol: it does not listen on TCP, which needs no socket of its own to dial. */
   readonly dialsOnly?: boolean;
   readonly limits?: Partial<TransportLimits>;
@@ -63,9 +67,12 @@ class SharedEndpoint implements Endpoint {
   readonly #carriers: Carrier[] = [];
   readonly #listening: ListenAddress[] = [];
   readonly #missing: MissingCarrier[] = [];
+  readonly #lookUps = new Set<(failure: DialFailure) => void>();
+  readonly proxy: string | undefined;
   #closing: Promise<void> | null = null;
 
-  constructor({ identity, limits, timers = systemTimers, log = silentLog }: EndpointOptions) {
+  constructor({ identity, limits, proxy, timers = systemTimers, log = silentLog }: EndpointOptions) {
+    this.proxy = proxy;
     this.#core = new EndpointCore({
       identity,
       limits: resolveLimits(limits),
@@ -94,7 +101,8 @@ class SharedEndpoint implements Endpoint {
   async start({ listen, quic = true, tcp = true, dialsOnly = false }: EndpointOptions): Promise<void> {
     const wanted = listen.map(parseListenAddress);
     if (quic) await this.#startQuic();
-    if (tcp) this.#carriers.push(new TcpCarrier(this.#core, this.#gate, { listens: !dialsOnly }));
+    if (tcp) this.#startTcp(!dialsOnly);
+    else if (this.proxy !== undefined) throw new RangeError('a proxy needs TCP');
     if (this.#carriers.length === 0) throw new ListenError(this.#nothingLeft(tcp));
     for (const address of wanted) this.#listening.push(await this.#listen(address));
   }
@@ -103,6 +111,15 @@ class SharedEndpoint implements Endpoint {
     const loaded = await loadQuic();
     if (loaded.ok) this.#carriers.push(new loaded.value.QuicCarrier(this.#core, this.#gate));
     else this.#missing.push({ carrier: 'quic', kind: 'unavailable', detail: loaded.reason });
+  }
+
+  #startTcp(listens: boolean): void {
+    const carrier = new TcpCarrier(this.#core, this.#gate, { listens });
+    this.#carriers.push(carrier);
+    if (this.proxy === undefined) return;
+    const proxy = parseProxy(this.proxy);
+    if (proxy === null) throw new RangeError(`the proxy ${proxyRule}`);
+    this.#dialler.useProxy((to, handshake) => carrier.connectThrough(proxy, to, handshake));
   }
 
   #nothingLeft(tcp: boolean): string {
@@ -138,7 +155,10 @@ class SharedEndpoint implements Endpoint {
   }
 
   dial(target: DialTarget, handler: Parameters<Endpoint['dial']>[1]): () => void {
+    // Behind a proxy, outside names often have no address here.
+    if (this.proxy !== undefined || this.#closing !== null) return this.#dialler.dial(target, handler);
     return dialNamed(target, handler, {
+      lookUps: this.#lookUps,
       dial: (...dial) => this.#dialler.dial(...dial),
       timers: this.#core.timers,
     });
@@ -170,6 +190,7 @@ class SharedEndpoint implements Endpoint {
   async #close(): Promise<void> {
     const { protocols, limits } = this.#core;
     this.#dialler.close();
+    for (const fail of [...this.#lookUps]) fail(shuttingDown);
     this.#gate.close();
     for (const connection of protocols.all()) connection.close(closeCodes.shuttingDown, 'the node stops');
     await this.#core.emptied(limits.shutdownMs);

@@ -22,6 +22,8 @@ const inboundRenewalFactor = 1.125;
 /** Datagrams that bring no line end a link too. They count for more than their lines, so the bound is wider, and has a minimum. */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
+/** Hellos are shorter. They do not count as progress, or a peer could stretch a time-out by announcing. */
+const countedLineBytesMin = 1_024;
 const renewReason = 'renew';
 const newline = Uint8Array.of(0x0a);
 
@@ -40,6 +42,7 @@ export class GroveLink implements Link {
   readonly #over: () => void;
   #handler: LinkHandler | null = null;
   #bytes = 0;
+  #longLineBytes = 0;
   #malformed: string | null = null;
   #end: LinkClosed | null = null;
   #closing = false;
@@ -86,6 +89,15 @@ export class GroveLink implements Link {
     return this.#stream.bufferedBytes;
   }
 
+  // t[impl link.progress]
+  get arrivingBytes(): number {
+    return this.#lines.pendingBytes + this.#connection.heldBytes;
+  }
+
+  get receivedBytes(): number {
+    return this.#longLineBytes + this.arrivingBytes;
+  }
+
   // t[impl link.send]
   send(line: Uint8Array): boolean {
     if (this.#closing || this.#end !== null) return false;
@@ -130,6 +142,7 @@ export class GroveLink implements Link {
     const { lines, refusal } = this.#lines.push(bytes);
     for (const line of lines) {
       if (this.#closing) return;
+      if (line.length >= countedLineBytesMin) this.#longLineBytes += line.length;
       this.#handler?.line(line);
     }
     if (refusal !== null) this.#refuse(refusal.detail);

@@ -91,7 +91,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         },
       ),
     probe: ({ address, fingerprint }, done) => {
-      probeFingerprint(address, groveAlpn).then(
+      probeFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
         (found) => done(found.ok && found.value === fingerprint),
         // No socket could be opened, so no new connection can be made.
         () => done(false),

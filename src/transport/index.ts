@@ -26,6 +26,8 @@ export {
 export { type TransportLimits, transportLimits } from './limits.ts';
 export { ListenError } from './listen-address.ts';
 export { silentLog, type TransportLog } from './log.ts';
+export { lookUpName } from './name-look-up.ts';
 export { dialOnlyListen, probeFingerprint } from './probe.ts';
+export { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 export { systemTimers, type TransportTimers } from './timers.ts';
 export type * from './types.ts';

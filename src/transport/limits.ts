@@ -30,7 +30,7 @@ export interface TransportLimits {
 
   /** Inbound connections of one fingerprint, when the protocol names no number of its own. */
   readonly connectionsPerFingerprintMax: number;
-  /** At that limit, a new connection replaces a connection that was silent for this long. */
+  /** At that limit, a new connection replaces one that was silent for this long, which is longer than a live one is. */
   readonly silentMs: number;
   /** Dials in progress at once. */
   readonly dialsMax: number;
@@ -63,7 +63,7 @@ export interface TransportLimits {
 
 export const transportLimits: TransportLimits = {
   idleTimeoutMs: 30_000,
-  keepAliveMs: 10_000,
+  keepAliveMs: 15_000,
   handshakeTimeoutMs: 5_000,
   dialTimeoutMs: 10_000,
   secondCarrierMs: 300,
@@ -77,7 +77,7 @@ export const transportLimits: TransportLimits = {
   retryTokenMs: 10_000,
 
   connectionsPerFingerprintMax: 2,
-  silentMs: 15_000,
+  silentMs: 20_000,
   dialsMax: 256,
   lingeringMax: 256,
   refusalLinesPerMinuteMax: 30,

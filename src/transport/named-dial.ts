@@ -2,9 +2,9 @@
  * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and races the
  * addresses a moment apart. IP addresses are dialled unchanged.
  */
-import { lookup } from 'node:dns/promises';
 import type { DialFailure } from '../ports/transport.ts';
 import { formatAddress, type NamedAddress, parseAddress, parseNamedAddress } from '../protocol/index.ts';
+import { lookUpName } from './name-look-up.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, DialTarget, Endpoint } from './types.ts';
 
@@ -15,7 +15,9 @@ export interface NamedDialParts {
   readonly dial: Endpoint['dial'];
   readonly timers: TransportTimers;
   /** Default: the system's. Rejects with an error that has a `code`. */
-  readonly lookUp?: (name: string) => Promise<readonly string[]>;
+  readonly lookUp?: (name: string, signal: AbortSignal) => Promise<readonly string[]>;
+  /** Look-ups in progress, each with the function that fails its dial. The endpoint calls them when it stops. */
+  readonly lookUps?: Set<(failure: DialFailure) => void>;
 }
 
 /** Largest number of addresses dialled for one name. */
@@ -45,6 +47,7 @@ class NameRace {
   readonly #failures: DialFailure[] = [];
   #timer: unknown = null;
   #over = false;
+  readonly #ended = new AbortController();
 
   constructor(target: DialTarget, handler: DialHandler, parts: NamedDialParts) {
     this.#target = target;
@@ -53,20 +56,23 @@ class NameRace {
   }
 
   async lookUp({ name, port }: NamedAddress): Promise<void> {
-    const { timers, lookUp = systemLookUp } = this.#parts;
-    // The system's look-up cannot be cancelled, so a late answer is ignored.
+    const { timers, lookUp = lookUpName, lookUps } = this.#parts;
+    const fail = (failure: DialFailure) => this.#fail(failure);
+    lookUps?.add(fail);
     this.#timer = timers.setTimeout(
       () => this.#fail(unknownName(name, 'ETIMEOUT')),
       this.#target.timeoutMs ?? lookUpMs,
     );
     try {
-      const found = await lookUp(name);
+      const found = await lookUp(name, this.#ended.signal);
       if (this.#over) return;
       this.#waiting = dialableOf(found, port);
       if (this.#waiting.length === 0) this.#fail(nobodysAddress(name, found));
       else this.#next();
     } catch (error) {
       this.#fail(unknownName(name, codeOf(error)));
+    } finally {
+      lookUps?.delete(fail);
     }
   }
 
@@ -74,6 +80,7 @@ class NameRace {
   end(): void {
     if (this.#over) return;
     this.#over = true;
+    this.#ended.abort();
     this.#parts.timers.clearTimeout(this.#timer);
     for (const cancel of this.#dials.values()) cancel();
     this.#dials.clear();
@@ -112,11 +119,6 @@ class NameRace {
     this.end();
     this.#handler.failed(failure);
   }
-}
-
-async function systemLookUp(name: string): Promise<readonly string[]> {
-  const found = await lookup(name, { all: true });
-  return found.map(({ address }) => address);
 }
 
 /** The valid addresses among the results, without duplicates. */

@@ -14,11 +14,13 @@ export async function probeFingerprint(
   address: string,
   alpn: string,
   timeoutMs = 5_000,
+  proxy?: string,
 ): Promise<Verdict<string, DialFailure>> {
   const endpoint = await createEndpoint({
     identity: createEphemeralIdentity(),
     listen: [dialOnlyListen(address)],
     dialsOnly: true,
+    proxy,
   });
   const verdict = await new Promise<Verdict<string, DialFailure>>((resolve) => {
     endpoint.dial(

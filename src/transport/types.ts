@@ -56,6 +56,8 @@ export interface Connection {
   /** The key itself, 64 hex digits. */
   readonly publicKey: string;
   readonly address: string;
+  /** Bytes received since data was last delivered: an unfinished TLS record, or datagrams behind a lost one. */
+  readonly heldBytes: number;
   /** Opens a stream of ours; null when the peer's stream limit is reached or the connection is ending. */
   openStream(kind: 'bidirectional' | 'unidirectional'): Stream | null;
   /** Streams the peer opens. Earlier ones are delivered first. Set once. */
@@ -135,6 +137,8 @@ export interface Endpoint {
   readonly fingerprint: string;
   /** Empty where both carriers are used, or one was switched off. */
   readonly missing: readonly MissingCarrier[];
+  /** The HTTP proxy of dials over TCP. */
+  readonly proxy?: string | undefined;
   register(protocol: ProtocolRegistration): Registration;
   /** Exactly one of the handler's methods is called, once, unless cancelled first. Returns how to cancel. */
   dial(

@@ -67,6 +67,8 @@ export interface Wire extends StreamWire {
   readonly carrier: CarrierName;
   /** The peer's address as `ip:port` or `[ip]:port`, if possible one that can be dialled. */
   readonly address: string;
+  /** See `Connection.heldBytes`. */
+  readonly heldBytes: number;
   /** Called once, by the connection. Nothing is told before. */
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */

@@ -114,6 +114,18 @@ onBothCarriers('a link', () => {
     expect([server.links.linkCount(), client.links.linkCount()]).toEqual([1, 1]);
   });
 
+  // t[verify link.progress]
+  it('counts the bytes of an unfinished line and of long lines as progress, but no short lines', async () => {
+    const { node, connection } = await handmadePeer();
+    const stream = openStream(connection);
+    stream.write(text(`short\n${longLine.slice(0, 30_000)}`));
+    const { link, lines } = openLink(await node.inbound.next());
+    await expect.poll(() => [link.arrivingBytes, link.receivedBytes]).toEqual([30_000, 30_000]);
+    stream.write(text(`${longLine.slice(30_000)}\n`));
+    expect([await lines.next(), await lines.next()]).toEqual(['short', longLine]);
+    expect([link.arrivingBytes, link.receivedBytes]).toEqual([0, longLine.length]);
+  });
+
   // t[verify link.lines]
   it('takes a line of 256 KiB that comes byte by byte', async () => {
     const { node, connection } = await handmadePeer();

@@ -1,7 +1,19 @@
 /** Connections without traffic: keep-alives and the idle time-out. */
 import { expect, it } from 'vitest';
+import { transportLimits } from '../../src/transport/index.ts';
 import { systemTimers, type TransportTimers } from '../../src/transport/timers.ts';
-import { closed, dial, echoWorks, firstAddress, onBothCarriers, serve, startEndpoint } from './fixture.ts';
+import {
+  closed,
+  dial,
+  echoWorks,
+  firstAddress,
+  nextStream,
+  onBothCarriers,
+  openStream,
+  serve,
+  startEndpoint,
+  text,
+} from './fixture.ts';
 import { startRelayOfCarrier } from './relay.ts';
 
 const limits = { idleTimeoutMs: 300, keepAliveMs: 100 };
@@ -79,6 +91,77 @@ onBothCarriers('a quiet connection', () => {
     expect(await closed(inbound)).toMatchObject({ by: 'transport', code: null });
   });
 });
+
+onBothCarriers('a connection with the usual limits', (carrier) => {
+  async function pairOnMovedClock() {
+    const [near, far] = [movedTimers(), movedTimers()];
+    const server = await startEndpoint({ timers: far.timers });
+    const client = await startEndpoint({ timers: near.timers });
+    const { connections } = serve(server);
+    const relay = await startRelayOfCarrier(firstAddress(server));
+    const outbound = await dial(client, server, { address: relay.address });
+    return { near, far, relay, outbound, inbound: await connections.next() };
+  }
+
+  // t[verify idle.keep-alive]
+  it('asks after 15 s as the dialler and a quarter later as the acceptor, within a NAT mapping of 20 s', async () => {
+    const { near, far } = await pairOnMovedClock();
+    // Rounded down by up to a second, and a busy machine needs some time until it looks.
+    await expect.poll(near.nextInMs).toSatisfy((ms: number) => ms > 12_000 && ms <= 15_000);
+    await expect.poll(far.nextInMs).toSatisfy((ms: number) => ms > 15_000 && ms <= 18_750);
+  });
+
+  // t[verify idle.timeout]
+  it('ends 30 s after the last packet, although it has asked for a sign of life since', async () => {
+    const { far, relay, inbound } = await pairOnMovedClock();
+    await expect.poll(far.nextInMs).toBeGreaterThan(15_000);
+    relay.swallow();
+    far.skip(19_000);
+    await expect.poll(far.nextInMs).toBeLessThan(12_000);
+    far.skip(transportLimits.idleTimeoutMs - 19_000 + 500);
+    expect(await closed(inbound)).toMatchObject({ reason: expect.stringContaining('idle time-out') });
+  });
+
+  // t[verify idle.slow-reader]
+  it.runIf(carrier === 'tcp')('gives a sign of life unasked when it has only received for 15 s', async () => {
+    const { far, relay, outbound, inbound } = await pairOnMovedClock();
+    const stream = openStream(outbound);
+    stream.write(text('the beginning'));
+    await nextStream(inbound);
+    for (let count = relay.passed.waitingValues.length; count > 0; count -= 1) await relay.passed.next();
+    far.skip(transportLimits.keepAliveMs);
+    stream.write(text('the rest'));
+    await expect.poll(() => relay.passed.waitingValues).toEqual(['to-server', 'to-client']);
+  });
+});
+
+/** The system's timers on a clock that can skip time. */
+function movedTimers() {
+  const armed = new Map<unknown, { readonly dueMs: number; readonly fire: () => void }>();
+  let skippedMs = 0;
+  const timers: TransportTimers = {
+    monotonicMs: () => systemTimers.monotonicMs() + skippedMs,
+    setTimeout: (callback, delayMs) => {
+      const fire = () => {
+        timers.clearTimeout(handle);
+        callback();
+      };
+      const handle = systemTimers.setTimeout(fire, delayMs);
+      armed.set(handle, { dueMs: timers.monotonicMs() + delayMs, fire });
+      return handle;
+    },
+    clearTimeout: (handle) => {
+      armed.delete(handle);
+      systemTimers.clearTimeout(handle);
+    },
+  };
+  const skip = (ms: number) => {
+    skippedMs += ms;
+    for (const { dueMs, fire } of [...armed.values()]) if (dueMs <= timers.monotonicMs()) fire();
+  };
+  const nextInMs = () => Math.min(...[...armed.values()].map(({ dueMs }) => dueMs)) - timers.monotonicMs();
+  return { timers, skip, nextInMs };
+}
 
 /** The system's timers: how many fired, and when the next one is due. */
 function watchedTimers() {

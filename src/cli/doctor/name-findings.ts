@@ -1,6 +1,6 @@
 /** Whether the host names that a node tells others to dial have an address. */
-import { lookup } from 'node:dns/promises';
 import { parseNamedAddress } from '../../protocol/index.ts';
+import { lookUpName } from '../../transport/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
 /** Rejects for a name without an address. */
@@ -30,11 +30,5 @@ async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
 }
 
 async function systemLookUp(name: string): Promise<readonly string[]> {
-  const timeOut = new Promise<never>((_, reject) => {
-    const error = Object.assign(new Error('no name server answers'), { code: 'ETIMEOUT' });
-    // The look-up itself cannot be cancelled. Without `unref` the timer would keep the program running.
-    setTimeout(() => reject(error), lookUpMs).unref();
-  });
-  const found = await Promise.race([lookup(name, { all: true }), timeOut]);
-  return [...new Set(found.map(({ address }) => address))];
+  return [...new Set(await lookUpName(name, AbortSignal.timeout(lookUpMs)))];
 }

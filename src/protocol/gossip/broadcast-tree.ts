@@ -200,7 +200,7 @@ export const treeTimes = {
   tellAll: 3_000,
   /** A payload is requested this long after its announcement if no eager link delivered it. */
   search: 18,
-  /** A link asked for a payload has this long before the next announcer is asked. */
+  /** A link asked for a payload has this long to begin its answer, before the next announcer is asked. */
   answer: 2_000,
   /** By this time after a crash, a running peer has sent any payload that the crash took. */
   recovery: 60_000,
@@ -481,10 +481,10 @@ class Turn {
   // g[impl dial.surplus]
   /** Closes surplus links to this peer, unless payloads travel over them and no other link could replace them. */
   #spare(fingerprint: string): void {
-    const { links, source } = this.state;
+    const { links, source, search } = this.state;
     const isSpare = (link: TreeLink) => link.linkId !== source && !this.#feeds(link);
     const offered = links.filter((link) => link.fingerprint === fingerprint);
-    if (offered.some(({ linkId }) => linkId === source)) return;
+    if (offered.some(({ linkId }) => linkId === source || linkId === search?.asked?.linkId)) return;
     if (!offered.filter(isStaying).every(isSpare) && links.filter(isStaying).some(isSpare)) return;
     for (const { linkId } of offered) this.outputs.push({ do: 'close-link', linkId });
   }
@@ -737,9 +737,10 @@ class Turn {
       this.#stopSearch();
       return;
     }
-    this.#change({ search: { ...search, asked: next, announcers } });
+    const asked = { ...next, linkId: this.#stayingTwin(next.linkId) };
+    this.#change({ search: { ...search, asked, announcers } });
     this.#disturb();
-    this.#graft(this.#stayingTwin(next.linkId));
+    this.#graft(asked.linkId);
     this.outputs.push({ do: 'wait', timer: 'search', ms: treeTimes.answer });
   }
 
@@ -830,11 +831,20 @@ class Turn {
   #sayHello(linkId: string): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
-    const hello = helloFrom(this.state, link.weWant, !link.needsWhole);
     const said = this.#edit(link);
+    if (this.#wouldSendCopy(link)) said.weWant = 'hello';
+    const hello = helloFrom(this.state, said.weWant, !link.needsWhole);
     said.told = this.state.claim?.version ?? nothingHeld;
     said.wishUnsaid = false;
     this.outputs.push({ do: 'say-hello', linkId, hello });
+  }
+
+  // g[impl gossip.one-copy]
+  /** A peer that is ahead takes any hello that wants payloads for a request, and another peer was asked already. */
+  #wouldSendCopy(link: TreeLink): boolean {
+    const asked = this.state.search?.asked?.linkId;
+    if (asked === undefined || asked === link.linkId || link.lacksPush || link.needsWhole) return false;
+    return hasLongPayloads(this.state) && this.#isBehind(link);
   }
 
   // g[impl removal.sent-nothing-else]

@@ -46,6 +46,9 @@ export class QuicWire implements Wire {
   #events: WireEvents | null = null;
   /** Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection. */
   #failure: { readonly error: unknown } | null = null;
+  #heldBytes = 0;
+  #heardAt: number;
+  #isSilent = false;
 
   constructor(options: QuicWireOptions) {
     const { remote } = options;
@@ -53,9 +56,14 @@ export class QuicWire implements Wire {
     this.address = formatAddress({ family, ip: remote.host, port: remote.port });
     this.#options = options;
     this.#native = options.native;
+    this.#heardAt = options.timers.monotonicMs();
     this.#room = packet.subarray(0, options.limits.datagramBytesMax);
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
   }
 
   start(events: WireEvents): void {
@@ -65,14 +73,16 @@ export class QuicWire implements Wire {
 
   receive(id: number, into: Uint8Array): readonly [number, boolean] | null {
     try {
-      return this.#native.streamRecv(id, into);
+      const received = this.#native.streamRecv(id, into);
+      if (received !== null) this.#heldBytes = 0;
+      return received;
     } catch (error) {
       throw broken(error, 'reset the stream');
     }
   }
 
   datagram(datagram: Buffer, socketHost: string, port: number): void {
-    const { remote, limits } = this.#options;
+    const { remote, limits, timers } = this.#options;
     // t[impl robust.moved-peer]
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
@@ -83,6 +93,9 @@ export class QuicWire implements Wire {
       // Quiche noted the error and closes; the next round sends its last words and reads why.
       this.#acknowledgement.hasWords();
     }
+    this.#heardAt = timers.monotonicMs();
+    // Only data fills a datagram, once the handshake is over.
+    if (datagram.length * 2 > limits.datagramBytesMax) this.#heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
@@ -150,7 +163,7 @@ export class QuicWire implements Wire {
 
   /** Nobody waits for words of ours when the peer closed or fell silent. */
   state(): 'alive' | 'ending' | 'over' {
-    if (this.#native.isClosed()) return 'over';
+    if (this.#isSilent || this.#native.isClosed()) return 'over';
     if (!this.#native.isDraining()) return 'alive';
     return this.#native.peerError() === null ? 'ending' : 'over';
   }
@@ -168,10 +181,18 @@ export class QuicWire implements Wire {
   }
 
   timeoutMs(): number | null {
-    return this.#native.timeout();
+    return Math.min(this.#native.timeout() ?? Number.POSITIVE_INFINITY, this.#silenceLeftMs());
+  }
+
+  // t[impl idle.timeout]
+  /** Quiche starts its idle time-out again when it asks for a sign of life (RFC 9000, section 10.1), so it would end too late. */
+  #silenceLeftMs(): number {
+    const { limits, timers } = this.#options;
+    return this.#heardAt + limits.idleTimeoutMs - timers.monotonicMs();
   }
 
   timeoutOver(): void {
+    this.#isSilent = this.#silenceLeftMs() <= 0;
     this.#acknowledgement.hasWords();
     this.#native.onTimeout();
   }

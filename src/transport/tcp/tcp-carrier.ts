@@ -2,12 +2,14 @@
  * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates, protocol
  * names and ports. A completed TCP connection proves the client's address, so no retry is needed.
  */
-import { createServer, type Server, type Socket } from 'node:net';
-import type { SecureContext } from 'node:tls';
+import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { SecureContext, TLSSocket as SecureSocket } from 'node:tls';
 import type { Carrier, WireTarget } from '../carrier.ts';
 import type { EndpointCore } from '../endpoint-core.ts';
 import type { Gate } from '../gate.ts';
 import { hostOfSocketHost, type ListenAddress, listenAddress, listenError } from '../listen-address.ts';
+import { type HostPort, ProxyTunnel } from './proxy-tunnel.ts';
 import { TlsWire } from './tls-wire.ts';
 
 // An import would also load all root certificates, which no link needs.
@@ -53,19 +55,39 @@ export class TcpCarrier implements Carrier {
   // t[impl dial.socket]
   connect({ alpn, address, source, unreachable }: WireTarget): TlsWire {
     const isAnywhere = source.address.kind === 'unspecified';
-    const socket = connect({
+    const raw = createConnection({
       host: address.ip,
       port: address.port,
+      noDelay: true,
       ...(isAnywhere ? {} : { localAddress: source.address.ip }),
+    });
+    const ownPort = this.#listens ? source.address.port : 0;
+    const ends = { host: address.ip, port: address.port, ownPort };
+    return this.#wire({ socket: this.#secure(raw, alpn), raw, direction: 'outbound', ...ends, unreachable });
+  }
+
+  // t[impl dial.proxy]
+  /** The peer sees the proxy's address, so it is told no port to dial there. */
+  connectThrough(
+    proxy: HostPort,
+    to: HostPort,
+    { alpn, unreachable }: Pick<WireTarget, 'alpn' | 'unreachable'>,
+  ): TlsWire {
+    const raw = new ProxyTunnel(proxy, to);
+    return this.#wire({ socket: this.#secure(raw, alpn), raw, direction: 'outbound', ...to, unreachable });
+  }
+
+  #secure(raw: Duplex, alpn: string): SecureSocket {
+    const socket = connect({
+      socket: raw,
       secureContext: this.#secureContext(),
       ALPNProtocols: [alpn],
       // The certificate's key is checked by the trust gate. Its names, dates and issuer are ignored.
       rejectUnauthorized: false,
     });
-    socket.setNoDelay(true);
-    const ownPort = this.#listens ? source.address.port : 0;
-    const ends = { host: address.ip, port: address.port, ownPort };
-    return this.#wire({ socket, direction: 'outbound', ...ends, unreachable });
+    raw.on('error', (error) => socket.destroy(error));
+    socket.on('close', () => raw.destroy());
+    return socket;
   }
 
   async flushed(): Promise<void> {
@@ -101,7 +123,11 @@ export class TcpCarrier implements Carrier {
     });
     raw.on('error', (error) => socket.destroy(error));
     const host = hostOfSocketHost(remoteAddress);
-    this.#gate.begin(this.#wire({ socket, direction: 'inbound', host, port: remotePort ?? 0 }), host, true);
+    this.#gate.begin(
+      this.#wire({ socket, raw, direction: 'inbound', host, port: remotePort ?? 0 }),
+      host,
+      true,
+    );
   }
 
   #wire(options: Omit<ConstructorParameters<typeof TlsWire>[0], 'limits' | 'timers' | 'gone'>): TlsWire {

@@ -13,11 +13,15 @@ import { errorCode } from '../listen-address.ts';
 import type { TransportTimers } from '../timers.ts';
 import type { ProvenKey, Wire, WireEvents, WirePeer } from '../wire.ts';
 import { FrameSplitter, frame, frameKinds } from './frames.ts';
+import { ProxyError } from './proxy-tunnel.ts';
 import { TcpStreams } from './tcp-streams.ts';
 
 export interface TlsWireOptions {
   readonly socket: TLSSocket;
+  /** The connection below TLS. */
+  readonly raw: { readonly bytesRead: number };
   readonly direction: 'inbound' | 'outbound';
+  /** An IP address, or a name that a proxy looked up. */
   readonly host: string;
   readonly port: number;
   /** Dials only: where this node listens, for the peer to dial; 0 for nowhere. */
@@ -25,7 +29,7 @@ export interface TlsWireOptions {
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
   /** Dials only: no connection came about, by the system's error code. */
-  readonly unreachable?: (code: string) => void;
+  readonly unreachable?: (code: string, detail?: string) => void;
   /** The connection has ended and its socket is closed. */
   gone(): void;
 }
@@ -34,6 +38,8 @@ export interface TlsWireOptions {
 const socketBufferedBytesMax = 262_144;
 /** Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for room as data does. */
 const controlFramesMax = 4_096;
+/** TLS delivers nothing of a record before its end, and one of the usual 16 KiB takes half a minute at the least rate. */
+const recordBytesMax = 4_096;
 const tlsAlertStart = 0x100;
 const handshakeFailure = 40;
 
@@ -53,6 +59,9 @@ export class TlsWire implements Wire {
   /** Frames without data that were queued since the system had last taken everything. */
   #controlFrames = 0;
   #heardAt: number;
+  #wroteAt: number;
+  /** Bytes read below TLS when it last delivered data. */
+  #deliveredBytes = 0;
   /** Deadline for sending the close message and receiving the peer's. At most the time-out of a handshake. */
   #lingersUntil = 0;
 
@@ -62,6 +71,7 @@ export class TlsWire implements Wire {
     this.#socket = socket;
     this.#port = options.port;
     this.#heardAt = timers.monotonicMs();
+    this.#wroteAt = this.#heardAt;
     this.#streams = new TcpStreams({
       direction,
       limits,
@@ -73,6 +83,10 @@ export class TlsWire implements Wire {
   get address(): string {
     const { host } = this.#options;
     return formatAddress({ family: host.includes(':') ? 6 : 4, ip: host, port: this.#port });
+  }
+
+  get heldBytes(): number {
+    return this.#options.raw.bytesRead - this.#deliveredBytes;
   }
 
   start(events: WireEvents): void {
@@ -98,6 +112,7 @@ export class TlsWire implements Wire {
     const { direction, ownPort = 0 } = this.#options;
     // The port that the peer dialled from accepts no connections.
     if (direction === 'inbound') this.#port = 0;
+    this.#socket.setMaxSendFragment(recordBytesMax);
     if (ownPort > 0) this.#write(frame(frameKinds.port, 0, ownPort));
     this.#socket.on('data', (bytes: Buffer) => this.#arrived(bytes));
   }
@@ -110,6 +125,7 @@ export class TlsWire implements Wire {
     const bytes = this.#out.length === 1 && first !== undefined ? first : Buffer.concat(this.#out);
     this.#out = [];
     this.#outBytes = 0;
+    this.#wroteAt = this.#options.timers.monotonicMs();
     this.#socket.write(bytes);
     return false;
   }
@@ -233,6 +249,7 @@ export class TlsWire implements Wire {
   }
 
   #heard(): void {
+    this.#deliveredBytes = this.#options.raw.bytesRead;
     this.#heardAt = this.#options.timers.monotonicMs();
     this.#events?.heard();
     this.#events?.changed('now');
@@ -256,6 +273,10 @@ export class TlsWire implements Wire {
       this.#end = { by: 'us', code: closeCodes.protocolError, reason: printableReason(reason) };
     }
     this.#heard();
+    // t[impl idle.slow-reader]
+    // On a slow line the peer's request for a sign of life waits behind its data, for longer than its idle time-out.
+    const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
+    if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }
 
   #frame(kind: number, stream: number, body: Buffer): string | null {
@@ -301,7 +322,7 @@ export class TlsWire implements Wire {
       this.#end ??= tlsEnd(error, code);
       this.#brokeOff('');
     } else if (this.#peer === null && this.#options.unreachable !== undefined && this.#state === 'alive') {
-      this.#options.unreachable(code);
+      this.#options.unreachable(code, error instanceof ProxyError ? error.message : undefined);
     } else this.#brokeOff(`the connection broke off (${code})`);
   }
 

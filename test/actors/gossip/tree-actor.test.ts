@@ -8,7 +8,7 @@ import { peerName, treeName } from '../../../machines/actor-of-node.ts';
 import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
 import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
 import { type TreeEvent, treeTimes } from '../../../src/protocol/gossip/broadcast-tree.ts';
-import { closeCodes } from '../../../src/protocol/index.ts';
+import { arrivalBytesMax, arrivalBytesPerSecondMin, closeCodes } from '../../../src/protocol/index.ts';
 import { standingOf } from '../../machines/grove-fixtures.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { brings, greets, opens, says, stores } from '../../protocol/gossip/tree-fixture.ts';
@@ -18,7 +18,8 @@ const settlingMs = 10_000;
 
 /** A tree actor with links `a` and `b`, whose peer actors record each event with its time. Both ends hold `p5`, which link `a` brought. */
 function startTree() {
-  const clock = new ManualClock();
+  const manual = new ManualClock();
+  const clock = Object.assign(manual, { monotonicMs: () => manual.now() });
   const told: string[] = [];
   const note = (linkId: string, event: AnyEventObject) =>
     void told.push(`${clock.now() - settlingMs} ${linkId}: ${wordOf(event as TreeToPeer | TreeToWire)}`);
@@ -48,7 +49,20 @@ function startTree() {
     ],
   });
   const actor = createActor(node, { clock });
-  bindParts(actor.system, { ports: { clock } } as unknown as NodeResources);
+  const bytes = { a: { arrivingBytes: 0, receivedBytes: 0 }, b: { arrivingBytes: 0, receivedBytes: 0 } };
+  const links = new Map(Object.entries(bytes));
+  /** Part of a line arrives over the link in each of so many seconds. */
+  const trickle = (linkId: 'a' | 'b', bytesPerSecond: number, seconds: number) => {
+    for (let second = 0; second < seconds; second += 1) {
+      bytes[linkId].arrivingBytes += bytesPerSecond;
+      bytes[linkId].receivedBytes += bytesPerSecond;
+      clock.advance(1_000);
+    }
+  };
+  bindParts(actor.system, {
+    links: { get: (id: string) => links.get(id) ?? null },
+    ports: { clock },
+  } as unknown as NodeResources);
   actor.start();
   const send = (...events: readonly (SupervisorToTree | TreeEvent)[]) => {
     for (const event of events) actor.system.get(treeName)?.send(event);
@@ -57,7 +71,7 @@ function startTree() {
   send(brings('a', 'p5'), stores('p5'), says('b', 'p5', { push: 'hello' }));
   clock.advance(settlingMs);
   told.splice(0);
-  return { clock, told, send };
+  return { clock, told, send, trickle };
 }
 
 /** A hello as its claim and wish, a payload as its hash, a close as its code. */
@@ -104,6 +118,29 @@ describe('the tree of a running node', () => {
       `${treeTimes.search + treeTimes.answer} a: ${wantsPayloads}`,
     ]);
     expect(clock.pending).toBe(0);
+  });
+
+  // g[verify gossip.ask-one] g[verify gossip.least-rate]
+  it.each([
+    ['waits while bytes arrive at the least rate, and seven seconds more', arrivalBytesPerSecondMin, 67_000],
+    ['turns to the next announcer below the least rate', arrivalBytesPerSecondMin - 1, 2_000],
+    ['turns to the next announcer when more arrives than a payload has', arrivalBytesMax / 4, 5_000],
+  ])('%s', (_title, bytesPerSecond, turnsAfterMs) => {
+    const { clock, told, send, trickle } = startTree();
+    send(says('a', 'p6'), says('b', 'p6'));
+    trickle('a', bytesPerSecond, 60);
+    clock.advance(60_000);
+    expect(told).toEqual([`0 a: ${wantsPayloads}`, `${turnsAfterMs} b: ${wantsPayloads}`]);
+  });
+
+  // g[verify gossip.pull] g[verify gossip.one-copy]
+  it('grafts no announcer while the eager link is in the middle of a line, and does when that line stalls', () => {
+    const { clock, told, send, trickle } = startTree();
+    send(says('b', 'p6'));
+    trickle('a', 8_000, 20);
+    expect(told).toEqual([]);
+    clock.advance(9_000);
+    expect(told).toEqual([expect.stringContaining(`b: ${wantsPayloads}`)]);
   });
 
   // g[verify gossip.ask-one]

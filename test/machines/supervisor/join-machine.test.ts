@@ -177,6 +177,18 @@ it('a join waits seven seconds for a payload, and half a second before it asks a
   expect(rows).toContainEqual({ after: 'joinRetryDelay', delay: 500 });
 });
 
+// g[verify membership.join-silent]
+it('a join starts both time-outs again while bytes arrive, but not for a link that it has dropped', () => {
+  const receiving = { type: 'link.receiving' } as const;
+  const awaiting = walk(joinMachine, began.snapshot, connected);
+  expect(step(joinMachine, awaiting, receiving).rows.filter((row) => 'after' in row)).toEqual([
+    { after: 'joinTimeout', delay: 30_000 },
+    { after: 'joinAnswerTimeout', delay: 7_000 },
+  ]);
+  const dropped = walk(joinMachine, awaiting, judged('9', { kind: 'unfit', why: 'not-listed', detail: '' }));
+  expect(step(joinMachine, dropped, receiving).rows).toEqual([]);
+});
+
 it('a join through a name reports the IP address of its link, and a failure under the name', () => {
   const named = dialled({ outcome: 'connected', linkId: '9', ...first, reached: '192.0.2.7:7891' });
   const { rows, snapshot } = step(joinMachine, began.snapshot, named);

@@ -48,6 +48,7 @@ const end = {
 } as const;
 const linkEvents: readonly Possible<JoinMachine>[] = [
   { label: 'a payload comes', event: { type: 'peer.answered', linkId: '1' } },
+  { label: 'bytes arrive', event: { type: 'link.receiving' } },
   { label: 'the link is lost', event: { ...end, by: 'transport', code: null, reason: '' } },
   { label: 'the peer refuses us', event: { ...end, by: 'peer', code: 1, reason: '' } },
   ...outcomes.map((outcome) => {
@@ -81,7 +82,7 @@ export const joinModel: Model<JoinMachine, JoinMemory> = {
     judge: (memory, step, { input }) => judgeJoin(memory, step, input),
     view: ({ failed, linked, phase }) => ({ failed, linked, isOver: phase === 'failed' }),
   },
-  statesMax: 4_000,
+  statesMax: 5_000,
   endings: /^after joinTimeout/,
   unreachable: {},
   mutants: [
@@ -107,7 +108,7 @@ export const joinModel: Model<JoinMachine, JoinMemory> = {
       machine: redefined(joinMachine, (root) => {
         state(root, 'trying.linked.awaiting').on = {};
       }),
-      complaint: /the timers joinTimeout,joinAnswerTimeout run/,
+      complaint: /one watch while a payload is awaited/,
     },
     {
       mistake: 'one failed link ends the join',

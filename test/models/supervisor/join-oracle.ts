@@ -34,6 +34,8 @@ function hear(input: JoinInput, memory: JoinMemory, event: JoinEvent): Heard {
   switch (event.type) {
     case 'peer.answered':
       return [memory.phase === 'awaiting' ? { ...memory, phase: 'answered' } : memory];
+    case 'link.receiving':
+      return [memory];
     case 'peer.closed':
       return [goOn(input, { ...fail(memory, event.code === 1 ? 'unauthorised' : 'closed'), linked: null })];
     case 'candidate.judged': {
@@ -87,13 +89,15 @@ function check(
 ): JoinMemory {
   const said = to(rows, 'parent').map(({ type }) => type);
   demand(said.join() === (told ?? ''), `tells the supervisor "${said}", should tell "${told ?? ''}"`);
-  const dialled = rows.flatMap((row) => ('spawn' in row ? (row.input as JoinInput).targets : []));
+  const dialled = rows.flatMap((row) =>
+    'spawn' in row ? ((row.input as Partial<JoinInput>).targets ?? []) : [],
+  );
   const left = targets.filter(({ address }) => !(address in next.failed));
   const due = next.phase === 'dialling' && (mustDial || dialled.length > 0) ? left : [];
   demand(JSON.stringify(dialled) === JSON.stringify(due), `should dial ${due.map(({ address }) => address)}`);
   demand(
-    after.children.length === (next.phase === 'dialling' ? 1 : 0),
-    `one attempt runs while dialling only`,
+    after.children.length === (next.phase === 'dialling' || next.phase === 'awaiting' ? 1 : 0),
+    `one attempt runs while dialling only, and one watch while a payload is awaited`,
   );
   const timers = after.planned.map(({ event }) => event.type.split('.')[2]);
   const own =

@@ -485,6 +485,24 @@ describe('an announced payload', () => {
     expect(outputs(walk(fed, says('a', 'p7')), brings('b', 'p6'))).toEqual([]);
   });
 
+  // g[verify gossip.one-copy]
+  describe('by a node that catches up on long payloads', () => {
+    const started = walk(holding('l4'), opens('a'), opens('b'), opens('c'));
+    const asked = walk(started, greets('a', 'l5'), greets('b', 'l7'), greets('c', 'l7'), searchIsDue);
+
+    it('is asked of one peer, and the others are not invited by the announcement of an earlier payload', () => {
+      expect(lines(asked, brings('a', 'l5'))).toEqual(['b: hello l4 eager']);
+      expect(lines(asked, brings('a', 'l5'), stores('l5'))).toEqual([
+        'b: hello l5 eager',
+        'c: hello l5 lazy',
+      ]);
+    });
+
+    it('keeps the link that was asked, although it is surplus', () => {
+      expect(outputs(asked, { type: 'link.surplus', fingerprint: 'a' })).toEqual([]);
+    });
+  });
+
   // g[verify gossip.refused]
   it('ends the search for a refused payload, and continues it for an older announced payload', () => {
     const asked = walk(fed, says('a', 'p7'), says('b', 'p7'));

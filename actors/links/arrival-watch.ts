@@ -1,0 +1,63 @@
+/** Watches the bytes of a payload arrive over a link, for the join and for the tree. It counts only while one of them waits. */
+import { fromCallback } from 'xstate';
+import type { LinkReceiving } from '../../machines/supervisor/join-events.ts';
+import type { Clock, Link } from '../../src/ports/index.ts';
+import {
+  arrivalBytesMax,
+  arrivalLookMs,
+  arrivalSilenceMsMax,
+  type ByteCount,
+  keepsLeastRate,
+} from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+
+// g[impl membership.join-silent]
+/** Tells the join once that bytes have arrived at the least rate. The join then starts its time-outs and this actor again. */
+export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
+  return fromCallback<{ type: string }, { linkId: string | null }>(({ input: { linkId }, sendBack }) => {
+    const link = linkId === null ? null : links.get(linkId);
+    if (link === null) return;
+    const first = countOf(link, clock);
+    const look = () => {
+      const count = countOf(link, clock);
+      if (count.bytes > arrivalBytesMax) return;
+      if (keepsLeastRate(first, count)) sendBack({ type: 'link.receiving' } satisfies LinkReceiving);
+      else timer = clock.setTimeout(look, arrivalLookMs);
+    };
+    let timer = clock.setTimeout(look, arrivalLookMs);
+    return () => clock.clearTimeout(timer);
+  });
+}
+
+// g[impl gossip.ask-one]
+/** For the timer of a request over this link: how much longer to wait, in milliseconds. 0 when the link is silent. */
+export function whileAnswering(link: Link, clock: Clock): () => number {
+  const first = countOf(link, clock);
+  let progress = first;
+  return () => {
+    const count = countOf(link, clock);
+    if (count.bytes - first.bytes > arrivalBytesMax) return 0;
+    if (keepsLeastRate(progress, count)) progress = count;
+    const isAlive = progress !== first && count.atMs - progress.atMs < arrivalSilenceMsMax;
+    return isAlive ? arrivalLookMs : 0;
+  };
+}
+
+// g[impl gossip.pull]
+/**
+ * The same for an eager link, which was not asked: waits only while a line is unfinished. The waits double, so that on a fast
+ * line a graft is hardly delayed.
+ */
+export function whilePushing(link: Link, clock: Clock): () => number {
+  const sinceMs = clock.monotonicMs();
+  const answering = whileAnswering(link, clock);
+  return () => {
+    if ((link.arrivingBytes ?? 0) === 0) return 0;
+    const waitedMs = clock.monotonicMs() - sinceMs;
+    return waitedMs < arrivalLookMs ? Math.ceil(waitedMs) : answering();
+  };
+}
+
+function countOf({ receivedBytes = 0 }: Link, clock: Clock): ByteCount {
+  return { bytes: receivedBytes, atMs: clock.monotonicMs() };
+}

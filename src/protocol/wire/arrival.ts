@@ -1,0 +1,25 @@
+/** Tells a slow line from a silent peer: a node that waits for a payload goes on waiting while its bytes arrive. */
+import { lineBytesMax } from '../limits.ts';
+
+/** The least rate, 4 kbit/s. A peer that sends more slowly counts as silent. */
+export const arrivalBytesPerSecondMin = 500;
+/** A payload that has begun to arrive may stall this long: full queues and lost packets stop a slow line for seconds. */
+export const arrivalSilenceMsMax = 7_000;
+/** Interval at which the received bytes are counted. */
+export const arrivalLookMs = 1_000;
+/** Room for a payload and the lines before it. A peer that sends more is not sending the payload. */
+export const arrivalBytesMax = 2 * lineBytesMax;
+/** Longest wait for one peer, at the least rate. */
+export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
+
+/** A link's count of received bytes, and the monotonic time of the count. */
+export interface ByteCount {
+  readonly bytes: number;
+  readonly atMs: number;
+}
+
+// g[impl gossip.least-rate]
+export function keepsLeastRate(earlier: ByteCount, later: ByteCount): boolean {
+  const bytes = later.bytes - earlier.bytes;
+  return bytes > 0 && bytes * 1_000 >= (later.atMs - earlier.atMs) * arrivalBytesPerSecondMin;
+}

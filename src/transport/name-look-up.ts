@@ -1,0 +1,73 @@
+/**
+ * Looks names up as the system does (`/etc/hosts`, DNS, mDNS), in a child process. The system's call cannot be cancelled, and
+ * where name servers are silent it hangs for up to minutes. In this process two such calls would make all other names wait, and one
+ * would delay the exit. The child lives only while an answer is awaited.
+ */
+import type { ChildProcess } from 'node:child_process';
+
+type Answer = { readonly name: string } & ({ readonly addresses: string[] } | { readonly code: string });
+
+/**
+ * Half of the threads may look names up. A name that hangs takes one of them, however often it is asked for. The child kills itself
+ * when its parent is gone, because an orderly exit would wait for those threads.
+ */
+const program = `// Looks up host names for Grove.
+process.env.UV_THREADPOOL_SIZE = '128';
+const running = new Set();
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+process.on('message', (name) => {
+  if (running.has(name)) return;
+  running.add(name);
+  require('node:dns').lookup(name, { all: true }, (error, found) => {
+    running.delete(name);
+    process.send(error ? { name, code: String(error.code) } : { name, addresses: found.map((one) => one.address) });
+  });
+});`;
+
+const waiting = new Set<{ readonly name: string; settle(answer: Answer): void }>();
+let child: ChildProcess | null = null;
+
+// t[impl dial.look-up]
+/** The IP addresses of a name. Rejects with an error that has a `code`: the system's, or `ETIMEOUT` once `signal` aborts. */
+export function lookUpName(name: string, signal: AbortSignal): Promise<readonly string[]> {
+  return new Promise((resolve, reject) => {
+    const giveUp = () => asker.settle({ name, code: 'ETIMEOUT' });
+    const asker = {
+      name,
+      settle: (answer: Answer) => {
+        signal.removeEventListener('abort', giveUp);
+        waiting.delete(asker);
+        if (waiting.size === 0) endChild();
+        if ('addresses' in answer) resolve(answer.addresses);
+        else reject(Object.assign(new Error(`no address of ${name} was found`), { code: answer.code }));
+      },
+    };
+    if (signal.aborted) return giveUp();
+    child ??= startChild();
+    waiting.add(asker);
+    signal.addEventListener('abort', giveUp);
+    // A child that could not start has no channel, and reports why.
+    if (child.connected) child.send(name);
+  });
+}
+
+function startChild(): ChildProcess {
+  const { spawn } = process.getBuiltinModule('node:child_process');
+  const started = spawn(process.execPath, ['--input-type=commonjs', '--eval', program], {
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  });
+  const failAll = (code: string) => {
+    if (child === started) for (const { name, settle } of [...waiting]) settle({ name, code });
+  };
+  started.on('message', (answer: Answer) => {
+    for (const { name, settle } of [...waiting]) if (name === answer.name) settle(answer);
+  });
+  started.on('error', ({ message }) => failAll(`the process for look-ups failed: ${message}`));
+  started.on('exit', (code, signal) => failAll(`the process for look-ups ended with ${signal ?? code}`));
+  return started;
+}
+
+function endChild(): void {
+  if (child?.pid !== undefined) child.kill('SIGKILL');
+  child = null;
+}

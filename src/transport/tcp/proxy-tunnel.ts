@@ -1,0 +1,139 @@
+/** A TCP connection through an HTTP proxy, by `CONNECT` (RFC 9110, section 9.3.6). The proxy sees only TLS between two pinned keys. */
+import { createConnection, type LookupFunction, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { parseAddress, parseNamedAddress, printable } from '../../protocol/index.ts';
+import { errorCode } from '../listen-address.ts';
+import { lookUpName } from '../name-look-up.ts';
+
+export interface HostPort {
+  /** A name, or an IP address without brackets. */
+  readonly host: string;
+  readonly port: number;
+}
+
+/** No tunnel came about. The message says what the operator can do. */
+export class ProxyError extends Error {
+  override readonly name = 'ProxyError';
+}
+
+export const proxyRule = 'must be http://HOST:PORT, without user, password or path';
+
+const answerBytesMax = 16_384;
+const statusCharactersMax = 80;
+const endOfHeaders = '\r\n\r\n';
+
+/** Reads `http://HOST:PORT`; null for anything else. */
+export function parseProxy(text: string): HostPort | null {
+  return parseHostPort(/^http:\/\/([^/]+)\/?$/i.exec(text)?.[1] ?? '');
+}
+
+/** Reads `ip:port`, `[ip]:port` or `name:port`; null for anything else, and for an address that names no single host. */
+export function parseHostPort(text: string): HostPort | null {
+  const named = parseNamedAddress(text);
+  if (named !== null) return { host: named.name, port: named.port };
+  const address = parseAddress(text);
+  const isOneHost = address?.kind === 'unicast' || address?.kind === 'loopback';
+  return isOneHost ? { host: address.ip, port: address.port } : null;
+}
+
+/** Writes wait until the proxy has agreed. Fails with `ProxyError` until then. The dial's time-out bounds the wait. */
+export class ProxyTunnel extends Duplex {
+  readonly #socket: Socket;
+  readonly #proxy: string;
+  readonly #to: string;
+  readonly #lookUp = new AbortController();
+  /** The proxy's answer so far; null once the tunnel is open. */
+  #answer: Buffer | null = Buffer.alloc(0);
+
+  constructor(proxy: HostPort, to: HostPort) {
+    super();
+    this.#proxy = authorityOf(proxy);
+    this.#to = authorityOf(to);
+    this.cork();
+    const socket = createConnection({ ...proxy, noDelay: true, lookup: lookUpUntil(this.#lookUp.signal) });
+    this.#socket = socket;
+    socket.write(`CONNECT ${this.#to} HTTP/1.1\r\nHost: ${this.#to}${endOfHeaders}`);
+    socket.on('data', (bytes: Buffer) => this.#arrived(bytes));
+    socket.on('end', () => {
+      if (this.#answer === null) this.push(null);
+      else this.#fail('closed the connection without an answer: check that it is an HTTP proxy');
+    });
+    socket.on('error', (error) => {
+      if (this.#answer === null) this.destroy(error);
+      else this.#fail(`cannot be reached (${errorCode(error)}): check the setting proxy`);
+    });
+  }
+
+  get bytesRead(): number {
+    return this.#socket.bytesRead;
+  }
+
+  override _read(): void {
+    this.#socket.resume();
+  }
+
+  override _write(bytes: Buffer, _encoding: string, done: (error?: Error | null) => void): void {
+    this.#socket.write(bytes, done);
+  }
+
+  override _final(done: () => void): void {
+    this.#socket.end(done);
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#lookUp.abort();
+    this.#socket.destroy();
+    done(error);
+  }
+
+  #arrived(bytes: Buffer): void {
+    if (this.#answer === null) {
+      if (!this.push(bytes)) this.#socket.pause();
+      return;
+    }
+    const answer = Buffer.concat([this.#answer, bytes]);
+    this.#answer = answer;
+    const end = answer.indexOf(endOfHeaders);
+    if (end === -1 && answer.length <= answerBytesMax) return;
+    const [, code, words = ''] = /^HTTP\/1\.[01] (\d{3})([^\r\n]*)/.exec(answer.toString('latin1')) ?? [];
+    if (end === -1 || code === undefined) this.#fail('does not answer in HTTP: check the setting proxy');
+    else if (!code.startsWith('2'))
+      this.#fail(
+        `answered ${code}${printable(words, statusCharactersMax)} for ${this.#to}: ${adviceOn(code)}`,
+      );
+    else {
+      this.#answer = null;
+      this.uncork();
+      const rest = answer.subarray(end + endOfHeaders.length);
+      if (rest.length > 0) this.#arrived(rest);
+    }
+  }
+
+  #fail(what: string): void {
+    this.destroy(new ProxyError(`the proxy ${this.#proxy} ${what}`));
+  }
+}
+
+function adviceOn(code: string): string {
+  if (code === '407') return 'it has to let this machine through without a password';
+  if (code.startsWith('5')) return 'check that the proxy can reach that address';
+  return 'it has to allow CONNECT to that port, or the member can also listen on port 443';
+}
+
+function authorityOf({ host, port }: HostPort): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** The socket's own look-up could hang and hold up the stop. */
+function lookUpUntil(signal: AbortSignal): LookupFunction {
+  return (name, { all }, found) => {
+    lookUpName(name, signal).then(
+      (ips) => {
+        const addresses = ips.map((address) => ({ address, family: address.includes(':') ? 6 : 4 }));
+        if (all === true) found(null, addresses);
+        else found(null, addresses[0]?.address ?? '', addresses[0]?.family);
+      },
+      (error) => found(error, []),
+    );
+  };
+}
