@@ -114,7 +114,7 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     // After a clock was set back or a backup restored, the count still exceeds that of earlier reports.
     const count = Math.max(Math.floor(wallMs), (last?.count ?? 0) + 1);
     const about = { groveId: standing.groveId, at: formatTimestamp(wallMs), count };
-    const dated = lost.map((link) => lostMember(link, wallMs - now));
+    const dated = lost.map((link) => lostMember(link, Date.parse(about.at) - now));
     return {
       type: 'report.made',
       report: signReport({ ...facts, lost: dated }, about, signer, details),
@@ -124,9 +124,9 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
 }
 
 // g[impl report.steady]
-/** Dated by the clock as it is now, so that the age of the loss is right after the clock was set. */
+/** Dated by the clock as it is now, so that the age of the loss is right after the clock was set, and to the millisecond. */
 function lostMember({ fp, sinceMs, hasLeft }: LostLink, offsetMs: number): LostMember {
-  const since = formatTimestamp(sinceMs + offsetMs);
+  const since = new Date(Math.round(sinceMs + offsetMs)).toISOString();
   return hasLeft ? { fp, left: true, since } : { fp, since };
 }
 

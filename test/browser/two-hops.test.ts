@@ -55,9 +55,10 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
     await says(troubles, await grove.makeTrouble());
     const sentences = [
       /^11 of 15 members are up to date\./m,
-      /^far-1: off since \d\d:\d\d\./m,
+      // It stopped a moment before a publish, so the leader may have heard of that only afterwards.
+      /^far-1: (lost after version \d+, )?off since \d\d:\d\d/m,
       /^far-2: behind since \d\d:\d\d, because it cannot store the new version: its disk is full/m,
-      /^far-3: has the new version, but a command of an app fails\./m,
+      /^far-3: sign failed (once|\d+ times), on_change exited with \d+\./m,
       /^far-4: revoked since \d\d:\d\d\./m,
       /^laptop: invited, has not joined\./m,
     ];

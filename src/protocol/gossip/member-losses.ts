@@ -54,12 +54,14 @@ export function lossesOf(
   const losses = new Map<string, Loss>();
   for (const row of heard) {
     if (row.fingerprint === own?.fingerprint) continue;
+    // An older program gives whole seconds, and may date a loss before a publish that came first.
+    const roundingMs = row.report.lost.every(({ since }) => since.includes('.')) ? 0 : timestampStepMs;
     for (const link of [...(row.earlierLost ?? []), ...lostLinksOf(row)]) {
       if (isHeardAfter(link) || hasLostToo(link, row.fingerprint)) continue;
       const before = losses.get(link.fp);
       losses.set(link.fp, {
         sinceMs: Math.max(link.sinceMs, before?.sinceMs ?? link.sinceMs),
-        knownMs: Math.min(link.sinceMs + timestampStepMs, before?.knownMs ?? Number.POSITIVE_INFINITY),
+        knownMs: Math.min(link.sinceMs + roundingMs, before?.knownMs ?? Number.POSITIVE_INFINITY),
         hasLeft: link.hasLeft || before?.hasLeft === true,
       });
     }

@@ -362,6 +362,11 @@ class Turn {
     const leader = this.state.standing?.leaderFingerprint;
     const direct = this.state.links.find(({ fingerprint }) => fingerprint === leader);
     this.state.rank = this.#leads ? 0 : direct === undefined ? null : 1;
+    if (this.#leads) {
+      // Waiting reports have arrived. A leader that kept them would never confirm a batch again.
+      this.state.outbox = [];
+      this.state.handed = [];
+    }
     // The new leader's only report may have arrived before the payload of its first term.
     if (direct !== undefined) this.#tellLeader(direct.linkId);
   }

@@ -1,5 +1,5 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { withFollowers } from '../../../src/daemon/problems/reported-problems.ts';
 import { appOf, create, map, paramOf } from '../apps/app-fixture.ts';
@@ -246,4 +246,36 @@ it('the leader shows an app that an operator holds', async () => {
     state: 'failing',
     text: 'shop is held by an operator, and takes no change',
   });
+});
+
+// g[verify report.words]
+it('the advice for a member that does not answer is to wait only at first, also when more versions follow', async () => {
+  const [leader, member] = (await grove.formed(2)) as Three;
+  // The link stays up, and no line arrives.
+  const deliveries = vi.spyOn(grove.network, 'later').mockImplementation(() => {});
+  await leader.set('greeting', 'kia ora');
+  grove.advance(10_000);
+  expect(seen(leader, member)?.next).toContain('wait half a minute');
+  grove.advance(23 * 60_000);
+  await leader.set('greeting', 'tena koe');
+  expect(seen(leader, member)).toMatchObject({
+    text: 'has not answered since 12:00',
+    next: expect.stringContaining('run `seedling-ctl doctor` on it'),
+  });
+  deliveries.mockRestore();
+});
+
+// g[verify report.lost-after]
+it('a member without a link to the leader is not lost when it stopped half a second before the publish', async () => {
+  const [leader, , far] = (await grove.formed(3)) as Three;
+  grove.network.cut(leader.transport, far.transport);
+  grove.advance(70_000);
+  // Its report for this version shows that it runs on without the leader's link.
+  await leader.set('greeting', 'hello');
+  grove.advance(20_000);
+  await far.stop();
+  grove.advance(500);
+  await leader.set('greeting', 'kia ora');
+  grove.advance(5_000);
+  expect(seen(leader, far)).toMatchObject({ state: 'off', lost: false });
 });

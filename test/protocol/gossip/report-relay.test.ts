@@ -511,3 +511,16 @@ it('reports of two processes that take turns show a copied key, and a restart do
   expect([...conflictsOf(restarted.known, [], now)]).toEqual([]);
   expect([...conflictsOf(run(restarted, fromBoot('1', 4)).state.known, [], now)]).toEqual([far]);
 });
+
+// g[verify report.confirmed]
+it('a member that becomes the leader while reports wait for a way confirms the next batch', () => {
+  const waiting = run(member, greeted('a', one), reportsFrom('a', far), { type: 'relay.due' }).state;
+  const leading = run(waiting, {
+    type: 'standing.changed',
+    standing: { ...standing, leaderFingerprint: own },
+  });
+  const { outputs } = run(leading.state, numbersFrom('a', { batch: 1 }), { type: 'relay.due' });
+  expect(outputs).toContainEqual(
+    expect.objectContaining({ linkId: 'a', message: expect.objectContaining({ confirms: 1 }) }),
+  );
+});
