@@ -32,6 +32,7 @@ class LongProjectsFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     pool: 'forks',
+    setupFiles: ['test/xstate-warnings.ts'],
     // Three for two processors, because many tests wait.
     maxWorkers: 3,
     // Loading the sources takes more than a second of the processor, which nearly every file would need again.

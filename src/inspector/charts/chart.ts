@@ -60,8 +60,8 @@ export interface Box extends Point {
   readonly height: number;
 }
 
-/** A line of text in a box, at an absolute place. `x` is the left end and `y` the baseline. */
-export interface ChartLine extends Point {
+/** A line of text in a box. Its place follows from the box (`placedLines`): an eighth less for the page to load. */
+export interface ChartLine {
   readonly text: string;
   readonly role: 'trigger' | 'actions' | 'note';
   /** Index in `transitions` of the chart, when the line belongs to one. */
@@ -75,6 +75,8 @@ export interface DrawnState extends Box {
   readonly depth: number;
   /** What stands below the name. */
   readonly lines: readonly ChartLine[];
+  /** The upper left corner of the lines in a state that has inner ones, among which they stand. */
+  readonly corner?: Point;
 }
 
 /** Where a level begins (`initial`), or where a transition of the level itself starts (`any`). */

@@ -1,6 +1,6 @@
 /** A chart as one SVG document that needs nothing else: for documents and terminals. The page draws the same data live. */
-import type { Chart, ChartLine, Drawing, DrawnEdge, DrawnMark, DrawnState } from './chart.ts';
-import { fontSize, nameHeight, padding } from './metrics.ts';
+import type { Chart, ChartLine, Drawing, DrawnEdge, DrawnMark, DrawnState, Point } from './chart.ts';
+import { fontSize, lineHeight, nameHeight, padding } from './metrics.ts';
 
 export function drawSvg(chart: Chart, detail: 'full' | 'outline' = 'full'): string {
   const drawing = chart[detail];
@@ -19,6 +19,20 @@ export function drawSvg(chart: Chart, detail: 'full' | 'outline' = 'full'): stri
 
 export function viewBox({ width, height }: Drawing): string {
   return `-8 -8 ${width + 16} ${height + 16}`;
+}
+
+/** The lines of a state or an arrow with their places: `x` is the left end and `y` the baseline. */
+export function placedLines(drawn: DrawnState | DrawnEdge): readonly (ChartLine & Point)[] {
+  const { x, y } = 'label' in drawn ? originInLabel(drawn) : originInState(drawn);
+  return drawn.lines.map((line, index) => ({ ...line, x, y: y + (index + 1) * lineHeight }));
+}
+
+function originInLabel({ label }: DrawnEdge): Point {
+  return { x: (label?.x ?? 0) + 4, y: (label?.y ?? 0) - 2 };
+}
+
+function originInState({ x, y, corner = { x, y: y + nameHeight } }: DrawnState): Point {
+  return { x: corner.x + padding, y: corner.y - 3 };
 }
 
 /** An orthogonal route with rounded corners. */
@@ -43,13 +57,14 @@ function towards(corner: DrawnEdge['points'][number], end: DrawnEdge['points'][n
   return { x: corner.x + (end.x - corner.x) * share, y: corner.y + (end.y - corner.y) * share };
 }
 
-function state({ x, y, width, height, name, kind, depth, lines }: DrawnState): string {
+function state(drawn: DrawnState): string {
+  const { x, y, width, height, name, kind, depth } = drawn;
   const fill = depth % 2 === 0 ? '#f4f6f3' : '#ffffff';
   const double =
     kind === 'final'
       ? `<rect x="${x + 3}" y="${y + 3}" width="${width - 6}" height="${height - 6}" rx="5" fill="none" stroke="#8a9a91"/>`
       : '';
-  return `<g><rect x="${x}" y="${y}" width="${width}" height="${height}" rx="8" fill="${fill}" stroke="#8a9a91"/>${double}<text x="${x + padding}" y="${y + nameHeight - 9}" font-weight="700" fill="#1f2a25">${quote(name)}</text>${lines.map(line).join('')}</g>`;
+  return `<g><rect x="${x}" y="${y}" width="${width}" height="${height}" rx="8" fill="${fill}" stroke="#8a9a91"/>${double}<text x="${x + padding}" y="${y + nameHeight - 9}" font-weight="700" fill="#1f2a25">${quote(name)}</text>${placedLines(drawn).map(line).join('')}</g>`;
 }
 
 function edge(drawn: DrawnEdge): string {
@@ -58,10 +73,10 @@ function edge(drawn: DrawnEdge): string {
     label === null || lines.length === 0
       ? ''
       : `<rect x="${label.x}" y="${label.y}" width="${label.width}" height="${label.height}" rx="3" fill="#fff" fill-opacity=".85"/>`;
-  return `<g><path d="${pathData(drawn)}" fill="none" stroke="#56655e" marker-end="url(#tip)"/>${back}${lines.map(line).join('')}</g>`;
+  return `<g><path d="${pathData(drawn)}" fill="none" stroke="#56655e" marker-end="url(#tip)"/>${back}${placedLines(drawn).map(line).join('')}</g>`;
 }
 
-function line({ x, y, text, role }: ChartLine): string {
+function line({ x, y, text, role }: ChartLine & Point): string {
   return `<text x="${x}" y="${y}" xml:space="preserve" fill="${role === 'trigger' ? '#1f2a25' : '#56655e'}">${quote(text)}</text>`;
 }
 

@@ -22,18 +22,12 @@ export async function layOut(description: MachineDescription, elk: Pick<ELK, 'la
   return { name, title, about, delays, transitions, begins, full, outline };
 }
 
-interface Line {
-  readonly text: string;
-  readonly role: ChartLine['role'];
-  readonly transition: number | null;
-}
-
 /** Transitions with the same source and target. Both are the path of a state, or `any:` and the path of a level. */
 interface Bundle {
   readonly from: string;
   readonly to: string;
   readonly transitions: readonly number[];
-  readonly lines: readonly Line[];
+  readonly lines: readonly ChartLine[];
 }
 
 const levelOptions = {
@@ -60,7 +54,7 @@ async function draw(
   full: boolean,
 ): Promise<Drawing> {
   const bundles = bundlesOf(description.transitions, full);
-  const lines = new Map<string, readonly Line[]>();
+  const lines = new Map<string, readonly ChartLine[]>();
   const graph = nodeOf(description.root, { full, lines, bundles, transitions: description.transitions });
   const placed: ElkNode = await elk.layout({
     id: 'chart',
@@ -85,7 +79,7 @@ function startOf(source: string, target: string): string {
 }
 
 function bundlesOf(transitions: readonly ChartTransition[], full: boolean): readonly Bundle[] {
-  const bundles = new Map<string, { from: string; to: string; transitions: number[]; lines: Line[] }>();
+  const bundles = new Map<string, { from: string; to: string; transitions: number[]; lines: ChartLine[] }>();
   transitions.forEach((transition, index) => {
     for (const target of transition.targets) {
       const from = startOf(transition.source, target);
@@ -99,7 +93,7 @@ function bundlesOf(transitions: readonly ChartTransition[], full: boolean): read
   return [...bundles.values()];
 }
 
-function linesOf(transition: ChartTransition, index: number, full: boolean): readonly Line[] {
+function linesOf(transition: ChartTransition, index: number, full: boolean): readonly ChartLine[] {
   const { trigger, guard, actions } = transition;
   const condition = guard === '' ? '' : `[${guard}]`;
   const head = [trigger, condition].filter((part) => part !== '').join(' ');
@@ -110,7 +104,7 @@ function linesOf(transition: ChartTransition, index: number, full: boolean): rea
   return [
     { text: head, role: 'trigger', transition: index },
     ...(full
-      ? wrapped(actions, '  / ').map((text): Line => ({ text, role: 'actions', transition: index }))
+      ? wrapped(actions, '  / ').map((text): ChartLine => ({ text, role: 'actions', transition: index }))
       : []),
   ];
 }
@@ -133,7 +127,7 @@ type Size = Pick<Box, 'width' | 'height'>;
 
 interface Plan {
   readonly full: boolean;
-  readonly lines: Map<string, readonly Line[]>;
+  readonly lines: Map<string, readonly ChartLine[]>;
   readonly bundles: readonly Bundle[];
   readonly transitions: readonly ChartTransition[];
 }
@@ -184,8 +178,8 @@ function insides(state: ChartState, plan: Plan, notes: Size | null): readonly El
 }
 
 /** What stands in a state's box: who runs there, what happens at its ends, what it hears without leaving. */
-function notesOf(state: ChartState, transitions: readonly ChartTransition[]): readonly Line[] {
-  const note = (text: string): Line => ({ text, role: 'note', transition: null });
+function notesOf(state: ChartState, transitions: readonly ChartTransition[]): readonly ChartLine[] {
+  const note = (text: string): ChartLine => ({ text, role: 'note', transition: null });
   return [
     ...state.invokes.map((actor) => note(`runs ${actor}`)),
     ...wrapped(state.entry, 'entry / ').map(note),
@@ -240,19 +234,15 @@ function absoluteBoxes(graph: ElkNode): ReadonlyMap<string, Box> {
 function statesOf(
   state: ChartState,
   boxes: ReadonlyMap<string, Box>,
-  lines: ReadonlyMap<string, readonly Line[]>,
+  lines: ReadonlyMap<string, readonly ChartLine[]>,
   depth: number,
 ): readonly DrawnState[] {
   const box = rounded(boxOf(boxes, idOf(state.path)));
   const { path, name, kind } = state;
-  const corner = boxes.get(`notes:${path}`) ?? { x: box.x, y: box.y + nameHeight };
-  const notes = (lines.get(path) ?? []).map((line, index) => ({
-    ...line,
-    x: Math.round(corner.x) + padding,
-    y: Math.round(corner.y) + (index + 1) * lineHeight - 3,
-  }));
+  const notes = boxes.get(`notes:${path}`);
+  const corner = notes === undefined ? {} : { corner: { x: Math.round(notes.x), y: Math.round(notes.y) } };
   return [
-    { ...box, path, name, kind, depth, lines: notes },
+    { ...box, path, name, kind, depth, lines: lines.get(path) ?? [], ...corner },
     ...state.states.flatMap((child) => statesOf(child, boxes, lines, depth + 1)),
   ];
 }
@@ -282,11 +272,7 @@ function edgesOf(placed: readonly ElkExtendedEdge[], bundles: readonly Bundle[])
       to: bundle?.to ?? edge.targets[0]?.replace('state:', '') ?? '',
       points: points.map(({ x, y }) => ({ x: Math.round(x), y: Math.round(y) })),
       label: box,
-      lines: (bundle?.lines ?? []).map((line, index) => ({
-        ...line,
-        x: (box?.x ?? 0) + 4,
-        y: (box?.y ?? 0) + 2 + (index + 1) * lineHeight - 4,
-      })),
+      lines: bundle?.lines ?? [],
       transitions: bundle?.transitions ?? [],
     };
   });

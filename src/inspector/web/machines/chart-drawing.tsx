@@ -1,29 +1,21 @@
 /** Draws the static part of a chart. `chart-live.ts` adds the live state by CSS classes. */
 
 import {
-  type ChartLine,
   type Drawing,
   type DrawnEdge,
+  type DrawnState,
   nameHeight,
   padding,
   pathData,
+  placedLines,
 } from '../../charts/index.ts';
 import { memo } from '../parts/memo.ts';
 
 export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly drawing: Drawing }) {
   return (
     <>
-      {drawing.states.map(({ path, kind, depth, x, y, width, height, name, lines }) => (
-        <g key={path} class={`state ${kind} ${depth % 2 === 0 ? 'even' : 'odd'}`} data-state={path}>
-          <rect x={x} y={y} width={width} height={height} rx="7" />
-          {kind === 'final' && (
-            <rect class="inner" x={x + 3} y={y + 3} width={width - 6} height={height - 6} rx="5" />
-          )}
-          <text class="name" x={x + padding} y={y + nameHeight - 9}>
-            {name}
-          </text>
-          <Lines lines={lines} />
-        </g>
+      {drawing.states.map((state) => (
+        <State key={state.path} state={state} />
       ))}
       {drawing.edges.map((edge) => (
         <Edge key={`${edge.from} ${edge.to}`} edge={edge} />
@@ -50,6 +42,22 @@ export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly d
   );
 });
 
+function State({ state }: { readonly state: DrawnState }) {
+  const { path, kind, depth, x, y, width, height, name } = state;
+  return (
+    <g class={`state ${kind} ${depth % 2 === 0 ? 'even' : 'odd'}`} data-state={path}>
+      <rect x={x} y={y} width={width} height={height} rx="7" />
+      {kind === 'final' && (
+        <rect class="inner" x={x + 3} y={y + 3} width={width - 6} height={height - 6} rx="5" />
+      )}
+      <text class="name" x={x + padding} y={y + nameHeight - 9}>
+        {name}
+      </text>
+      <Lines of={state} />
+    </g>
+  );
+}
+
 function Edge({ edge }: { readonly edge: DrawnEdge }) {
   const { label, lines, transitions } = edge;
   return (
@@ -58,15 +66,15 @@ function Edge({ edge }: { readonly edge: DrawnEdge }) {
       {label !== null && lines.length > 0 && (
         <rect class="label" x={label.x} y={label.y} width={label.width} height={label.height} rx="3" />
       )}
-      <Lines lines={lines} />
+      <Lines of={edge} />
     </g>
   );
 }
 
-function Lines({ lines }: { readonly lines: readonly ChartLine[] }) {
+function Lines({ of }: { readonly of: DrawnState | DrawnEdge }) {
   return (
     <>
-      {lines.map(({ text, role, transition, x, y }) => (
+      {placedLines(of).map(({ text, role, transition, x, y }) => (
         <text key={`${x} ${y}`} class={`line-${role}`} x={x} y={y} data-line={transition ?? undefined}>
           {text}
         </text>
