@@ -11,7 +11,6 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -75,7 +74,8 @@ function prepare() {
     });
     renameSync(unfinished, cleanDebian);
   }
-  const out = mkdtempSync(join(tmpdir(), 'grove-packages-'));
+  // Not /tmp, which may be in memory.
+  const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     const build = [
       join(root, 'scripts/package.mjs'),

@@ -25,7 +25,7 @@ render:
           type filter hook input priority filter; policy drop;
           ct state established,related accept
           iif lo accept
-          meta l4proto { icmp, ipv6-icmp } accept
+          meta l4proto { icmp, icmpv6 } accept
           udp dport { 68, 546 } accept comment "DHCP"
           ip saddr { {{admin-net}} } tcp dport 22 accept
           ip saddr { {{grove-net}} } meta l4proto { tcp, udp } th dport 7891 accept

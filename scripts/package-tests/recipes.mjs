@@ -1,14 +1,14 @@
-/** Applies each recipe as it stands in the package, with the commands in its first lines, and asks the service itself. */
+/** Applies each recipe as it stands in docs/recipes, with the commands in its first lines, and asks the service itself. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { environment, say } from './machines.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
 
-const recipes = '/usr/share/doc/grove-node/docs/recipes';
+const recipes = new URL('../../docs/recipes/', import.meta.url);
 
 /**
  * A layer with the package installed and never started, as in an image for many machines.
@@ -47,7 +47,7 @@ export async function foundGrove(leader, members) {
  * @param {string} name
  */
 export function copyRecipe(machine, name) {
-  const text = machine.read(`${recipes}/${name}`);
+  const text = readFileSync(new URL(name, recipes), 'utf8');
   machine.write(`${name}`, text);
   const under = (/** @type {string} */ heading) =>
     new RegExp(`^# ${heading}:\\n((?:#   .*\\n)+)`, 'm').exec(text)?.[1]?.replaceAll(/^# +/gm, '') ??
@@ -104,7 +104,7 @@ WantedBy=multi-user.target\n`,
   const site443 = `curl -sS --cacert site.crt --resolve clinic.example.org:443:${member.address} https://clinic.example.org/`;
   assert.equal(await leader.run(site443), 'site 8080');
   assert.equal(await member.run('stat --format=%a /etc/nginx/site.key'), '600');
-  assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /clinic-3 undid nginx/);
+  assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /clinic-3 undid site-upstream/);
   await leader.shows(site443, /^site 8080$/, 5_000);
   say('nginx serves the site with its certificate, and an upstream that does not answer is undone');
 
@@ -127,7 +127,7 @@ WantedBy=multi-user.target\n`,
     "tr '\\0' '\\n' </proc/$(systemctl show --value --property=MainPID reporter)/environ | grep -E 'REPORT|API' | sort";
   const expected = 'API_TOKEN=a$b "c"\nREPORT_TO=ops@example.org';
   assert.equal(await member.run(variables), expected);
-  assert.match(await publish('report-address ops@example.com', 4), /clinic-3 undid reporter/);
+  assert.match(await publish('report-address ops@example.com', 4), /clinic-3 undid report-address/);
   assert.equal(await member.run(variables), expected);
   await publish('report-address ops@example.org', 0);
   say('a unit gets its variables, and a value that it cannot start with is undone');

@@ -4,7 +4,7 @@
  */
 
 import { readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { anchorTemplates, parseDefinitionFile } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.ts';
@@ -72,7 +72,7 @@ export class DefinitionsDirectory {
     const described = new Map<string, string>();
     const applied: string[] = [];
     const asked = this.#installed();
-    const seen = asked === null ? [] : await this.#applySystemApps(await asked, apps, applied);
+    const seen = asked === null ? [] : await this.#applySystemApps(await asked, directory, apps, applied);
     let turnBeganMs = performance.now();
     for (const name of directory === null ? [] : this.#filesOf(directory)) {
       if (this.#isOver) break;
@@ -87,18 +87,25 @@ export class DefinitionsDirectory {
   }
 
   // i[impl daemon.system-apps]
-  /** Adds their names to `applied`, and returns the files that the helper has judged: `apps_dir` may have them too. */
-  async #applySystemApps(found: InstalledApps | string, apps: AppsControl, applied: string[]) {
+  /** Adds their names to `applied`, and returns their files: `apps_dir` may be the same directory. */
+  async #applySystemApps(
+    found: InstalledApps | string,
+    directory: string | null,
+    apps: AppsControl,
+    applied: string[],
+  ) {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
       return [];
     }
-    for (const { path, problem } of found.problems) this.#refuse(path, problem);
+    // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.
+    for (const { path, problem } of found.problems)
+      if (directory === null || path !== join(directory, basename(path))) this.#refuse(path, problem);
     for (const { path, definition } of found.apps) {
       const app = this.#isOver ? null : await this.#applyDefinition(apps, path, definition);
       if (app !== null) applied.push(app);
     }
-    return [...found.apps, ...found.problems].map(({ path }) => path);
+    return found.apps.map(({ path }) => path);
   }
 
   #filesOf(directory: string): readonly string[] {

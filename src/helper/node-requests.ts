@@ -96,6 +96,14 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   const runsWithThem = request.method === 'change' || (request.method === 'undo' && request.values !== null);
   const problem =
     valuesProblem(definition, given) ?? (runsWithThem ? missingProblem(definition, values) : null);
+  // The last good values may not fit a definition that is itself being undone. The journal has the files without them.
+  if (
+    problem !== null &&
+    request.method === 'undo' &&
+    request.reason === 'undo' &&
+    definition.confirm !== undefined
+  )
+    return callOf({ ...request, values: null }, definition);
   if (problem !== null) return problem;
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };

@@ -107,6 +107,24 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('>1\n');
   });
 
+  // i[verify helper.values]
+  it('gets a change undone without its last good values when they do not fit the new definition', async () => {
+    await ask(change);
+    install({ params: [{ name: 'size', pattern: '[a-z]+' }], confirm: true });
+    await ask({ ...change, values: { size: 'x' } });
+    const undo = {
+      method: 'undo',
+      ...task,
+      reason: 'undo',
+      groveSeq: null,
+      changes: [],
+      values: { size: '1' },
+    };
+    expect(await ask(undo)).toMatchObject(succeeded);
+    expect(readFileSync(path('web.conf'), 'utf8')).toBe('1');
+    expect(readFileSync(path('ran'), 'utf8')).toMatch(/^x>$/m);
+  });
+
   // i[verify helper.bounds]
   it.each([
     ['is no JSON', () => 'hello\n'],

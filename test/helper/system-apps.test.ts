@@ -126,6 +126,21 @@ it('a node applies what was installed by hand, and lets nobody over the network 
   expect(existsSync(join(place.apps, 'web.json'))).toBe(true);
 });
 
+// i[verify daemon.system-apps]
+it('an ordinary app of apps_dir in the same directory needs no file that only root can write', async () => {
+  place.install({ app: 'web', render: [{ target: target(), template: 'ordinary' }] });
+  chmodSync(join(place.apps, 'web.json'), 0o664);
+  const node = await startNode({
+    dataDir,
+    listen: ['127.0.0.1:0'],
+    helper: place.start(),
+    appsDir: place.apps,
+  });
+  onTestFinished(() => node.close());
+  await expect.poll(written).toBe('ordinary');
+  expect(node.control.status().problems.map(({ code }) => code)).not.toContain('definition-refused');
+});
+
 // i[verify helper.user]
 it("a node of the app's user needs no helper, and has the same rules for paths", async () => {
   await start({ hasHelper: false });

@@ -62,7 +62,8 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
   async function follow({ machine, commands }: Step): Promise<string> {
     let printed = '';
     for (const command of commands) {
-      if (command.startsWith('seedlingd ')) await on(machine).start(command);
+      // These machines have no systemd, which would have started the node.
+      if (command.startsWith('systemctl ')) await on(machine).start(startNode);
       else printed += await on(machine).run(command);
     }
     return printed;

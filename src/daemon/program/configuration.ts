@@ -324,7 +324,10 @@ export function daemonCommand(): Command {
       ),
     )
     .addOption(new Option('--new-identity', 'give a stopped node that was copied a key of its own, and end'))
-    .addHelpText('after', '\nExample:\n  seedlingd --data-dir /var/lib/seedling --listen "[::]:7891"')
+    .addHelpText(
+      'after',
+      '\nWith the package, systemd runs the node, and its settings are in /etc/seedling/seedling.yaml:\n  systemctl restart seedlingd\n  journalctl -u seedlingd\n\nExample:\n  seedlingd --data-dir ~/grove --listen "[::]:7891"',
+    )
     .allowExcessArguments(false);
   addInspectorOptions(command);
   return command;
