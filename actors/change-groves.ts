@@ -41,7 +41,7 @@ export interface FoundAgain {
 
 // g[impl membership.found-again]
 /** The answer names what the new grove lacks: members, unknown parts, and secrets that the operator has to set anew. */
-export function foundAgain(
+export function foundGroveAgain(
   system: GroveSystem,
   store: GroveStore,
   request: FoundAgain,

@@ -113,11 +113,8 @@ async function takeOver(
   if (output.json) return;
   const { grove_id, seq } = read(joinedAnswer, answer);
   output.line(`this node leads grove ${safe(grove_id)} from seq ${seq} on`);
-  showTrusted(
-    output,
-    answer,
-    'if one is not yours, run this command again with --from and the version before it',
-  );
+  showTrusted(output, answer);
+  showUnreviewed(output, answer);
   output.line('next: seedling-ctl grove standby add MEMBER, so that another one can take over from it');
 }
 
@@ -141,8 +138,8 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
   return false;
 }
 
-/** Says what a recovery or a new grove has taken over and what not. `remedy` is for a version of the thief. */
-function showTrusted(output: CommandContext['output'], answer: Json, remedy: string): void {
+/** Says what a recovery or a new grove has taken over and what not. */
+function showTrusted(output: CommandContext['output'], answer: Json): void {
   const told = read(trustAnswer, answer);
   if (told.from_seq === null) return;
   const names = (members: typeof told.standbys) =>
@@ -156,9 +153,15 @@ function showTrusted(output: CommandContext['output'], answer: Json, remedy: str
     ['dropped, because this program does not know them', told.dropped_parts.map((part) => safe(part))],
   ];
   for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
-  if (told.unreviewed.length === 0) return;
-  output.line(`unreviewed: a stolen key may have signed these recent versions; ${remedy}`);
-  for (const version of told.unreviewed) showVersion(output, version);
+}
+
+function showUnreviewed(output: CommandContext['output'], answer: Json): void {
+  const { unreviewed } = read(trustAnswer, answer);
+  if (unreviewed.length === 0) return;
+  output.line(
+    'unreviewed: a stolen key may have signed these recent versions; if one is not yours, run this command again with --from and the version before it',
+  );
+  for (const version of unreviewed) showVersion(output, version);
 }
 
 async function foundAgain(
@@ -172,7 +175,7 @@ async function foundAgain(
   output.line(
     `this node leads the new grove ${safe(grove_id)}: ${count(members_count, 'member')}, with all params`,
   );
-  showTrusted(output, answer, 'revoke the members and set the params again that are not yours');
+  showTrusted(output, answer);
   if (invite === null)
     output.note('the node could not make an invite: it has no address that others can dial');
   else {

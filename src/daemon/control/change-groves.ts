@@ -1,5 +1,6 @@
 /** Operators' requests that put one grove in place of another, or the same one with its leader's payload. */
-import { foundAgain, joinInstead, type SettledRequest } from '../../../actors/index.ts';
+import { nanoid } from 'nanoid';
+import { foundGroveAgain, joinInstead, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import type { GroveCommand } from '../../operator/index.ts';
@@ -12,8 +13,8 @@ import { rolloutOf } from './rollout.ts';
 export function joinGrove(
   { system }: ControlSources,
   { invite, acceptRollback = false, instead = false }: Extract<GroveCommand, { type: 'join' }>,
-  requestId: string,
   actor: RequestActor,
+  requestId: string = nanoid(),
 ): Promise<SettledRequest> {
   const { leader_fp, leader_key, grove_id, recovery_key } = invite;
   const pin = {
@@ -27,19 +28,22 @@ export function joinGrove(
   return instead ? new Promise((resolve) => joinInstead(system, request, resolve)) : system.request(request);
 }
 
-export async function foundGroveAgain(
+export async function foundAgain(
   parts: ControlSources,
-  { from, force = false, keepsLeader = false }: Extract<GroveCommand, { type: 'found-again' }>,
-  requestId: string,
   actor: RequestActor,
+  {
+    from,
+    force = false,
+    keepsLeader = false,
+  }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
 ): Promise<SettledRequest> {
   const leader = force ? null : await heardLeader(parts);
   if (leader !== null) {
     const message = `${printable(leader.label, 64)} leads this grove and is heard: a second grove would split the members. If that machine is stolen or lost, use --force`;
     return { ok: false, reason: { code: 'requirements_invalid', message, details: { leader_heard: true } } };
   }
-  const request = { requestId, actor, from, keepsLeader };
-  return await new Promise((resolve) => foundAgain(parts.system, parts.store, request, resolve));
+  const request = { requestId: nanoid(), actor, from, keepsLeader };
+  return await new Promise((resolve) => foundGroveAgain(parts.system, parts.store, request, resolve));
 }
 
 // g[impl membership.found-again]

@@ -25,7 +25,7 @@ import { findProblems } from '../problems/problems.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
-import { foundGroveAgain, joinGrove } from './change-groves.ts';
+import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
 import {
   connectedPeers,
@@ -160,7 +160,7 @@ async function execute(
       const addresses = invitersOf(command.invite)
         .map(({ address }) => address)
         .join(', ');
-      return audited('join', `join through ${addresses}`, () => joinGrove(parts, command, requestId, actor));
+      return audited('join', `join through ${addresses}`, () => joinGrove(parts, command, actor, requestId));
     }
     case 'add-address': {
       const { fingerprint, address } = command;
@@ -171,7 +171,7 @@ async function execute(
     }
     case 'found-again':
       return audited('found-again', 'found a grove with the members and params of the one before', () =>
-        foundGroveAgain(parts, command, requestId, actor),
+        foundAgain(parts, actor, command),
       );
     case 'dismiss':
       return audited('dismiss', `dismiss the undone version ${command.hash}`, async () =>

@@ -20,7 +20,7 @@ interface Truth {
 interface Publish {
   readonly process: SimulatedNode['process'];
   readonly hash: string;
-  readonly heard: ReadonlySet<string>;
+  readonly heard: Set<string>;
 }
 
 export type Judge = (leader: SimulatedNode) => GroveVerdicts | null;
@@ -73,8 +73,6 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
           return `calls ${name} up to date, which did not report ${seq} while it held it`;
         if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
       } else if (verdicts.isThrough && publish.heard.has(fp) && followed.get(fp) !== hash) {
-        // Removed and invited again at once: it has taken the removal, and counts as invited until it dials.
-        if (world.byFingerprint(fp)?.context?.revoked === true) continue;
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
     }
@@ -85,6 +83,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
     name: 'verdict-is-true',
     afterStep: (world, node) => {
       noteReport(node);
+      // Removed and invited again at once: it has taken the removal, and counts as invited until it is back.
+      if (node.context?.revoked === true) publish?.heard.delete(node.fingerprint);
       if (node !== world.leader || finding !== null) return null;
       if (world.time.now < nextLookAt && node.version?.hash === publish?.hash) return null;
       nextLookAt = world.time.now + lookEveryMs(world.nodes.length);
@@ -99,7 +99,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
 }
 
 /** Members with a way to the leader, which the leader knew to be running. */
-function heardNow(world: World, { members }: GroveVerdicts): ReadonlySet<string> {
+function heardNow(world: World, { members }: GroveVerdicts): Set<string> {
   const running = new Set([...reachable(world)].map(({ fingerprint }) => fingerprint));
   const heard = members.filter(({ fp, evidence: { heard: report, link, loss, isAwaited } }) => {
     return running.has(fp) && (link !== null || (report !== null && loss === null && !isAwaited));
