@@ -148,7 +148,7 @@ export class Walker<Machine extends AnyStateMachine, Memory> {
       planned.map((one) => `${one.id === null ? '!' : ''}${labelOf(one)}`).toSorted(),
       [children, gone].map((some) => some.map(({ id }) => id).toSorted()),
       unanswered,
-      memory,
+      oracle.matters?.(memory) ?? memory,
     ]);
     const seen = { start, snapshot, surroundings, memory, key, reach: this.#reach };
     return { ...seen, status: 'active', output: undefined, error: undefined };

@@ -51,6 +51,8 @@ export interface Oracle<Machine extends AnyStateMachine, Memory> {
   readonly judge: (memory: Memory, happening: Happening<EventFrom<Machine>>, start: Start<Machine>) => Memory;
   /** The context values that this memory implies; compared with `Model.view`. */
   readonly view: (memory: Memory) => unknown;
+  /** What tells two memories apart in the graph, where counters would make it endless. Default: all of it. */
+  readonly matters?: (memory: Memory) => unknown;
 }
 
 export interface Model<Machine extends AnyStateMachine, Memory> {

@@ -84,16 +84,23 @@ describe('behind one hub', () => {
 
   // g[verify gossip.send-slots]
   it('at most 32 whole payloads wait in its send buffers, and all members get theirs', () => {
-    const world = started({ nodes: 40, sites: { hubs: [0] } }, 40_000);
-    const set = ['one', 'two'].map((name) => ({ name, kind: 'text' as const, value: name.repeat(20_000) }));
-    world.leader.change({ kind: 'params', set, unset: [] });
+    const world = new World({ seed: 1, nodes: 36, sites: { hubs: [0] }, conditions: { bytesPerMs: 2_000 } });
+    onTestFinished(() => world.close());
+    // Two changes before the members start, so that no patch will do.
+    world.leader.start();
+    for (const name of ['one', 'two']) {
+      const set = [{ name, kind: 'text' as const, value: name.repeat(20_000) }];
+      world.leader.change({ kind: 'params', set, unset: [] }, () => {}, true);
+      world.run(100);
+    }
+    world.startAll(10);
     let most = 0;
     const hasArrived = () => {
       const links = [...(world.leader.process?.transport.links ?? [])];
       most = Math.max(most, links.filter(({ waitingBytes }) => waitingBytes > 0).length);
-      return world.nodes.every(({ version }) => version?.seq === 2);
+      return world.nodes.every(({ version }) => version?.seq === 3);
     };
-    expect(world.runUntil(hasArrived, 2_000, 5)).toBe(true);
+    expect(world.runUntil(hasArrived, 20_000, 20)).toBe(true);
     expect(most).toBe(waitingPayloadsMax);
   });
 });

@@ -243,6 +243,8 @@ export const dialModel: Model<DialMachine, DialMemory> = {
       return beginDial({ size: members.length, leads, peers: Object.fromEntries(peers) }, happening);
     },
     judge: judgeDial,
+    // The walks count rounds and failed dials.
+    matters: ({ allowance }) => allowance > 0,
     view: ({ suspected, more, telling, peers, size }) => ({
       suspected,
       more,
