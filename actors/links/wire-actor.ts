@@ -109,7 +109,8 @@ export function wireActor(needs: WireNeeds) {
       },
       closed: (how) => {
         end(lossOf(how, ports.clock.monotonicMs()));
-        tell({ type: 'wire.closed', ...how, at: now() });
+        // A wire that threw has ended its peer actor too, and the supervisor closes the link.
+        if (self.getSnapshot().status === 'active') tell({ type: 'wire.closed', ...how, at: now() });
       },
     });
 

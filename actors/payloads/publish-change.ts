@@ -14,7 +14,7 @@ import {
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { baseOfChange } from './base-of-change.ts';
@@ -22,8 +22,13 @@ import { commitPayload } from './commit.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { createSealer } from './secret-sealer.ts';
 
-export function publishChange(parts: NodeResources) {
-  const { ports, shelf, lost } = parts;
+type PublishNeeds = Needs<
+  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs',
+  'store' | 'clock' | 'signer' | 'random'
+>;
+
+export function publishChange(needs: PublishNeeds) {
+  const { ports, shelf, lost } = needs;
   /** This program knows every part of a payload that it drafted itself. */
   let drafted: ShelvedPayload | null = null;
   return ({ request, current }: PublishInput): PublishDone => {
@@ -39,11 +44,11 @@ export function publishChange(parts: NodeResources) {
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
     if (isBehindLost && !request.force) return { type: 'draft.refused', refusal: lacksNewest(lost, current) };
     const now = ports.clock.now();
-    const { value: secretValue, keys } = parts.secretInputs.get(request.requestId) ?? {};
+    const { value: secretValue, keys } = needs.secretInputs.get(request.requestId) ?? {};
     const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
       now,
       signer: ports.signer,
-      limits: parts.work.limits,
+      limits: needs.work.limits,
       sealer: { prepared: keys, ...createSealer(ports, base.payload) },
       ...(secretValue === undefined ? {} : { secretValue }),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
@@ -70,7 +75,7 @@ export function publishChange(parts: NodeResources) {
     };
     return whenStoreFails<PublishDone>(
       () => {
-        const committed = commitPayload(parts, {
+        const committed = commitPayload(needs, {
           version,
           previous: current,
           revokesUs: false,
@@ -120,7 +125,7 @@ function unexpected({ expectSeq }: PublishRequest, currentSeq: number): Refusal 
 
 function changeOf(
   { change }: PublishRequest,
-  { random, signer }: NodeResources['ports'],
+  { random, signer }: PublishNeeds['ports'],
   after: Version | undefined,
 ): Change | InitChange {
   if (change.kind === 'take-over' && after !== undefined) return { ...change, after };

@@ -18,7 +18,7 @@ export function ownKeyOf({ signer }: Pick<GrovePorts, 'signer'>): OwnKey {
  * handshakes.
  */
 export function createSealer(
-  ports: GrovePorts,
+  ports: Pick<GrovePorts, 'store' | 'signer' | 'random'>,
   current: Pick<Payload, 'terms'> | null,
   proved: readonly string[] = [],
 ): SecretSealer {
