@@ -20,7 +20,7 @@ export type ReplacedHeard = {
 };
 /** The operator dismissed an undone version. */
 export type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
-/** A claim of this node has to be told, or told again. */
+/** Timer: send or repeat this node's claims. */
 export type ClaimsDue = { readonly type: 'claims.due' };
 
 export type ToReplaced = ReplacedNews | ReplacedHeard | ReplacedDismissed | ClaimsDue;

@@ -47,7 +47,7 @@ export class AppPace {
   readonly #ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>;
   readonly #notes = new Map<string, AppNotes>();
   readonly #turn = new Slots(1);
-  /** By app: how to give up the turn that it has or waits for. */
+  /** The turn that each app holds or waits for, by the app's name. */
   readonly #turns = new Map<string, { isOwn: boolean; granted: () => void; release: () => void }>();
 
   constructor(ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>) {
@@ -94,7 +94,7 @@ export class AppPace {
   }
 
   // g[impl change.one-at-a-time]
-  /** Calls `granted` when the app may change, possibly at once. It keeps the turn until its course says otherwise. */
+  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `settle` releases it. */
   takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
     const known = this.#turns.get(name);
     if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
@@ -117,7 +117,7 @@ export class AppPace {
     turn?.release();
   }
 
-  /** What an app does while nothing runs for it. Begins or ends its probation's clock and its turn to match. */
+  /** The course of an app while no command runs. Starts or ends the app's probation clock and turn to match. */
   settle(definition: AppDefinition, { trial, undone, hold }: AppSafety, isStuck: boolean): AppCourse | null {
     const { clock } = this.#ports;
     const notes = this.of(definition.name);
@@ -143,7 +143,7 @@ export class AppPace {
     return undone === null ? null : { kind: 'rolled-back', isInDoubt: undone.isInDoubt };
   }
 
-  /** By the wall clock, which is all that the process before has left. */
+  /** Measured by the wall clock, because the last run may belong to an earlier process. */
   #sinceLastRunMs(app: string): number {
     const { store, clock } = this.#ports;
     const [last] = store.apps.operations(app, 1);

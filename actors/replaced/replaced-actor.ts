@@ -56,7 +56,7 @@ interface Claim extends ReplacedClaim {
   sender: { readonly fingerprint: string; isAsked: boolean } | null;
   /** Start of the present round. */
   roundAtMs: number;
-  /** The peers that told it in this round, the first one first. They are sent the verdict. */
+  /** The peers that sent the claim in this round, in order of arrival. They are sent the verdict. */
   tellers: string[];
   /** The peers that wanted the payload in this round. */
   wanters: string[];

@@ -46,7 +46,7 @@ export interface ChangeInput {
   readonly request: AppRequest | null;
   readonly installAgain: boolean;
 }
-/** `course` is absent when it is as before. */
+/** `course` is absent when the change left it unchanged. */
 export type ChangeDone = {
   readonly course?: AppCourse | null;
 } /** The change is stored. `operation` has to run next, unless it is null. */ & (

@@ -106,7 +106,7 @@ export function noteRecorded(
 ): AppStep {
   const over = { operation: null, course, failed: false };
   const effects = happened(events);
-  // An undo takes no values: those that came meanwhile are looked at next.
+  // An undo takes no new values, so look for pending ones next.
   if (operation?.isUndo === true) return { changes: { ...over, work: true }, effects };
   if (succeeded)
     return { changes: { ...over, attempts: course === null ? 0 : attempts, installed: true }, effects };

@@ -8,7 +8,7 @@ import {
 } from './rules/index.ts';
 
 export interface CopySecrets {
-  /** The present and earlier values of the app's secret params; null when it has some and they are not at hand. */
+  /** The present and earlier values of the app's secret params; null when the app has secrets and their values are unavailable. */
   readonly secrets: readonly string[] | null;
   /** The next content, if the node last wrote the file with other values; null for a repair or a first write. */
   readonly wanted: Buffer | null;

@@ -83,7 +83,7 @@ export function damagedRow(path: string, cause: unknown): StoreError {
   );
 }
 
-/** For payloads set aside: what was parsed, printed again. Their canonical form is made anew when they are verified. */
+/** For parked payloads and proofs of a fork: the parsed payload as JSON. Their canonical form is made anew when they are verified. */
 export function signedToColumns(signed: SignedPayload): { [column in keyof SignedColumns]: Uint8Array } {
   return {
     payload: Buffer.from(JSON.stringify(signed.payload)),

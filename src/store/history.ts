@@ -21,7 +21,7 @@ interface VersionColumns {
   readonly received_at: string;
 }
 
-/** The first version of each of these last days stays, however many came after it. */
+/** History keeps the first version of each of this many days, beyond its other bounds. */
 const historyDays = 30;
 const dayMs = 24 * 60 * 60_000;
 const setAsideBytesMax = 8 * 1024 * 1024;

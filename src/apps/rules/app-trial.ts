@@ -65,7 +65,7 @@ export interface UndoneChange extends ChangeSubject {
   readonly unknowns: number;
   /** The link probe also failed after the undo: the change is tried again when it passes. */
   readonly isInDoubt: boolean;
-  /** The state of the template files after the undo; null until they were looked at. */
+  /** The state of the template files after the undo; null until the files were read. */
   readonly templates: string | null;
 }
 

@@ -137,7 +137,7 @@ export interface EndedRollout {
 // i[impl ctl.wait]
 /**
  * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
- * With 0, the version is the newest one at the first look.
+ * A `seq` of 0 means the newest version at the time of the first request.
  */
 export async function awaitRollout(
   context: CommandContext,
@@ -179,7 +179,7 @@ export async function awaitRollout(
   }
 }
 
-/** The members that hold up the wait. While the version has reached nobody, those are all that have joined. */
+/** The members that hold up the wait. Until one member confirms the version, every joined member does. */
 function awaitedMembers(
   { members, is_through }: RolloutAnswer,
   wanted: { readonly seq: number; readonly all: boolean },

@@ -138,7 +138,7 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
   return false;
 }
 
-/** Says what a recovery or a new grove has taken over and what not. */
+/** Prints which content a recovery or a new grove kept, and which it dropped. */
 function showTrusted(output: CommandContext['output'], answer: Json): void {
   const told = read(trustAnswer, answer);
   if (told.from_seq === null) return;

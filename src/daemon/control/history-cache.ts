@@ -87,7 +87,7 @@ function headAt(store: GroveStore, seq: number): VersionHead | null {
   return head?.seq === seq ? head : null;
 }
 
-/** When this node stored a version; null when it is not kept. */
+/** When this node stored a version; null when the history lacks that version. */
 export function receivedMsOf(store: GroveStore, seq: number): number | null {
   return parseTimestamp(headAt(store, seq)?.receivedAt ?? '');
 }

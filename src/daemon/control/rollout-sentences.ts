@@ -47,7 +47,7 @@ export function leaderSentences(
   return rest > 0 ? [...named, more] : [...named, ...olderSentence(current)];
 }
 
-/** Their "up to date" says less. */
+/** Older programs report less, so "up to date" is a weaker statement for them. */
 function olderSentence(members: readonly MemberStanding[]): RolloutSentence[] {
   const count = members.filter(({ is_older, state }) => is_older === true && state === 'up-to-date').length;
   if (count === 0) return [];

@@ -1,5 +1,5 @@
 /**
- * Lists a difference between the clocks of the leader and a member as a problem, on both. Nobody can tell which of the two is wrong.
+ * Lists a difference between the clocks of the leader and a member as a problem, on both. Either clock may be wrong.
  * A report may have waited on its way, so an old date alone proves nothing.
  */
 import type { Problem } from '../../operator/index.ts';
@@ -11,7 +11,7 @@ import { futurePayload } from './future-payload.ts';
 import { leaderClockAhead } from './leader-clock.ts';
 
 const membersShownMax = 10;
-/** A running member reports once in each pulse. The clock of one that has not is unknown. */
+/** A running member reports once in each pulse. An older report says nothing about the member's clock. */
 const reportAgeMsMax = relayTimes.pulse + futureToleranceMs;
 const remedy = 'Set the clock that is wrong, and let a time server keep it';
 

@@ -15,7 +15,7 @@ export class UnlistedMembers {
   readonly #clock: Clock;
   /** Null on a node that was not restored. */
   readonly #restoredMs: number | null;
-  /** By fingerprint, the one that dialled last at the end. */
+  /** Refused peers by fingerprint, in the order of their last dial. */
   readonly #strangers = new Map<string, { readonly address: string; readonly atMs: number }>();
 
   constructor(store: GroveStore, clock: Clock) {

@@ -45,14 +45,14 @@ export class TokenEnds {
   add(token: Omit<StoredToken, 'withdrawnAt'>): void {
     const { store, now, elapsedMs } = this.#options;
     const leftMs = Math.max(1, Math.ceil((parseTimestamp(token.expiresAt) ?? 0) - now()));
-    // The store makes room by the dates, so they have to be right.
+    // Correct the dates first: a full store deletes tokens by their dates.
     this.tokens();
     store.addToken({ ...token, leftMs });
     this.#deadlines.set(token.hash, { atMs: elapsedMs() + leftMs, isOfThisRun: true });
     this.#look(noteEveryMs);
   }
 
-  /** All tokens with their present ends. An end is stored before it is told. */
+  /** All tokens with their present ends. Stores a token's expiry before returning it. */
   tokens(): readonly StoredToken[] {
     return this.#settle(noteEveryMs);
   }

@@ -86,7 +86,7 @@ export const successionMethods: readonly Method[] = [
 ];
 
 // i[impl grove.recovery-answer]
-/** What the recovery with the number `seq` went on from, and what it dropped. `before` was in force until then. */
+/** The base version of the recovery `seq`, and the content that it dropped. `before` is the replaced payload. */
 async function describeRecovery(
   call: MethodCall,
   before: Payload,

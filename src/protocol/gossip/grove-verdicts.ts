@@ -92,7 +92,7 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
   if (link !== null || loss !== null) return known;
   const { seenMs, hasJoined } = grove.met(fingerprint);
   const leads = payload.leader_fp === grove.ownFingerprint;
-  // Reports went to the leader before, so a missing or old one says nothing yet.
+  // Until now reports went to the previous leader, so a missing or old report says nothing yet.
   const isNewLeader = leads && newLeaderMs !== null && nowMs < newLeaderMs + answerWithinMs;
   if (isNewLeader && (heard === null ? hasJoined : heard.heardMs <= newLeaderMs))
     return { ...known, isAwaited: true };

@@ -58,7 +58,7 @@ type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 
 /** Everything that a node knows of one member. */
 export interface MemberEvidence {
-  /** The newest report: when it came, and since when the member says the same. */
+  /** The newest report, its arrival, and since when the member's reports have had this content. */
   readonly heard: { readonly report: Said; readonly heardMs: number; readonly sinceMs: number } | null;
   /** A link that is up: the version that the member claims over it, and the boot number of its process. */
   readonly link: {

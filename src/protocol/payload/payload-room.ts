@@ -17,7 +17,7 @@ const warnedShare = 4 / 5;
 
 /** As `/grove/status` answers it. */
 export interface Room {
-  /** With the keys that members still have to get. */
+  /** Includes the wrapped keys that members do not have yet. */
   readonly bytes_used: number;
   readonly bytes_max: number;
   readonly bytes_left: number;

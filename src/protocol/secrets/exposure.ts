@@ -19,7 +19,7 @@ export function exposuresOf(before: Payload, after: Payload): readonly Exposure[
   const staying = new Set(after.members.map(({ fp }) => fp));
   const earlier = new Map(secretsOf(before).map((secret) => [secret.name, secret]));
   const isNext = after.seq === before.seq + 1;
-  // A standby reads every secret. None can have come and gone while the issue of the grants stayed the same.
+  // A standby reads every secret. The same issue of grants means that no standby was added and removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
 
   // `isOpen`: the member may have been a reader in a payload that this node missed.

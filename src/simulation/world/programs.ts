@@ -14,7 +14,7 @@ export interface Program {
   readonly app: string;
   /** The param values that the command received. */
   readonly params: ParamValues;
-  /** A check or a probe: it looks at the app and tells it nothing. */
+  /** A check or a probe, which reads the app's state and changes nothing. */
   readonly isJudge?: boolean;
 }
 
