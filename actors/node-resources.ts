@@ -5,6 +5,7 @@ import type { Version } from '../src/protocol/types.ts';
 import type { AppResources } from './apps/app-resources.ts';
 import type { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+import type { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import type { LinkTable } from './links/link-table.ts';
 import type { PayloadShelf } from './payloads/payload-shelf.ts';
 import type { PayloadWork } from './payloads/payload-work.ts';
@@ -20,6 +21,7 @@ export interface NodeResources extends AppResources {
   readonly ports: GrovePorts;
   readonly work: PayloadWork;
   readonly links: LinkTable;
+  readonly enrolments: WiredEnrolmentLines;
   readonly shelf: PayloadShelf;
   readonly reporter: Reporter;
   /** A later payload that this node held of its grove before it started, and has no more; null when there was none. */

@@ -21,6 +21,7 @@ import { reportNews } from './gossip/report-triggers.ts';
 import { Reporter } from './gossip/reporter.ts';
 import { storedReports } from './gossip/signed-reports.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import { createLinkTable } from './links/link-table.ts';
 import type { NodeResources, SecretInput } from './node-resources.ts';
 import { createEventLog, type EventLog } from './operators/event-log.ts';
@@ -78,6 +79,8 @@ export interface GroveSystem {
   readonly standing: Standing | null;
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
   readonly events: EventLog;
+  /** Messages about enrolments that members pass on. */
+  readonly enrolments: WiredEnrolmentLines;
   readonly shelf: PayloadShelf;
   readonly reporter: Reporter;
   readonly counters: Readonly<GroveCounters>;
@@ -113,6 +116,9 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const work = options.work ?? plainWork;
   const shelf = createPayloadShelf(ports.store, ports.signer, work);
   const links = createLinkTable();
+  const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(
+    () => supervisor.getSnapshot().context.standing,
+  );
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const events = createEventLog({ store: ports.store, clock: ports.clock, log });
   const desk = createRequestDesk();
@@ -130,7 +136,18 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const input = supervisorInput(options, { shelf, work, reporter });
   reporter.beginWith(input.standing);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
-  const parts: NodeResources = { ports, work, links, shelf, reporter, lost, counters, log, ...kept };
+  const parts: NodeResources = {
+    ports,
+    work,
+    links,
+    enrolments,
+    shelf,
+    reporter,
+    lost,
+    counters,
+    log,
+    ...kept,
+  };
 
   const supervisor = createActor(options.supervisor ?? providedSupervisor, {
     id: supervisorName,
@@ -187,6 +204,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     },
     supervisor,
     events,
+    enrolments,
     shelf,
     reporter,
     counters,

@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy traffic scale inspector] [--quick | --long] [--record]`: runs the benches on this
+ * `npm run bench [-- transport node apps convergence lossy traffic field scale inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
  */
 import { parseArgs } from 'node:util';
@@ -30,6 +30,7 @@ const benches = {
     (await import('./convergence/bench.mjs')).benchLossy({ ...settings.group, ...settings.convergence }, log),
   traffic: async (settings, log) =>
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
+  field: async (settings) => (await import('./field/bench.mjs')).benchField(settings.field),
   scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log),
   inspector: async (settings, log) =>
     (await import('./inspector/bench.mjs')).benchInspector(settings.inspector, log),
@@ -55,7 +56,7 @@ const besideRelease = ['apps', 'convergence', 'lossy', 'inspector'];
 
 cleanUpAtTheEnd();
 buildProgram();
-installBenchDependencies();
+if (names.some((name) => name !== 'field')) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased();
 const machine = describeMachine();
 const sections = [];

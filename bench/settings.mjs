@@ -5,6 +5,18 @@
 import { builds, released } from './lib/builds.mjs';
 
 export const long = {
+  field: {
+    starSize: 50,
+    meshSizes: [9, 50],
+    crowdSize: 500,
+    delayMs: 20,
+    settleMs: 30_000,
+    windowMs: 900_000,
+    // The start of the window, in which the changes are published and new nodes try each other. Bytes are counted after it.
+    busyMs: 180_000,
+    changes: 21,
+    catchUp: { kilobytes: 182, kbits: 128, afterMs: 15_000 },
+  },
   transport: {
     subjects: ['classes', 'grove', 'tcp'],
     rounds: 3,
@@ -105,6 +117,17 @@ export const quick = {
     warmUps: 2,
     publishes: 7,
     restarts: 1,
+  },
+  field: {
+    ...long.field,
+    starSize: 8,
+    meshSizes: [9],
+    crowdSize: 20,
+    settleMs: 2_000,
+    windowMs: 45_000,
+    busyMs: 12_000,
+    changes: 5,
+    catchUp: { ...long.field.catchUp, afterMs: 5_000 },
   },
   traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
   scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },

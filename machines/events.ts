@@ -266,6 +266,8 @@ export type JoinRequest = {
   readonly actor: RequestActor;
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   readonly pin: JoinPin;
+  /** The invite's leader dials this node. */
+  readonly leaderDials?: boolean;
 };
 /** Add new addresses of members to the address book. */
 export type AddressesLearn = {

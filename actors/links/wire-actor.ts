@@ -9,6 +9,7 @@ import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/p
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import {
   closeCodes,
+  type EnrolmentMessage,
   formatTimestamp,
   type LostLink,
   leavingReason,
@@ -26,10 +27,13 @@ import type { Needs } from '../node-resources.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 import { SendSlots } from './send-slots.ts';
 
-type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes' | 'metered', 'clock'>;
+type WireNeeds = Needs<
+  'links' | 'enrolments' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes' | 'metered',
+  'clock'
+>;
 
 /** Messages that pass the peer actor by. */
-type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage;
+type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage | EnrolmentMessage;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
@@ -53,6 +57,7 @@ export function wireActor(needs: WireNeeds) {
       links.drop(link.id);
       slots.release(link.id);
       if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, loss });
+      needs.enrolments.gone(link.id);
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
     let held: Version | null = null;
@@ -85,6 +90,7 @@ export function wireActor(needs: WireNeeds) {
       hasGreeted = true;
       const { id: linkId, fingerprint } = link;
       toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
+      needs.enrolments.greeted(link);
     };
 
     link.open({
@@ -93,6 +99,7 @@ export function wireActor(needs: WireNeeds) {
         if (event === null) return;
         if (event.type === 'version') tell(withLeaderKey(event, link));
         else if (event.type === 'probe') needs.probes.heard(link, event);
+        else if (event.type === 'enrolment') needs.enrolments.heard(link.id, event);
         else if (event.type === 'replaced' || event.type === 'set-aside') {
           const heard = { type: 'replaced.heard', linkId: link.id, message: event };
           if (hasGreeted) sendFrom(self, system.get(replacedName), heard);

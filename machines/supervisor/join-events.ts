@@ -19,6 +19,13 @@ export interface JoinDropped {
 /** From the join's own `arrival` actor: bytes arrive over the link, at the least rate or faster. */
 export type LinkReceiving = { readonly type: 'link.receiving' };
 
+/** The invite's leader has dialled this node, and the supervisor greets it. Sent only while the join has no link. */
+export interface JoinDialled {
+  readonly type: 'join.dialled';
+  readonly linkId: string;
+  readonly address: string;
+}
+
 export type JoinToSupervisor = JoinReached | JoinDropped;
-/** Events of the link that the join reached. */
-export type SupervisorToJoin = PeerAnswered | CandidateJudged | PeerClosed;
+/** Events of the join's link. */
+export type SupervisorToJoin = JoinDialled | PeerAnswered | CandidateJudged | PeerClosed;

@@ -1,5 +1,5 @@
 /** How an address of an invite can fail, and what the operator is told when all addresses have failed. */
-import { abortReasonText, closeCodeName } from '../../src/protocol/index.ts';
+import { abortReasonText, closeCodeName, natWaysOut } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressFailure } from '../dial/dial-events.ts';
 import type { JoinRequest } from '../events.ts';
@@ -17,6 +17,7 @@ interface FailedJoin {
   readonly targets: JoinRequest['targets'];
   readonly failures: readonly JoinFailure[];
   readonly timedOut: boolean;
+  readonly leaderDials?: boolean;
 }
 
 /** Errors of addresses where no node answered or could answer. */
@@ -38,6 +39,16 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
   if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
+  // Whatever answered at the leader's private addresses says nothing about the grove.
+  const isLeaderMissed = failures.every(
+    ({ kind }) => silentKinds.includes(kind) || kind === 'wrong_fingerprint',
+  );
+  if (join.leaderDials === true && isLeaderMissed) {
+    return named(
+      'not_found',
+      "the leader cannot be reached, and did not dial this node in time: check the address given with `--at`, and that this machine's firewall lets its port through. The leader dials for an hour: run `grove invite MEMBER --at ADDRESS` there again, then join again",
+    );
+  }
   if (has('unauthorised', 'not-listed')) {
     return named(
       'unauthorized',
@@ -73,7 +84,9 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const tried = join.targets.map(({ address }) => address).join(', ');
   const why = failures.map(({ address, detail }) => `${address}: ${detail}`).join('; ');
   const waited = join.timedOut ? ' in time' : '';
-  return named('not_found', `nobody reachable at ${tried}${waited}${why === '' ? '' : ` (${why})`}`);
+  const nobody = `nobody reachable at ${tried}${waited}${why === '' ? '' : ` (${why})`}`;
+  // i[impl nat.ways-out]
+  return named('not_found', has('timeout', 'unreachable') ? `${nobody}. ${natWaysOut}` : nobody);
 }
 
 export function failureOfDial({ address, kind, code, detail }: AddressFailure): JoinFailure {

@@ -24,6 +24,8 @@ export interface JoinInput {
   /** The leader that the invite names. */
   readonly leaderFingerprint: string;
   readonly targets: JoinRequest['targets'];
+  /** The leader dials this node, and has not got through yet. */
+  readonly leaderDials?: boolean;
 }
 
 export interface JoinContext extends JoinInput {
@@ -54,6 +56,7 @@ export const joinMachine = setup({
     awaitsPayload: stateIn({ trying: { linked: 'awaiting' } }),
     hasTargets: ({ context }) => remaining(context).length > 0,
     comesTooEarly: ({ context }) => context.retries < joinRetriesMax && hasEarlyRefusal(context),
+    awaitsLeader: ({ context }) => context.leaderDials === true,
     connected: ({ event }) => 'output' in event && event.output.outcome === 'connected',
     isUnfit: ({ event }) => event.type === 'candidate.judged' && failureOfVerdict(event.outcome) !== null,
   },
@@ -69,6 +72,11 @@ export const joinMachine = setup({
         fingerprint,
         address: reached,
       } satisfies JoinReached);
+    }),
+    noteDialled: assign(({ context, event }) => {
+      const { linkId, address } = expectType(event, 'join.dialled');
+      const failures = context.failures.filter((failure) => failure.address !== address);
+      return { link: { linkId, address }, failures, leaderDials: false };
     }),
     noteDialsFailed: assign(({ context, event }) => {
       const { output } = expectType(event, 'xstate.done.actor.dial.invite');
@@ -107,13 +115,17 @@ export const joinMachine = setup({
       initial: 'choosing',
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
       // Both time-outs measure silence: entering `trying` again restarts them.
-      on: { 'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting', reenter: true } },
+      on: {
+        'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting', reenter: true },
+        'join.dialled': { target: '.linked', actions: 'noteDialled' },
+      },
       states: {
         // g[impl membership.join-targets]
         choosing: {
           always: [
             { guard: 'hasTargets', target: 'dialling' },
             { guard: 'comesTooEarly', target: 'waiting' },
+            { guard: 'awaitsLeader', target: 'expectingLeader' },
             { target: '#join.failed' },
           ],
         },
@@ -152,6 +164,8 @@ export const joinMachine = setup({
             closing: { on: { 'candidate.judged': {} } },
           },
         },
+        // g[impl membership.join-dialled]
+        expectingLeader: {},
         // g[impl membership.join-early]
         waiting: { after: { joinRetryDelay: { target: 'dialling', actions: 'forgetEarlyRefusals' } } },
       },

@@ -88,6 +88,8 @@ export interface JoinInProgress {
   readonly actor: RequestActor;
   readonly pin: JoinPin;
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
+  /** The invite's leader dials this node, and is let in. */
+  readonly leaderDials?: boolean;
   /** The open link of the current attempt; null without one. Links of the previous grove may still be closing. */
   readonly linkId: string | null;
 }

@@ -5,7 +5,7 @@
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { closeCodes, isListed } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
-import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
+import type { AddressesLearn, JoinRequest, LinkAccepted, PayloadApplied } from '../events.ts';
 import type { JoinDropped, JoinReached, SupervisorToJoin } from './join-events.ts';
 import type { JoinInput } from './join-machine.ts';
 import {
@@ -16,19 +16,36 @@ import {
   settle,
   toLinks,
 } from './supervisor-context.ts';
-import { greetPeer, membershipOf } from './supervisor-links.ts';
+import { greetPeer, membershipOf, trustNobody, turnAway } from './supervisor-links.ts';
 
 export function beginJoin(_context: SupervisorContext, event: JoinRequest): SupervisorStep {
-  const { requestId, actor, pin, targets } = event;
+  const { requestId, actor, pin, targets, leaderDials } = event;
+  const join = { requestId, actor, pin, targets, linkId: null };
+  const began: SupervisorEffect = { do: 'applier', event: { type: 'join.began', pin } };
+  if (leaderDials !== true) return { changes: { join }, effects: [began] };
+  const farewell = { code: closeCodes.ok, reason: 'this node takes no links now' };
+  const trust = { type: 'trust.set' as const, members: [pin.leaderFingerprint], seq: 0, farewell };
+  return { changes: { join: { ...join, leaderDials } }, effects: [began, { do: 'endpoint', event: trust }] };
+}
+
+// g[impl membership.join-dialled]
+/** Greets the invite's leader on a link that it dialled, unless the join has a link. */
+export function admitLeader(context: SupervisorContext, event: LinkAccepted): SupervisorStep {
+  const { join } = context;
+  const { linkId, fingerprint, address } = event;
+  if (join?.leaderDials !== true || join.linkId !== null || fingerprint !== join.pin.leaderFingerprint)
+    return turnAway(context, event);
+  const { changes, effects } = greetPeer(context, event);
   return {
-    changes: { join: { requestId, actor, pin, targets, linkId: null } },
-    effects: [{ do: 'applier', event: { type: 'join.began', pin } }],
+    changes: { ...changes, join: { ...join, linkId } },
+    effects: [...effects, { do: 'join', event: { type: 'join.dialled', linkId, address } }],
   };
 }
 
 export function joinInput({ join }: SupervisorContext): JoinInput {
   if (join === null) throw new Error('no join is under way');
-  return { leaderFingerprint: join.pin.leaderFingerprint, targets: join.targets };
+  const input = { leaderFingerprint: join.pin.leaderFingerprint, targets: join.targets };
+  return join.leaderDials === true ? { ...input, leaderDials: true } : input;
 }
 
 export function greetInviter(context: SupervisorContext, event: JoinReached): SupervisorStep {
@@ -107,6 +124,7 @@ function giveUpJoin(context: SupervisorContext, reason: Refusal): SupervisorStep
     changes: { join: null, degraded: null },
     effects: [
       ...toLinks(context, leave),
+      ...(join.leaderDials === true ? trustNobody(context).effects : []),
       { do: 'applier', event: { type: 'standing.lost' } },
       { do: 'tree', event: { type: 'grove.left' } },
       settle(join.requestId, { ok: false, reason }),

@@ -252,6 +252,7 @@ export const supervisorMachine = base
       settleJump: on('jump.settled', payloads.settleJump),
       beginJoin: on('join', joins.beginJoin),
       greetInviter: on('join.reached', joins.greetInviter),
+      admitLeader: on('link.accepted', joins.admitLeader),
       dropInviter: on('join.dropped', joins.dropInviter),
       tellJoin: take((context, event) =>
         event.type === 'peer.closed' || event.type === 'peer.answered' || event.type === 'candidate.judged'
@@ -347,6 +348,7 @@ export const supervisorMachine = base
         invoke: { src: 'join', id: 'join', input: ({ context }) => joins.joinInput(context) },
         on: {
           'join.reached': { actions: 'greetInviter' },
+          'link.accepted': { actions: 'admitLeader' },
           'join.dropped': { actions: 'dropInviter' },
           'xstate.done.actor.join': { target: 'outside', actions: 'failJoin' },
           'xstate.error.actor.join': [

@@ -49,6 +49,7 @@ export const groveStatusAnswer = () =>
       members_count: z.number(),
       params_count: z.number(),
       connected_peers: z.number(),
+      was_dialled: z.boolean().optional(),
       problems: problemsAnswer(),
       advice: problemsAnswer().default([]),
       room: z.object({ bytes_left: z.number(), bytes_max: z.number(), members_left: z.number() }).optional(),

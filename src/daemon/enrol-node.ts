@@ -8,7 +8,7 @@ import {
   type NodeControl,
   type Problem,
 } from '../operator/index.ts';
-import type { Clock, Random } from '../ports/index.ts';
+import type { Clock, Random, Signer } from '../ports/index.ts';
 import { decodeEnrolmentToken, type EnrolmentToken, shortFingerprint } from '../protocol/index.ts';
 import type { RequestActor, Verdict } from '../protocol/types.ts';
 import type { NodeStore } from '../store/index.ts';
@@ -24,6 +24,7 @@ export interface EnrolNodeOptions {
   /** A token, or the full path of a file that holds one. */
   readonly join: string;
   readonly endpoint: Endpoint;
+  readonly signer: Signer;
   readonly control: NodeControl;
   readonly store: Pick<NodeStore, 'membership' | 'floor' | 'enrolments'>;
   readonly clock: Clock;
@@ -115,12 +116,12 @@ function readToken(join: string): Verdict<EnrolmentToken, string> {
 
 async function joinWith(
   token: EnrolmentToken,
-  { endpoint, control, store, random, log }: EnrolNodeOptions,
+  { endpoint, signer, control, store, random, log }: EnrolNodeOptions,
 ): Promise<Verdict<null, EnrolmentFailure>> {
   // g[impl enrolment.copy]
   const machineId = () =>
     store.enrolments.ownMachine(Buffer.from(random.bytes(machineIdBytes)).toString('hex'));
-  const enrolled = await askToEnrol({ endpoint, token, host: hostname(), machineId });
+  const enrolled = await askToEnrol({ endpoint, token, host: hostname(), machineId, signer });
   if (!enrolled.ok) return enrolled;
   const { label, invite } = enrolled.value;
   const actor: RequestActor = { kind: 'node', id: endpoint.fingerprint, display: 'join' };

@@ -35,6 +35,7 @@ import {
 import { writeAddressFile } from './address-file.ts';
 import { type AppPorts, createAppPorts } from './app-ports.ts';
 import { debugState } from './control/debug-state.ts';
+import { InvitedDials } from './control/invited-dials.ts';
 import { createNodeControl } from './control/node-control.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { enrolNode } from './enrol-node.ts';
@@ -248,6 +249,7 @@ function assemble(
     carrierOf,
     dial: transport.dial,
     kept: apps.kept,
+    invitedDials: new InvitedDials(system, systemClock),
   };
   const plainControl = apps.system.guard(createNodeControl({ system, store, clock: systemClock, ...own }));
   const control = instruments?.measure(plainControl) ?? plainControl;
@@ -265,6 +267,7 @@ function assemble(
     }),
     dialableAddresses: () => transport.addresses(),
     enrolments: store.enrolments,
+    passing: { lines: system.enrolments, signer, elapsedMs: uptimeMs },
     wasRevoked: (fingerprint) => store.formerMembers().some((former) => former.fingerprint === fingerprint),
     now: () => systemClock.now(),
     elapsedMs: uptimeMs,
@@ -289,12 +292,13 @@ function assemble(
   const enrolment =
     join === undefined
       ? null
-      : enrolNode({ ...systemPorts, join, endpoint, control, store, log, refused: joinRefused });
+      : enrolNode({ ...systemPorts, join, endpoint, signer, control, store, log, refused: joinRefused });
 
   const close = async (): Promise<void> => {
     definitions.close();
     enrolment?.close();
     keySharing.close();
+    own.invitedDials.close();
     operators.close();
     keys.close();
     await closeEnds({ system, apps, transport, endpoint });

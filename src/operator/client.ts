@@ -192,7 +192,7 @@ async function lateReason(whyOver: WhyOver, options: ConnectOptions): Promise<Op
 
 // i[impl client.answers]
 /** Checks the form of an answer, even though the node is authenticated. */
-function parseAnswer(bytes: Uint8Array): Verdict<Json, Refusal> {
+export function parseAnswer(bytes: Uint8Array): Verdict<Json, Refusal> {
   const bad = (): OperatorError =>
     new OperatorError('bad_answer', 'the node answered with something else than an answer');
   let answer: unknown;

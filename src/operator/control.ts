@@ -57,7 +57,13 @@ export type GroveCommand =
   /** Ends the problem about the undone version whose hash begins so. */
   | { readonly type: 'dismiss'; readonly hash: string }
   /** Where a member can be reached now: `ip:port`, `[ip]:port` or `name:port`. */
-  | { readonly type: 'add-address'; readonly fingerprint: string; readonly address: string }
+  | {
+      readonly type: 'add-address';
+      readonly fingerprint: string;
+      readonly address: string;
+      /** The member is dialled there every 10 s for an hour. */
+      readonly repeats?: boolean;
+    }
   | { readonly type: 'leave'; readonly force?: boolean }
   /** Takes the parked payload of this number, however far ahead it is. */
   | { readonly type: 'accept-jump'; readonly seq: number };
@@ -127,6 +133,7 @@ export interface Advice {
     | 'set-aside'
     | 'secrets-exposed'
     | 'secrets-unreadable'
+    | 'single-hub'
     | 'room-low';
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
@@ -153,6 +160,8 @@ export type GroveStatus =
       readonly members_count: number;
       readonly params_count: number;
       readonly connected_peers: number;
+      /** A member has dialled this node since its start. Absent from earlier versions. */
+      readonly was_dialled?: boolean;
       readonly problems: readonly Problem[];
       readonly advice?: readonly Advice[];
       /** Absent from earlier versions. */
@@ -185,6 +194,10 @@ export interface PeerStatus {
   readonly carrier?: 'quic' | 'tcp' | null;
   readonly seq: number | null;
   readonly addresses: readonly string[];
+  /** An address at which a dial reached the member, of this node or of a peer. Absent when none is known. */
+  readonly reached_at?: string;
+  /** Its links come from an address that is not its own, and no dial has reached it. */
+  readonly behind_nat?: true;
   readonly last_connected_at: string | null;
   readonly last_seen_at: string | null;
   readonly last_error: string | null;

@@ -5,6 +5,7 @@ import {
   inviteInvitersMax,
   inviteNamesMax,
   isObject,
+  isPrivateAddress,
   parseNamedAddress,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../protocol/types.ts';
@@ -12,11 +13,17 @@ import { refuse } from './errors.ts';
 import type { MethodNode } from './method.ts';
 
 const ownAddressesMax = 8;
+/** Members before the node's private addresses. More would push those out of the invite. */
+const earlyMembersMax = 3;
 
-// i[impl grove.invite]
-/** The leader's own addresses first, then one address of each member it is linked to. */
+// i[impl grove.invite] g[impl enrolment.reachable]
+/**
+ * In this order: the node's public addresses, linked members that a dial has reached, its private addresses, other linked
+ * members, and reached members without a link. Members behind NAT and the `invited` one are left out.
+ */
 export function buildInvite(
   node: Pick<MethodNode, 'control' | 'dialableAddresses'>,
+  invited?: string,
 ): Verdict<Invite, Refusal> {
   const status = node.control.status();
   if (!status.is_member) return refuse('not_found', 'this node is in no grove: run grove init first');
@@ -27,16 +34,29 @@ export function buildInvite(
 
   const isName = (address: string) => parseNamedAddress(address) !== null;
   const own = node.dialableAddresses().map((address) => ({ address, fingerprint: status.own_fp }));
-  const linked = peers.value
-    .filter(({ connected }) => connected)
-    .flatMap(({ addresses, fingerprint }) =>
-      [addresses.find((address) => !isName(address)), addresses.find(isName)].flatMap((address) =>
-        address === undefined ? [] : [{ address, fingerprint }],
-      ),
-    );
-  const names = [...own, ...linked].filter(({ address }) => isName(address)).slice(0, inviteNamesMax);
+  const members = (connected: boolean, isReached: boolean) =>
+    peers.value
+      .filter((peer) => peer.connected === connected && (peer.reached_at !== undefined) === isReached)
+      .filter(({ fingerprint, behind_nat }) => fingerprint !== invited && behind_nat !== true)
+      .flatMap(({ addresses, reached_at, fingerprint }) =>
+        [reached_at ?? addresses.find((address) => !isName(address)), addresses.find(isName)].flatMap(
+          (address) => (address === undefined ? [] : [{ address, fingerprint }]),
+        ),
+      );
+  const reached = members(true, true);
+  const others = [...members(true, false), ...members(false, true)];
+  const names = [...own, ...reached, ...others]
+    .filter(({ address }) => isName(address))
+    .slice(0, inviteNamesMax);
   const numbers = (some: typeof own) => some.filter(({ address }) => !isName(address));
-  const inviters = [...numbers(own).slice(0, ownAddressesMax), ...numbers(linked)]
+  const ownNumbers = numbers(own).slice(0, ownAddressesMax);
+  const inviters = [
+    ...ownNumbers.filter(({ address }) => !isPrivateAddress(address)),
+    ...numbers(reached).slice(0, earlyMembersMax),
+    ...ownNumbers.filter(({ address }) => isPrivateAddress(address)),
+    ...numbers(reached).slice(earlyMembersMax),
+    ...numbers(others),
+  ]
     .filter(({ address, fingerprint }) => inviteFromParts(address, fingerprint, status.leader_fp).ok)
     .slice(0, inviteInvitersMax - names.length);
   if (inviters.length === 0)

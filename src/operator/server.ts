@@ -11,6 +11,7 @@ import { operatorAlpn } from './alpn.ts';
 import { type Body, type BodyFailure, openBody } from './body.ts';
 import type { NodeControl } from './control.ts';
 import { EnrolmentDesk } from './enrolment/desk.ts';
+import type { Passing } from './enrolment/passing-leader.ts';
 import { serveEnrolment } from './enrolment/server.ts';
 import { refuse } from './errors.ts';
 import { type EventsWanted, streamEvents } from './event-stream.ts';
@@ -35,6 +36,8 @@ export interface OperatorServerOptions {
   dialableAddresses(): readonly string[];
   /** Tokens of the grove that this node leads. */
   readonly enrolments: EnrolmentStore;
+  /** The links and the key with which enrolments are passed on. */
+  readonly passing?: Passing;
   /** Whether the grove removed this member. */
   wasRevoked(fingerprint: string): boolean;
   /** Wall-clock time in milliseconds. */
@@ -98,7 +101,7 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
 }
 
 function openEnrolment(options: OperatorServerOptions, timers: Timers): MethodNode['enrolment'] {
-  const { endpoint, control, enrolments: store } = options;
+  const { endpoint, control, passing, enrolments: store } = options;
   const desk = new EnrolmentDesk({
     store,
     control,
@@ -111,7 +114,7 @@ function openEnrolment(options: OperatorServerOptions, timers: Timers): MethodNo
     invite: () => buildInvite(options),
   });
   const reportFault = options.reportFault.bind(options);
-  return { desk, server: serveEnrolment({ endpoint, desk, timers, reportFault }) };
+  return { desk, server: serveEnrolment({ endpoint, desk, timers, passing, reportFault }) };
 }
 
 interface Session {

@@ -15,7 +15,7 @@ export interface Signer {
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
   /**
    * The X25519 secret shared with a public key, by the Montgomery form of the node's own key; null for a key of small
-   * order. Only opening secrets uses it, and never for a key that a peer sent outside a signed payload.
+   * order. Only HPKE uses it, to open secrets and passed enrolments: the result never leaves the node.
    */
   agree(publicKey: Uint8Array): Uint8Array | null;
   /**

@@ -99,6 +99,7 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
       return `set-aside seq=${String(message.payload.seq)}`;
     case 'reports':
     case 'probe':
+    case 'enrolment':
       return message.type;
   }
 }

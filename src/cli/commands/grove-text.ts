@@ -17,8 +17,14 @@ export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],
     ...(status.room === undefined ? [] : [['room', roomText(status.room)] as const]),
     ['linked', count(status.connected_peers, 'peer')],
+    ...(status.was_dialled === undefined || status.members_count === 1
+      ? []
+      : [['reached', status.was_dialled ? 'others reach it' : neverDialled] as const]),
   ];
 }
+
+// i[impl nat.dialled]
+const neverDialled = 'nobody has ever dialled this node since it started: it may be behind NAT';
 
 function roomText(room: { bytes_left: number; bytes_max: number; members_left: number }): string {
   const { bytes_left, bytes_max, members_left } = room;

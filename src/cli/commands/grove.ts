@@ -103,12 +103,14 @@ function addMembershipCommands(grove: Command, run: Run): void {
       `the new node's fingerprint, as its seedling-ctl fingerprint prints it; or ${memberHelp}`,
     )
     .argument('[label]', 'what members will call a new node')
+    .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
     .option('--replace', 'revoke the member that has this label now, in the same publish')
     .addHelpText(
       'after',
       example(
         'seedling-ctl grove invite 3fa2…e9 clinic-7',
         'seedling-ctl grove invite 3fa2…e9 clinic-7 --replace',
+        'seedling-ctl grove invite 3fa2…e9 hub --at 203.0.113.7:7891',
         'seedling-ctl grove invite clinic-7',
       ),
     );
@@ -251,11 +253,13 @@ async function inviteMember(
   context: CommandContext,
   member: string,
   label: string | undefined,
-  options: LabelOptions,
+  options: LabelOptions & { readonly at?: string },
 ): Promise<void> {
   const { request, output } = context;
-  const { replace } = options;
-  const wanted = { fingerprint: member, label, replace, ...changeParams(options) };
+  const { replace, at } = options;
+  const problem = at === undefined ? null : peerAddressProblem(at);
+  if (problem !== null) throw usageError(`--at: ${at} ${problem}`);
+  const wanted = { fingerprint: member, label, at, replace, ...changeParams(options) };
   const answer = await request('/grove/invite', wanted);
   output.result(answer);
   if (output.json) return;
@@ -271,6 +275,7 @@ async function inviteMember(
   const newNode = label === undefined ? invitedAgain : 'on the new node run:';
   output.line(already_member ? 'if it has not joined yet, run on it:' : newNode);
   output.line(`  seedling-ctl grove join ${safe(invite, 16_384)}`);
+  if (at !== undefined) output.line(`this node dials ${safe(at, 300)} every 10 s for an hour`);
   await warnIfUnreachable(context);
 }
 

@@ -44,12 +44,10 @@ function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status'
   );
 }
 
-function networkFindings({ listen, addresses, carriers }: NodeAnswers['status']): readonly Finding[] {
+function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
+  const { listen, carriers } = status;
   const at = `listens on ${listen.join(', ')}`;
-  const told =
-    addresses === undefined || addresses.length === 0
-      ? []
-      : [good('addresses', `others reach it at ${addresses.join(', ')}`)];
+  const told = addressFindings(status);
   if (carriers === undefined) return [good('ports', at), ...told];
   const { quic, tcp } = carriers;
   if (quic === null && tcp === null) return [good('ports', `${at}, on UDP (QUIC) and on TCP`), ...told];
@@ -63,6 +61,22 @@ function networkFindings({ listen, addresses, carriers }: NodeAnswers['status'])
           'members and operators without QUIC need TCP: free its port, or switch it on',
         );
   return [ports, ...told];
+}
+
+// i[impl nat.dialled]
+/** A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out. */
+function addressFindings({ addresses = [], grove }: NodeAnswers['status']): readonly Finding[] {
+  if (addresses.length === 0) return [];
+  const list = addresses.join(', ');
+  const wasDialled = grove.is_member ? grove.was_dialled : false;
+  if (wasDialled === undefined) return [good('addresses', `it tells others ${list}`)];
+  if (wasDialled) return [good('addresses', `others reach it at ${list}`)];
+  const text = `it tells others ${list}, and nobody has ever dialled this node since it started`;
+  if (!grove.is_member || grove.members_count === 1) return [good('addresses', text)];
+  const cause = `${text}: it may be behind NAT or a firewall`;
+  return [
+    grove.connected_peers > 0 ? good('addresses', `${cause}, and dials out`) : advice('addresses', cause),
+  ];
 }
 
 function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']): readonly Finding[] {

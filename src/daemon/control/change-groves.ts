@@ -24,7 +24,8 @@ export function joinGrove(
     acceptRollback,
     ...(recovery_key === undefined ? {} : { recoveryKey: recovery_key }),
   };
-  const request: JoinRequest = { type: 'join', requestId, actor, targets: invitersOf(invite), pin };
+  const ways = { targets: invitersOf(invite), ...(invite.leader_dials ? { leaderDials: true } : {}) };
+  const request: JoinRequest = { type: 'join', requestId, actor, ...ways, pin };
   return instead ? new Promise((resolve) => joinInstead(system, request, resolve)) : system.request(request);
 }
 

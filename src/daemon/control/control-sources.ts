@@ -3,6 +3,7 @@ import type { GroveSystem } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
+import type { InvitedDials } from './invited-dials.ts';
 
 export interface ControlSources {
   readonly system: GroveSystem;
@@ -13,6 +14,8 @@ export interface ControlSources {
   readonly startedMs: number;
   /** Copies of what people had written into files of apps. */
   readonly kept?: KeptFiles;
+  /** Repeats the dial of `grove invite --at`. */
+  readonly invitedDials?: InvitedDials;
   /** The node listens on loopback only. */
   readonly loopbackOnly: boolean;
   /** The carrier of an open link. Absent where links are simulated. */

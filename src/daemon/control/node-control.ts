@@ -22,6 +22,7 @@ import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/typ
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
 import { findProblems } from '../problems/problems.ts';
+import { reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
@@ -165,6 +166,7 @@ async function execute(
     case 'add-address': {
       const { fingerprint, address } = command;
       const targets = [{ address, fingerprint }];
+      if (command.repeats === true) parts.invitedDials?.repeat({ address, fingerprint }, actor);
       return audited('add-address', `reach ${shortFingerprint(fingerprint)} at ${address}`, () =>
         system.request({ type: 'addresses.learn', requestId, actor, targets }),
       );
@@ -237,6 +239,7 @@ function statusOf(parts: ControlSources): GroveStatus {
     members_count: payload.members.length,
     params_count: payload.params.length + secretsOf(payload).length,
     connected_peers: connectedPeers(parts).size,
+    was_dialled: wasDialled(parts),
     problems,
     advice: findAdvice(parts),
     room: roomLeft(payload),
@@ -260,6 +263,7 @@ function peersOf(parts: ControlSources, payload: Payload): readonly PeerStatus[]
         carrier: link === undefined ? null : (parts.carrierOf?.(link.linkId) ?? null),
         seq: linkOf(spread, link?.linkId ?? null)?.theirs.seq ?? null,
         addresses: row?.addresses.map(({ address }: { readonly address: string }) => address) ?? [],
+        ...reachOf(row),
         last_connected_at: row?.lastConnectedAt ?? null,
         last_seen_at: row?.lastSeenAt ?? null,
         last_error: row?.lastError ?? null,

@@ -5,6 +5,7 @@ import type { Member } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, spokenOver } from '../control/grove-view.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
+import { singleHubAdvice } from './reach.ts';
 import { unheardStandbys } from './removals.ts';
 import { roomAdvice } from './room.ts';
 import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
@@ -57,7 +58,7 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
       ...unreadableSecretsAdvice(payload, system),
       ...roomAdvice(payload),
     );
-  return advice;
+  return [...advice, ...singleHubAdvice(parts, payload)];
 }
 
 /** Reading the versions takes time, and their number is the same until the next payload. */

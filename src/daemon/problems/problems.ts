@@ -15,6 +15,7 @@ import type { ControlSources } from '../control/control-sources.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
 import { peersBehind } from './peers-behind.ts';
+import { noLinksMessage } from './reach.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
 
@@ -74,7 +75,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   problems.push(...reportedProblems(parts));
   const connected = Object.values(links).some(({ greetedAt }) => greetedAt !== null);
   if (!connected && standing.members.length > 1 && snapshot.matches('member')) {
-    add('no-links', 'no other member is linked: see `grove peers` for the last error of each');
+    add('no-links', noLinksMessage(parts));
   }
   problems.push(...peersBehind(parts));
   problems.push(...removalProblems(parts));

@@ -147,7 +147,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     book: 'hidden',
     peerEntries: 'hidden',
     join: fields({
-      ...plain('requestId', 'linkId'),
+      ...plain('requestId', 'linkId', 'leaderDials'),
       actor: requestActor,
       pin,
       targets: each(target),
@@ -216,7 +216,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     untold: fields({ ...plain('everything'), members: each('plain') }),
   },
   join: {
-    ...plain('leaderFingerprint', 'retries', 'timedOut'),
+    ...plain('leaderFingerprint', 'leaderDials', 'retries', 'timedOut'),
     targets: each(target),
     failures: each(failure),
     link: fields(plain('linkId', 'address')),

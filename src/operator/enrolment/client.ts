@@ -1,11 +1,28 @@
-/** The new machine's side of enrolment: shows the secret to the leader that the token names, and gets an invite. */
+/**
+ * The new machine's side of enrolment: shows the secret to the leader that the token names, directly or sealed through a member, and
+ * gets an invite.
+ */
+import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { decodeInvite, type EnrolmentToken, type Invite, invitersOf } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Signer } from '../../ports/signer.ts';
+import {
+  decodeInvite,
+  type EnrolmentToken,
+  type Invite,
+  invitersOf,
+  isAnswerTo,
+  natWaysOut,
+  printable,
+  sealEnrolment,
+  utf8Bytes,
+} from '../../protocol/index.ts';
+import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
 import { protocolNotOffered } from '../../transport/index.ts';
 import type { Endpoint } from '../../transport/types.ts';
-import { connectOver } from '../client.ts';
+import { connectOver, parseAnswer } from '../client.ts';
 import { OperatorError } from '../operator-error.ts';
+import { enrolmentLimits } from './limits.ts';
+import { passingAlpn } from './passing-member.ts';
 import { enrolMethod, enrolmentAlpn } from './server.ts';
 
 export interface Enrolled {
@@ -28,9 +45,13 @@ export interface AskOptions {
   readonly host: string;
   /** The id that tells this machine from a copy of it, 32 hex digits. Called only when a request is about to leave. */
   readonly machineId?: () => string;
+  /** With the endpoint's key. Absent: only the leader itself is asked. */
+  readonly signer?: Signer;
 }
 
 const answerSchema = z.object({ label: z.string(), invite: z.string() });
+const signedSchema = z.object({ answer: z.string(), signature: z.string() });
+const memberWordsMax = 200;
 
 const gateIsShut = {
   ok: false,
@@ -42,26 +63,43 @@ const gateIsShut = {
 } as const;
 
 // g[impl enrolment.pinned]
-/** Tries the leader's addresses one after the other. Rejects only when `machineId` throws. */
+/** Tries the addresses of the token one after the other. Rejects only when `machineId` throws. */
 export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled, EnrolmentFailure>> {
   const { invite } = options.token;
-  const failures: string[] = [];
+  const failures: OperatorError[] = [];
   for (const { address, fingerprint } of invitersOf(invite)) {
-    if (fingerprint !== invite.leader_fp) continue;
+    const isLeader = fingerprint === invite.leader_fp;
     try {
-      const answer = await askAt(address, options);
-      if (answer.ok) return answer;
+      const answer = await (isLeader ? askAt(address, options) : askThrough(address, fingerprint, options));
+      if (answer === null) continue;
+      if (answer.ok) return { ok: true, value: enrolledBy(answer.value, address, invite) };
       const { code, message } = answer.reason;
       return { ok: false, reason: { kind: code === 'unauthorized' ? 'refused' : 'later', message } };
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
+      const isNotOffered = error.message.includes(protocolNotOffered);
+      if (!isLeader) {
+        // A member's word is never final: only the leader ends the asking.
+        failures.push(
+          isNotOffered || error.failure === 'unauthorized' ? notPassedOn(address, noOffer) : error,
+        );
+        continue;
+      }
       if (error.failure === 'unauthorized') return gateIsShut;
-      if (error.message.includes(protocolNotOffered) && (await isLeaderAt(address, options)))
-        return gateIsShut;
-      failures.push(error.message);
+      if (isNotOffered && (await isLeaderAt(address, options))) return gateIsShut;
+      failures.push(error);
     }
   }
-  return { ok: false, reason: { kind: 'later', message: failures.join('; ') } };
+  const why = failures.map(({ message }) => message).join('; ');
+  const isUnreachable = failures.every(({ failure }) => failure === 'unreachable');
+  return { ok: false, reason: { kind: 'later', message: isUnreachable ? `${why}. ${natWaysOut}` : why } };
+}
+
+const noOffer =
+  'the leader has no valid token (see `seedling-ctl grove token list` there), is not linked with that member, or one of the two runs an earlier program';
+
+function notPassedOn(address: string, why: string): OperatorError {
+  return new OperatorError('lost', `the member at ${address} does not pass the request on: ${why}`);
 }
 
 /** A node without tokens ends the handshake before it proves its key, and another node may have taken the leader's address. */
@@ -76,22 +114,50 @@ async function isLeaderAt(address: string, { endpoint, token }: AskOptions): Pro
 }
 
 /** Throws `OperatorError` when there is no answer. The secret is sent only after the leader proved its key. */
-async function askAt(
-  address: string,
-  { endpoint, token, host, machineId }: AskOptions,
-): Promise<Verdict<Enrolled, Refusal>> {
-  const { leader_fp: fingerprint, grove_id } = token.invite;
+async function askAt(address: string, options: AskOptions): Promise<Verdict<Json, Refusal>> {
+  const { endpoint, token } = options;
+  const fingerprint = token.invite.leader_fp;
   const client = await connectOver({ endpoint, address, fingerprint, alpn: enrolmentAlpn });
   try {
-    const machine = machineId === undefined ? {} : { machine: machineId() };
-    const answer = await client.request(enrolMethod, { secret: token.secret, host, ...machine });
-    if (!answer.ok) return answer;
-    const read = answerSchema.safeParse(answer.value);
-    const invite = read.success ? decodeInvite(read.data.invite) : null;
-    if (!read.success || invite?.ok !== true || invite.value.grove_id !== grove_id)
-      throw new OperatorError('bad_answer', `${address} answered with no invite to the token's grove`);
-    return { ok: true, value: { label: read.data.label, invite: invite.value } };
+    return await client.request(enrolMethod, paramsOf(options));
   } finally {
     client.close();
   }
+}
+
+// g[impl enrolment.sealed]
+/** The leader's signed answer; null when this machine cannot seal a request. Throws `OperatorError` for anything else. */
+async function askThrough(
+  address: string,
+  fingerprint: string,
+  options: AskOptions,
+): Promise<Verdict<Json, Refusal> | null> {
+  const { endpoint, token, signer } = options;
+  const { leader_key: leaderKey } = token.invite;
+  if (signer === undefined || leaderKey === null) return null;
+  const client = await connectOver({ endpoint, address, fingerprint, alpn: passingAlpn });
+  try {
+    const sealed = sealEnrolment(JSON.stringify(paramsOf(options)), signer, leaderKey, randomBytes(32));
+    const passed = await client.request(enrolMethod, { sealed });
+    if (!passed.ok) throw notPassedOn(address, printable(passed.reason.message, memberWordsMax));
+    const signed = signedSchema.safeParse(passed.value);
+    if (!signed.success || !isAnswerTo(signed.data, sealed, leaderKey, signer))
+      throw new OperatorError('bad_answer', `${address} returned an answer that the leader did not sign`);
+    return parseAnswer(utf8Bytes(signed.data.answer));
+  } finally {
+    client.close();
+  }
+}
+
+function paramsOf({ token, host, machineId }: AskOptions): { readonly [key: string]: Json } {
+  const machine = machineId === undefined ? {} : { machine: machineId() };
+  return { secret: token.secret, host: printable(host, enrolmentLimits.hostCharactersMax), ...machine };
+}
+
+function enrolledBy(answer: Json, address: string, { grove_id }: Invite): Enrolled {
+  const read = answerSchema.safeParse(answer);
+  const invite = read.success ? decodeInvite(read.data.invite) : null;
+  if (!read.success || invite?.ok !== true || invite.value.grove_id !== grove_id)
+    throw new OperatorError('bad_answer', `${address} answered with no invite to the token's grove`);
+  return { label: read.data.label, invite: invite.value };
 }

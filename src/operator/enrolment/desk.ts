@@ -12,6 +12,7 @@ import {
   type Invite,
 } from '../../protocol/index.ts';
 import type { Change, Json, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
 import {
@@ -38,7 +39,7 @@ export interface DeskControl {
         readonly leader_fp: string;
       };
   members(): Verdict<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
-  peers(): Verdict<readonly { readonly fingerprint: string; readonly connected: boolean }[], Refusal>;
+  peers(): Verdict<readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at'>[], Refusal>;
 }
 
 export interface EnrolmentDeskOptions {
@@ -118,6 +119,13 @@ export class EnrolmentDesk {
     return this.#options.store.tokens().length > 0;
   }
 
+  /** How much longer some token is valid; 0 when none is. */
+  validMs(): number {
+    const nowMs = this.#options.now();
+    const valid = this.#ends.tokens().filter((token) => stateOfToken(this.#useOf(token), nowMs) === 'valid');
+    return Math.max(0, ...valid.map(({ leftMs }) => leftMs ?? 0));
+  }
+
   // g[impl enrolment.hashes]
   create({
     usesMax,
@@ -129,14 +137,13 @@ export class EnrolmentDesk {
     if (!leading.ok) return leading;
     const invite = this.#options.invite();
     if (!invite.ok) return invite;
-    // Only the leader is asked, so only its addresses count.
-    const isLeader = ({ fingerprint }: { readonly fingerprint: string }) =>
-      fingerprint === control.status().own_fp;
     const { names = [], inviters, ...grove } = invite.value;
-    const leaderNames = names.filter(isLeader);
+    const asked = askedWithToken(invite.value, control);
+    const isAsked = ({ fingerprint }: { readonly fingerprint: string }) => asked.includes(fingerprint);
+    const askedNames = names.filter(isAsked);
     const where = {
-      inviters: inviters.filter(isLeader),
-      ...(leaderNames.length === 0 ? {} : { names: leaderNames }),
+      inviters: inviters.filter(isAsked),
+      ...(askedNames.length === 0 ? {} : { names: askedNames }),
     };
     if (where.inviters.length === 0)
       return refuse('requirements_invalid', 'this node has no IP address that others can dial');
@@ -303,6 +310,19 @@ export class EnrolmentDesk {
       status.is_member ? { leader_fp: status.leader_fp } : undefined,
     );
   }
+}
+
+// g[impl enrolment.reachable]
+/** The leader, and the first members of the invite that a dial has reached. */
+function askedWithToken({ inviters, leader_fp }: Invite, control: DeskControl): readonly string[] {
+  const peers = control.peers();
+  const reached = new Set(
+    (peers.ok ? peers.value : [])
+      .filter((peer) => peer.reached_at !== undefined)
+      .map((peer) => peer.fingerprint),
+  );
+  const members = inviters.map(({ fingerprint }) => fingerprint).filter((member) => reached.has(member));
+  return [leader_fp, ...members.slice(0, enrolmentLimits.tokenMembersMax)];
 }
 
 function rethrow(error: unknown): never {

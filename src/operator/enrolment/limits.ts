@@ -18,6 +18,12 @@ export const enrolmentLimits = {
   /** How long the leader collects enrolling machines before one publish makes them all members. */
   gatherMs: 500,
   hostCharactersMax: 64,
+  /** Requests that the leader takes from one member in a minute. */
+  passedPerMinuteMax: 240,
+  /** A member waits this long for the leader's answer: longer than a leader waits after its start, shorter than a connection lasts. */
+  passedAnswerMsMax: 45_000,
+  /** Members that a token names beside the leader. */
+  tokenMembersMax: 3,
 } as const;
 
 export const usesMax = membersMax;

@@ -68,17 +68,24 @@ const inviteMethod = defineMethod(
     z.strictObject({
       fingerprint: nameSchema,
       label: labelSchema.optional(),
+      at: peerAddressSchema.optional(),
       replace: replaceSchema,
       ...changeOptions,
     }),
-  async (call, { fingerprint: name, label, replace, ...options }) => {
+  async (call, { fingerprint: name, label, at, replace, ...options }) => {
     const member = findMember(call.control, name);
     // i[impl grove.invite-again]
     if (member.ok && replace !== true && (label ?? member.value.label) === member.value.label) {
       const status = call.control.status();
       if (!status.is_member) return refuse('not_found', 'this node is in no grove');
       const { current_seq: seq, members_count } = status;
-      return { ok: true, value: { seq, members_count, invite: inviteText(call), already_member: true } };
+      if (at !== undefined && (status.role !== 'leader' || member.value.fingerprint === status.own_fp))
+        return refuse(
+          'requirements_invalid',
+          '--at makes the leader dial another member: run it on the leader',
+        );
+      const invite = await inviteText(call, member.value.fingerprint, at);
+      return { ok: true, value: { seq, members_count, invite, already_member: true } };
     }
     const known = member.ok || isUnclear(member) ? member : findRevoked(call.control, name);
     if (!known.ok && isUnclear(known)) return known;
@@ -96,7 +103,8 @@ const inviteMethod = defineMethod(
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
     const outcome = await change(call, wanted, options, counted);
-    return outcome.ok ? { ok: true, value: { ...outcome.value, invite: inviteText(call) } } : outcome;
+    if (!outcome.ok) return outcome;
+    return { ok: true, value: { ...outcome.value, invite: await inviteText(call, fingerprint, at) } };
   },
 );
 
@@ -106,9 +114,13 @@ function isUnclear(found: Verdict<unknown, Refusal>): boolean {
 }
 
 /** The member was added, so a failure to build the invite must not look like a failure of the command. */
-function inviteText(call: MethodCall): string | null {
-  const invite = buildInvite(call);
-  return invite.ok ? encodeInvite(invite.value) : null;
+async function inviteText(call: MethodCall, fingerprint: string, at?: string): Promise<string | null> {
+  const invite = buildInvite(call, fingerprint);
+  if (!invite.ok) return null;
+  if (at === undefined) return encodeInvite(invite.value);
+  // g[impl membership.invite-at]
+  const dial = await execute(call, { type: 'add-address', fingerprint, address: at, repeats: true }, []);
+  return dial.ok ? encodeInvite({ ...invite.value, leader_dials: true }) : null;
 }
 
 function replacing(replace: boolean | undefined): { readonly replace?: true } {

@@ -30,6 +30,8 @@ export interface Invite {
   readonly grove_id: string | null;
   /** 64 hex digits: with it the new member knows whom to believe should the leader's key be stolen. */
   readonly recovery_key?: string;
+  /** The leader dials the invited node, which lets it in while it joins. Older programs ignore this field. Never in a token. */
+  readonly leader_dials?: true;
 }
 
 /** Why an invite is refused. `message` tells the operator what to do. */
@@ -176,6 +178,7 @@ function toJson(invite: Invite): { readonly [key: string]: Json } {
     leader_key,
     grove_id,
     ...(recovery_key === undefined ? {} : { recovery_key }),
+    ...(invite.leader_dials ? { leader_dials: true } : {}),
   };
 }
 
@@ -187,6 +190,7 @@ function fromJson({
   leader_key,
   grove_id,
   recovery_key,
+  leader_dials,
 }: {
   readonly [key: string]: Json;
 }): Invite | null {
@@ -203,6 +207,7 @@ function fromJson({
     leader_key,
     grove_id,
     ...(recovery_key === undefined ? {} : { recovery_key }),
+    ...(leader_dials === true ? { leader_dials } : {}),
   };
 }
 

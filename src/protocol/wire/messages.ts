@@ -13,6 +13,7 @@ import { readCanonicalObject, readCompactObject } from '../encoding/read-canonic
 import { type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readReport, reportText } from '../gossip/report.ts';
+import { type EnrolmentMessage, readEnrolment } from '../joining/passed-enrolment.ts';
 import { readReplaced, readSetAside } from '../leaders/replaced-messages.ts';
 import {
   addressBytesMax,
@@ -65,7 +66,7 @@ export interface MalformedLine {
 }
 
 export type MessageVerdict = Verdict<
-  GroveMessage | PatchMessage | ProbeMessage | UnknownMessage,
+  GroveMessage | PatchMessage | ProbeMessage | EnrolmentMessage | UnknownMessage,
   MalformedLine
 >;
 
@@ -120,6 +121,11 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
       return probe === null
         ? refuse('field', 'the probe message is not as it must be')
         : { ok: true, value: probe };
+    }
+    case 'enrolment': {
+      const message = readEnrolment(value);
+      if (message === null) return badField('enrolment', 'id, time, request or answer');
+      return { ok: true, value: message === 'unknown' ? { type: 'unknown', name: 'enrolment' } : message };
     }
     case 'replaced': {
       const replaced = readReplaced(value);
@@ -428,7 +434,10 @@ function readAbort(value: JsonObject): Read<AbortMessage> {
   return reason === null ? badField('abort', 'reason') : { ok: true, value: { type: 'abort', reason } };
 }
 
-function badField(type: GroveMessage['type'], field: string): { ok: false; reason: MalformedLine } {
+function badField(
+  type: (GroveMessage | EnrolmentMessage)['type'],
+  field: string,
+): { ok: false; reason: MalformedLine } {
   return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);
 }
 

@@ -54,8 +54,9 @@ export function sharePayloads(limits: PayloadLimits): SharedPayloads {
 function wholeMessage(message: MessageVerdict, library: PayloadLibrary, work: PayloadWork): WholeMessage {
   if (!message.ok) return message;
   const { value } = message;
-  // No check is about probes.
-  if (value.type === 'probe') return { ok: true, value: { type: 'unknown', name: value.type } };
+  // No check is about probes or enrolments that are passed on.
+  if (value.type === 'probe' || value.type === 'enrolment')
+    return { ok: true, value: { type: 'unknown', name: value.type } };
   if (value.type !== 'patch') return { ok: true, value };
   const base = library.find(value.base);
   const whole =

@@ -3,6 +3,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { type AnyEventObject, createActor, sendTo, setup } from 'xstate';
 import type { GroveCounters } from '../../../actors/grove-ports.ts';
+import { WiredEnrolmentLines } from '../../../actors/links/enrolment-lines.ts';
 import { createLinkTable } from '../../../actors/links/link-table.ts';
 import { wireActor } from '../../../actors/links/wire-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
@@ -37,7 +38,11 @@ async function linkedPair() {
 /** The parts of a node that has no links, payloads or store. */
 function emptyParts() {
   const clock = { now: () => noon, setTimeout, clearTimeout, monotonicMs: () => 0 };
-  return { links: createLinkTable(), ports: { clock, signer } };
+  return {
+    links: createLinkTable(),
+    enrolments: new WiredEnrolmentLines(() => null),
+    ports: { clock, signer },
+  };
 }
 
 /** What the wire needs of a node, and a supervisor-like parent that notes what it says. */

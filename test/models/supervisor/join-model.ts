@@ -46,6 +46,10 @@ const end = {
   aborted: null,
   at: null,
 } as const;
+const leaderDials: Possible<JoinMachine> = {
+  label: 'the leader dials',
+  event: { type: 'join.dialled', linkId: '1', address: 'at leader' },
+};
 const linkEvents: readonly Possible<JoinMachine>[] = [
   { label: 'a payload comes', event: { type: 'peer.answered', linkId: '1' } },
   { label: 'bytes arrive', event: { type: 'link.receiving' } },
@@ -66,10 +70,13 @@ export const joinModel: Model<JoinMachine, JoinMemory> = {
     { name: 'the leader', input: inputOf('leader') },
     { name: 'a member', input: inputOf('a') },
     { name: 'both', input: inputOf('a', 'leader') },
+    { name: 'the leader, which dials', input: { ...inputOf('leader'), leaderDials: true } },
   ],
   alphabet: (moment) => {
     const { phase, linked } = moment.memory;
-    return phase === 'dialling' ? dials(moment) : linked === null ? [] : linkEvents;
+    if (linked !== null) return linkEvents;
+    const isDialled = moment.start.input.leaderDials === true && phase !== 'failed';
+    return [...(phase === 'dialling' ? dials(moment) : []), ...(isDialled ? [leaderDials] : [])];
   },
   view: ({ context, status }) => ({
     failed: Object.fromEntries(context.failures.map(({ address, kind }) => [address, kind])),

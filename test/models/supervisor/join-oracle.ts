@@ -1,12 +1,13 @@
 /**
- * The rules `membership.join-targets`, `join-silent` and `join-early` as an oracle: a join dials the addresses that have
+ * The rules `membership.join-targets`, `join-silent`, `join-dialled` and `join-early` as an oracle: a join dials the addresses that have
  * not failed, keeps one link at a time, drops a useless link, and asks members again that may not know the invitation.
  */
 import type { JoinEvent, JoinInput } from '../../../machines/supervisor/join-machine.ts';
 import { demand, type Happening, to } from '../model.ts';
 
 export interface JoinMemory {
-  readonly phase: 'dialling' | 'awaiting' | 'answered' | 'closing' | 'waiting' | 'failed';
+  readonly phase: 'dialling' | 'awaiting' | 'answered' | 'closing' | 'waiting' | 'expecting' | 'failed';
+  readonly wasDialled?: true;
   /** The address of the open link. */
   readonly linked: string | null;
   /** Why each address failed. */
@@ -32,6 +33,10 @@ export function judgeJoin(before: JoinMemory, step: Happening<JoinEvent>, input:
 
 function hear(input: JoinInput, memory: JoinMemory, event: JoinEvent): Heard {
   switch (event.type) {
+    case 'join.dialled': {
+      const { [event.address]: _, ...failed } = memory.failed;
+      return [{ ...memory, phase: 'awaiting', linked: event.address, failed, wasDialled: true }];
+    }
     case 'peer.answered':
       return [memory.phase === 'awaiting' ? { ...memory, phase: 'answered' } : memory];
     case 'link.receiving':
@@ -72,13 +77,14 @@ function fail(memory: JoinMemory, kind: string): JoinMemory {
   return { ...memory, failed: { [memory.linked ?? '']: kind, ...memory.failed } };
 }
 
-function goOn({ targets, leaderFingerprint }: JoinInput, memory: JoinMemory): JoinMemory {
+function goOn({ targets, leaderFingerprint, leaderDials }: JoinInput, memory: JoinMemory): JoinMemory {
   if (targets.some(({ address }) => !(address in memory.failed))) return { ...memory, phase: 'dialling' };
   const mayLearn = targets.some(
     ({ address, fingerprint }) =>
       fingerprint !== leaderFingerprint && early.includes(memory.failed[address] ?? ''),
   );
-  return { ...memory, phase: mayLearn && memory.retries < retriesMax ? 'waiting' : 'failed' };
+  if (mayLearn && memory.retries < retriesMax) return { ...memory, phase: 'waiting' };
+  return { ...memory, phase: leaderDials && !memory.wasDialled ? 'expecting' : 'failed' };
 }
 
 function check(

@@ -1,0 +1,93 @@
+/** A `seedlingd` on one machine. Its log tells when it had links and when it applied each version, at no cost in bytes. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { within } from '../lib/time.mjs';
+
+const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
+const programs = {
+  seedlingd: [helperThreadFlag, pathOf('../../dist/src/daemon/seedlingd.js')],
+  'seedling-ctl': [pathOf('../../dist/src/cli/seedling-ctl.js')],
+  publish: [pathOf('publish.mjs')],
+};
+const startLimitMs = 60_000;
+/** A link is given up after this much silence. */
+const silenceMs = 30_000;
+
+export class FieldNode {
+  /** When each version was applied, by `Date.now()`. */
+  applied = new Map();
+  /** Spans without a link, `{ fromMs, toMs }`. The last one is open while there is none. */
+  gaps = [];
+  links = 0;
+  lastLinkedMs = 0;
+  /** The newest warning or error of the log. */
+  complaint = '';
+  #env = { ...process.env, SEEDLING_DATA_DIR: mkdtempSync(join(tmpdir(), 'node-')) };
+  #child = null;
+  #words = [];
+
+  constructor(machine) {
+    this.machine = machine;
+  }
+
+  get pid() {
+    return this.#child.pid;
+  }
+
+  /** Runs a program on this machine, and resolves with what it printed. */
+  async run(...words) {
+    const [command, ...args] = this.#command(words);
+    return (await promisify(execFile)(command, args, { env: this.#env })).stdout;
+  }
+
+  /** Starts the node with this command line, or with the last one, and resolves when it is ready. */
+  async start(words = this.#words) {
+    const [command, ...args] = this.#command(words);
+    this.#words = words;
+    this.links = 0;
+    this.gaps = [{ fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY }];
+    this.#child = spawn(command, args, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
+    createInterface({ input: this.#child.stderr }).on('line', (line) => this.#read(line));
+    await within(once(this.#child.stdout, 'data'), startLimitMs, `the ready line of ${words.join(' ')}`);
+  }
+
+  async stop(signal) {
+    const exited = once(this.#child, 'exit');
+    this.#child.kill(signal);
+    await exited;
+  }
+
+  unlinkedMs(fromMs, toMs) {
+    const within = (gap) => Math.max(0, Math.min(gap.toMs, toMs) - Math.max(gap.fromMs, fromMs));
+    return this.gaps.reduce((sum, gap) => sum + within(gap), 0);
+  }
+
+  #command([program, ...args]) {
+    return [...this.machine.enter, process.execPath, ...programs[program], ...args];
+  }
+
+  #read(line) {
+    const { msg, time, level, seq, reason } = line.startsWith('{') ? JSON.parse(line) : { level: 'error' };
+    const atMs = new Date(time).getTime();
+    if (['warn', 'error', 40, 50].includes(level)) this.complaint = line;
+    if (msg === 'grove.payload-applied') this.applied.set(seq, atMs);
+    if (msg === 'grove.peer-connected') {
+      if (this.links === 0) this.gaps.at(-1).toMs = atMs;
+      this.links += 1;
+      this.lastLinkedMs = atMs;
+    }
+    // A link of a join that failed was never reported as connected.
+    if (msg === 'grove.peer-disconnected' && this.links > 0) {
+      this.links -= 1;
+      const fromMs = Math.max(this.lastLinkedMs, reason.startsWith('time-out') ? atMs - silenceMs : atMs);
+      if (this.links === 0) this.gaps.push({ fromMs, toMs: Number.POSITIVE_INFINITY });
+    }
+  }
+}

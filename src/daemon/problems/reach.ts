@@ -1,0 +1,75 @@
+/** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
+import type { Advice, PeerStatus } from '../../operator/index.ts';
+import {
+  type BookRow,
+  hasAnswered,
+  hasReach,
+  mayAnswer,
+  natWaysOut,
+  parseAddress,
+  parseTimestamp,
+  printable,
+} from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { connectedPeers, knownAddresses } from '../control/grove-view.ts';
+
+/** After a link came up, the two nodes exchange addresses and try each other's peers within this time. */
+const settledMs = 10_000;
+
+// i[impl nat.dialled]
+/** Since the start of this node. */
+export function wasDialled(parts: Pick<ControlSources, 'system'>): boolean {
+  const dialLoop = parts.system.supervisor.getSnapshot().children['dialLoop']?.getSnapshot();
+  const context = dialLoop !== undefined && 'context' in dialLoop ? dialLoop.context : {};
+  if ('wasDialled' in context && context.wasDialled) return true;
+  return [...connectedPeers(parts).values()].some(({ direction }) => direction === 'inbound');
+}
+
+export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at' | 'behind_nat'> {
+  const numbers = row?.addresses.filter(({ address }) => parseAddress(address) !== null) ?? [];
+  const reached =
+    numbers.find(({ reach }) => reach === 'dialled') ?? numbers.find(({ reach }) => reach === 'marked');
+  if (reached !== undefined) return { reached_at: reached.address };
+  return isBehindNat(row) ? { behind_nat: true } : {};
+}
+
+function isBehindNat(row: BookRow | undefined): boolean {
+  return hasReach(row, 'source') && !mayAnswer(row);
+}
+
+// i[impl nat.ways-out]
+/** The message of the problem `no-links`. */
+export function noLinksMessage(parts: Pick<ControlSources, 'system'>): string {
+  const plain = 'no other member is linked: see `grove peers` for the last error of each';
+  const rows = Object.values(knownAddresses(parts));
+  // A member that has answered before is off, and NAT is not the cause.
+  if (wasDialled(parts) || rows.some(hasAnswered)) return plain;
+  return `${plain}. Nobody has dialled this node since its start, and no member has answered its dials. ${natWaysOut}`;
+}
+
+// i[impl nat.single-hub]
+export function singleHubAdvice(parts: ControlSources, { members }: Payload): readonly Advice[] {
+  const fingerprint = members.length < 3 ? null : singleHub(parts);
+  const hub = members.find(({ fp }) => fp === fingerprint);
+  if (hub === undefined) return [];
+  const name = hub.fp === parts.ownFingerprint ? 'this node' : printable(hub.label, 64);
+  const message = `the grove hangs on one hub: ${name} is the only member that is known to take dials, and while it is off no change reaches the members behind NAT. Add a second member with a public address`;
+  return [{ code: 'single-hub', fingerprint: hub.fp, message }];
+}
+
+function singleHub(parts: ControlSources): string | null {
+  const book = knownAddresses(parts);
+  const links = [...connectedPeers(parts).values()];
+  const settled = links.filter(
+    ({ greetedAt }) => parts.clock.now() - (parseTimestamp(greetedAt ?? '') ?? 0) >= settledMs,
+  );
+  const answered = Object.keys(book).filter((fingerprint) => hasAnswered(book[fingerprint]));
+  if (wasDialled(parts)) {
+    const depending = settled.filter(({ fingerprint }) => isBehindNat(book[fingerprint]));
+    return answered.length === 0 && depending.length >= 2 ? parts.ownFingerprint : null;
+  }
+  const [only] = settled;
+  const isOnlyWay = links.length === 1 && answered.every((member) => member === only?.fingerprint);
+  return isOnlyWay ? (only?.fingerprint ?? null) : null;
+}

@@ -1,0 +1,134 @@
+/** The leader's side of enrolments that members pass on: tells its peers how long a token is valid, and answers sealed requests. */
+import type { EnrolmentLines, EnrolmentPeer } from '../../ports/enrolment-lines.ts';
+import type { Signer } from '../../ports/signer.ts';
+import {
+  type Invite,
+  isListed,
+  openEnrolment,
+  parseStrictJson,
+  printable,
+  signAnswer,
+  utf8Bytes,
+} from '../../protocol/index.ts';
+import type { EnrolmentDesk } from './desk.ts';
+import { enrolmentLimits } from './limits.ts';
+import { answerText, askDesk, enrolMethod, type Outcome } from './requests.ts';
+
+export interface Passing {
+  readonly lines: EnrolmentLines;
+  readonly signer: Signer;
+  /** Milliseconds by a clock that nobody sets. */
+  elapsedMs(): number;
+}
+
+interface LeaderOptions extends Passing {
+  readonly desk: EnrolmentDesk;
+  reportFault(method: string, error: unknown): void;
+}
+
+export interface PassedEnrolments {
+  /** Tells every linked member how long a token is valid. */
+  offer(): void;
+  /** Tells them so if the last valid token was used up. */
+  withdrawSpentOffer(): void;
+  close(): void;
+}
+
+/** An answer has to fit a short line. */
+const invitersMax = 6;
+const namesMax = 2;
+const refusalCharactersMax = 600;
+
+// g[impl enrolment.passed-on]
+export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
+  const { lines, signer, desk, reportFault } = options;
+  const allowance = new Allowance(options.elapsedMs);
+  /** How long the tokens were valid when the members were last told. */
+  let offeredMs = 0;
+  let hasTokens = desk.hasTokens;
+
+  function isOwnMember({ fingerprint }: EnrolmentPeer): boolean {
+    const grove = lines.grove();
+    return grove?.leaderFingerprint === signer.fingerprint && isListed(grove.members, fingerprint);
+  }
+  function offerTo(peers: readonly EnrolmentPeer[]): void {
+    const members = hasTokens ? peers.filter(isOwnMember) : [];
+    if (members.length === 0) return;
+    const valid_ms = desk.validMs();
+    offeredMs = Math.max(offeredMs, valid_ms);
+    for (const peer of members) peer.send({ type: 'enrolment', step: 'offer', valid_ms });
+  }
+  function offer(): void {
+    hasTokens = desk.hasTokens;
+    offeredMs = 0;
+    offerTo(lines.peers());
+  }
+  function withdrawSpentOffer(): void {
+    if (offeredMs > 0 && desk.validMs() === 0) offer();
+  }
+  async function answer(peer: EnrolmentPeer, id: number, sealed: string): Promise<void> {
+    const isAllowed = hasTokens && isOwnMember(peer) && allowance.take(peer.fingerprint);
+    const opened = isAllowed ? openEnrolment(sealed, signer) : null;
+    if (opened === null) return peer.send({ type: 'enrolment', step: 'declined', id });
+    const params = parseStrictJson(utf8Bytes(opened.request));
+    const outcome = await askDesk(desk, params.ok ? params.value : null, opened.fingerprint, shortInvite);
+    const signed = signAnswer(answerText(shortRefusal(outcome)), sealed, signer);
+    peer.send({ type: 'enrolment', step: 'answer', id, ...signed });
+    if (outcome.ok) withdrawSpentOffer();
+  }
+  /** After the step of the actors in which the link is greeted or the line is read: the desk asks the actors. */
+  function afterStep(work: () => void | Promise<void>): void {
+    Promise.resolve()
+      .then(() => (isClosed ? undefined : work()))
+      .catch((error: unknown) => reportFault(enrolMethod, error));
+  }
+
+  let isClosed = false;
+  const stop = lines.listen({
+    greeted: (peer) => {
+      if (hasTokens) afterStep(() => offerTo([peer]));
+    },
+    heard: (peer, message) => {
+      if (message.step === 'request') afterStep(() => answer(peer, message.id, message.sealed));
+    },
+    gone: () => {},
+  });
+  const close = () => {
+    isClosed = true;
+    stop();
+  };
+  return { offer, withdrawSpentOffer, close };
+}
+
+// g[impl enrolment.passed-bounds]
+/** Counts the requests of each member in the present minute. A new link gives a member no new allowance. */
+class Allowance {
+  readonly #elapsedMs: () => number;
+  readonly #taken = new Map<string, number>();
+  #sinceMs: number;
+
+  constructor(elapsedMs: () => number) {
+    this.#elapsedMs = elapsedMs;
+    this.#sinceMs = elapsedMs();
+  }
+
+  take(fingerprint: string): boolean {
+    if (this.#elapsedMs() - this.#sinceMs >= 60_000) {
+      this.#sinceMs = this.#elapsedMs();
+      this.#taken.clear();
+    }
+    const taken = (this.#taken.get(fingerprint) ?? 0) + 1;
+    this.#taken.set(fingerprint, taken);
+    return taken <= enrolmentLimits.passedPerMinuteMax;
+  }
+}
+
+function shortInvite({ inviters, names = [], ...grove }: Invite): Invite {
+  return { ...grove, inviters: inviters.slice(0, invitersMax), names: names.slice(0, namesMax) };
+}
+
+function shortRefusal(outcome: Outcome): Outcome {
+  if (outcome.ok) return outcome;
+  const { code, message } = outcome.reason;
+  return { ok: false, reason: { code, message: printable(message, refusalCharactersMax) } };
+}

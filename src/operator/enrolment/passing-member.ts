@@ -1,0 +1,106 @@
+/** The protocol `bes.enrol-via/1`: a member takes a machine's sealed request, passes it to its leader, and returns the signed answer. */
+import type { EnrolmentPeer } from '../../ports/enrolment-lines.ts';
+import {
+  closeCodes,
+  decodeBase64url,
+  isListed,
+  isObject,
+  sealedRequestCharactersMax,
+} from '../../protocol/index.ts';
+import type { Endpoint, Registration } from '../../transport/types.ts';
+import { refuse } from '../errors.ts';
+import type { Timers } from '../timers.ts';
+import { enrolmentLimits } from './limits.ts';
+import type { Passing } from './passing-leader.ts';
+import { malformed, type Outcome, paramsOf, serveStranger, strangerLimits } from './requests.ts';
+
+export const passingAlpn = 'bes.enrol-via/1';
+
+interface MemberOptions extends Omit<Passing, 'signer'> {
+  readonly endpoint: Endpoint;
+  readonly timers: Timers;
+  reportFault(method: string, error: unknown): void;
+}
+
+const shut = { code: closeCodes.unauthorised, reason: 'this node passes no enrolment on' };
+const notYet = (why: string) => refuse('operation_in_progress', why);
+const leaderAway = notYet('it has no link to the leader');
+
+// g[impl enrolment.passed-on] g[impl enrolment.passed-bounds]
+export function passEnrolmentsOn(options: MemberOptions): { close(): void } {
+  const { lines, endpoint, timers, elapsedMs, reportFault } = options;
+  /** When the offer of each link ends. Any peer is noted, because its offer may precede the payload that names it as leader. */
+  const offers = new Map<EnrolmentPeer, number>();
+  /** Requests that wait for the leader, by id. */
+  const waiting = new Map<number, { readonly leader: EnrolmentPeer; settle(outcome: Outcome): void }>();
+  let requests = 0;
+  let registration: Registration | null = null;
+
+  const leadersOffer = () =>
+    [...offers].findLast(([{ fingerprint }]) => fingerprint === lines.grove()?.leaderFingerprint);
+
+  /** A member passes without a valid token, because the answer to its first request may have been lost. */
+  function admits(fingerprint: string): boolean {
+    const [, endMs] = leadersOffer() ?? [];
+    if (endMs === undefined) return false;
+    return elapsedMs() < endMs || isListed(lines.grove()?.members ?? [], fingerprint);
+  }
+
+  async function answer(bytes: Uint8Array): Promise<Outcome> {
+    const params = paramsOf(bytes);
+    const sealed = isObject(params) ? params.sealed : null;
+    if (typeof sealed !== 'string' || sealed.length > sealedRequestCharactersMax) return malformed;
+    if (decodeBase64url(sealed) === null) return malformed;
+    const [leader] = leadersOffer() ?? [];
+    if (leader === undefined) return leaderAway;
+    if (waiting.size >= enrolmentLimits.connectionsMax)
+      return notYet('too many machines wait for the leader');
+    requests += 1;
+    const id = requests;
+    return await new Promise((resolve) => {
+      const settle = (outcome: Outcome) => {
+        timers.clearTimeout(timer);
+        waiting.delete(id);
+        resolve(outcome);
+      };
+      const late = () => settle(notYet('the leader did not answer in time'));
+      const timer = timers.setTimeout(late, enrolmentLimits.passedAnswerMsMax);
+      waiting.set(id, { leader, settle });
+      leader.send({ type: 'enrolment', step: 'request', id, sealed });
+    });
+  }
+
+  const stop = lines.listen({
+    greeted: () => {},
+    heard: (peer, message) => {
+      if (message.step === 'offer') {
+        // Open connections stay when an offer ends: the machine that used the token up still waits for its answer.
+        offers.set(peer, elapsedMs() + message.valid_ms);
+        registration ??= endpoint.register({
+          alpn: passingAlpn,
+          trust: (fingerprint) => (admits(fingerprint) ? null : shut),
+          accept: (connection) => serveStranger({ timers, reportFault, answer }, connection),
+          ...strangerLimits,
+        });
+        return;
+      }
+      const request = waiting.get(message.id);
+      if (request?.leader !== peer) return;
+      if (message.step === 'declined') request.settle(notYet('the leader did not take the request'));
+      if (message.step === 'answer')
+        request.settle({ ok: true, value: { answer: message.answer, signature: message.signature } });
+    },
+    gone: (peer) => {
+      offers.delete(peer);
+      for (const { leader, settle } of waiting.values()) if (leader === peer) settle(leaderAway);
+    },
+  });
+
+  return {
+    close: () => {
+      stop();
+      for (const { settle } of waiting.values()) settle(notYet('it stops'));
+      registration?.unregister();
+    },
+  };
+}

@@ -1,0 +1,119 @@
+/** One request for enrolment and its answer: on a stranger's connection, and at the leader's desk. */
+import * as z from 'zod';
+import {
+  closeCodes,
+  encodeInvite,
+  type Invite,
+  isHex,
+  isObject,
+  parseStrictJson,
+  printable,
+  shortFingerprint,
+} from '../../protocol/index.ts';
+import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Connection, Stream } from '../../transport/types.ts';
+import { openBody } from '../body.ts';
+import { refuse } from '../errors.ts';
+import type { Timers } from '../timers.ts';
+import type { Admission, EnrolmentDesk } from './desk.ts';
+import { enrolmentLimits } from './limits.ts';
+
+export const enrolMethod = '/enrol';
+export const machineIdBytes = 16;
+
+export type Outcome = Verdict<Json, Refusal>;
+
+export const malformed = refuse('invalid_request', 'this is no request for enrolment');
+
+export interface StrangerService {
+  readonly timers: Timers;
+  answer(request: Uint8Array): Promise<Outcome>;
+  reportFault(method: string, error: unknown): void;
+}
+
+export const strangerLimits = {
+  connectionsMax: enrolmentLimits.connectionsMax,
+  connectionsPerFingerprintMax: enrolmentLimits.connectionsPerKeyMax,
+  streamsPerConnectionMax: 1,
+};
+
+// g[impl enrolment.guesses]
+export function serveStranger(options: StrangerService, connection: Connection): void {
+  const { timers, reportFault } = options;
+  const { requestDeadlineMs, connectionMsMax } = enrolmentLimits;
+  const silent = timers.setTimeout(
+    () => connection.close(closeCodes.protocolError, 'no request came'),
+    requestDeadlineMs,
+  );
+  const overdue = timers.setTimeout(
+    () => connection.close(closeCodes.ok, 'the time is over'),
+    connectionMsMax,
+  );
+  let isServed = false;
+  connection.onClosed(() => {
+    timers.clearTimeout(silent);
+    timers.clearTimeout(overdue);
+  });
+  connection.onStream((stream) => {
+    timers.clearTimeout(silent);
+    // One guess for each handshake.
+    if (isServed || stream.kind !== 'bidirectional') {
+      connection.close(closeCodes.protocolError, 'one request a connection');
+      return;
+    }
+    isServed = true;
+    serveRequest(options, stream).catch((error: unknown) => {
+      reportFault(enrolMethod, error);
+      connection.close(closeCodes.aborted, 'the node could not do this: its log says why');
+    });
+  });
+}
+
+async function serveRequest({ answer, timers }: StrangerService, stream: Stream): Promise<void> {
+  const { requestBytesMax: bytesMax, requestDeadlineMs: deadlineMs, answerDeadlineMs } = enrolmentLimits;
+  const body = openBody(stream, { bytesMax, deadlineMs, timers });
+  const received = await body.received;
+  if (!received.ok && received.reason === 'aborted') return;
+  const outcome = received.ok ? await answer(received.value) : malformed;
+  await body.send(new TextEncoder().encode(answerText(outcome)), answerDeadlineMs);
+}
+
+export function answerText(outcome: Outcome): string {
+  return JSON.stringify(outcome.ok ? { result: outcome.value } : { error: outcome.reason });
+}
+
+const paramsSchema = z.object({
+  secret: z.string().refine((text) => isHex(text, 32)),
+  host: z.string(),
+  machine: z
+    .string()
+    .refine((text) => isHex(text, machineIdBytes))
+    .optional(),
+});
+
+/** The parameters of a request; null when the bytes are no request. */
+export function paramsOf(bytes: Uint8Array): Json | null {
+  const json = parseStrictJson(bytes);
+  return json.ok && isObject(json.value) && json.value.method === enrolMethod
+    ? (json.value.params ?? null)
+    : null;
+}
+
+/** `fingerprint`: proved by a handshake or by a signature. `shorten`: makes the invite fit the way back. */
+export async function askDesk(
+  desk: EnrolmentDesk,
+  params: Json,
+  fingerprint: string,
+  shorten: (invite: Invite) => Invite = (invite) => invite,
+): Promise<Outcome> {
+  const request = paramsSchema.safeParse(params);
+  if (!request.success) return malformed;
+  const { secret, host, machine } = request.data;
+  const name = printable(host, enrolmentLimits.hostCharactersMax) || shortFingerprint(fingerprint);
+  const admitted = await new Promise<Verdict<Admission, Refusal>>((answer) =>
+    desk.enrol(secret, { fingerprint, host: name, machineId: machine }, answer),
+  );
+  if (!admitted.ok) return admitted;
+  const { label, invite } = admitted.value;
+  return { ok: true, value: { label, invite: encodeInvite(shorten(invite)) } };
+}

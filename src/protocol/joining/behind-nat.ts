@@ -1,0 +1,16 @@
+/** Which addresses are useless beyond a NAT, and what an operator is told when a node cannot be dialled. */
+import { parseAddress } from '../dialling/address.ts';
+
+// i[impl nat.ways-out]
+export const natWaysOut =
+  "A node behind NAT cannot be dialled, and there are three ways out: add a member with a public address; forward a port to the node and start it with `--advertise ADDRESS`; or, for a leader's first member, let the leader dial it with `grove invite FINGERPRINT LABEL --at ADDRESS`";
+
+/** RFC 1918, the shared space of carriers (RFC 6598), and unique local IPv6 addresses (RFC 4193). */
+const privateIp =
+  /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][0-9a-f]{2}:)/;
+
+/** Whether the address leads to its machine only from the same site. False for a name. */
+export function isPrivateAddress(text: string): boolean {
+  const address = parseAddress(text);
+  return address !== null && (address.kind !== 'unicast' || privateIp.test(address.ip));
+}

@@ -1,0 +1,117 @@
+/**
+ * An enrolment that a member passes on to a leader which cannot be dialled. The machine signs its request and seals it for the
+ * leader, and the leader signs its answer, so the member in between learns no secret and can change nothing.
+ */
+import { ed25519 } from '@noble/curves/ed25519.js';
+import { sha256Hex } from '../crypto/hash.ts';
+import { type Agree, hpkeOpen, hpkeSeal } from '../crypto/hpke.ts';
+import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import {
+  type PayloadSigner,
+  type PayloadVerifier,
+  signatureDomains,
+  signedBytes,
+} from '../crypto/signing.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { decodeHex, isHex } from '../encoding/hex.ts';
+import { parseStrictJson } from '../encoding/strict-json.ts';
+import { isObject } from '../payload/payload.ts';
+import type { Json } from '../types.ts';
+
+/** The leader's answer as JSON text, and its signature over that text and the request's hash. */
+export type SignedAnswer = { readonly answer: string; readonly signature: string };
+
+/** The lines between a member and its leader. The member chooses `id`. */
+export type EnrolmentMessage = { readonly type: 'enrolment' } & (
+  | { readonly step: 'offer'; readonly valid_ms: number }
+  | { readonly step: 'request'; readonly id: number; readonly sealed: string }
+  | ({ readonly step: 'answer'; readonly id: number } & SignedAnswer)
+  /** The leader did not take the request: it is over the member's bound, or cannot be opened. */
+  | { readonly step: 'declined'; readonly id: number }
+);
+
+type Signing = Pick<PayloadSigner, 'publicKey' | 'sign'>;
+type Verifying = Pick<PayloadVerifier, 'verify'>;
+
+export const sealedRequestCharactersMax = 1_024;
+const context = { info: utf8Bytes('bes.grove/enrol-seal/v1') };
+
+// g[impl enrolment.sealed]
+/** `request`: the JSON text that the machine would send the leader directly. `ephemeral`: 32 fresh random bytes. */
+export function sealEnrolment(
+  request: string,
+  machine: Signing,
+  leaderKey: string,
+  ephemeral: Uint8Array,
+): string {
+  const signature = machine.sign(requestBytes(request, leaderKey));
+  const plain = utf8Bytes(JSON.stringify({ request, key: machine.publicKey, signature }));
+  const sealed = hpkeSeal(montgomeryOf(leaderKey), plain, context, ephemeral);
+  if (sealed === null) throw new Error("the leader's key is of small order");
+  return encodeBase64url(sealed);
+}
+
+// g[impl enrolment.sealed]
+/** The request, and the machine that signed it for this leader. Null for anything else. */
+export function openEnrolment(
+  text: string,
+  leader: Verifying & { readonly publicKey: string; readonly agree: Agree },
+): { readonly request: string; readonly fingerprint: string } | null {
+  const sealed = decodeBase64url(text);
+  const agree: Agree = (key) => leader.agree(key);
+  const plain = sealed === null ? null : hpkeOpen(montgomeryOf(leader.publicKey), sealed, context, agree);
+  const json = plain === null ? null : parseStrictJson(plain);
+  if (json?.ok !== true || !isObject(json.value)) return null;
+  const { request, key, signature } = json.value;
+  if (typeof request !== 'string' || typeof key !== 'string' || typeof signature !== 'string') return null;
+  if (publicKeyRefusal(key) !== null) return null;
+  if (!leader.verify(signature, requestBytes(request, leader.publicKey), key)) return null;
+  return { request, fingerprint: fingerprintOfKey(key) };
+}
+
+export function signAnswer(answer: string, sealed: string, leader: Signing): SignedAnswer {
+  return { answer, signature: leader.sign(answerBytes(answer, sealed)) };
+}
+
+// g[impl enrolment.sealed]
+/** Whether the leader gave this answer to this very request. */
+export function isAnswerTo(
+  { answer, signature }: SignedAnswer,
+  sealed: string,
+  leaderKey: string,
+  verifier: Verifying,
+): boolean {
+  return verifier.verify(signature, answerBytes(answer, sealed), leaderKey);
+}
+
+// g[impl enrolment.lines]
+/** Null when a field is not as it must be; `unknown` for a step of a later program. */
+export function readEnrolment(value: { readonly [key: string]: Json }): EnrolmentMessage | 'unknown' | null {
+  const { step, id, valid_ms, sealed, answer, signature } = value;
+  const type = 'enrolment';
+  if (step === 'offer')
+    return typeof valid_ms === 'number' && valid_ms >= 0 ? { type, step, valid_ms } : null;
+  if (step !== 'request' && step !== 'answer' && step !== 'declined') return 'unknown';
+  if (typeof id !== 'number' || id < 0) return null;
+  if (step === 'declined') return { type, step, id };
+  if (step === 'request') {
+    const fits = typeof sealed === 'string' && sealed.length <= sealedRequestCharactersMax;
+    return fits ? { type, step, id, sealed } : null;
+  }
+  const isSigned = typeof answer === 'string' && typeof signature === 'string' && isHex(signature, 64);
+  return isSigned ? { type, step, id, answer, signature } : null;
+}
+
+/** The leader's key is signed too, so that one leader cannot show the request to another. */
+function requestBytes(request: string, leaderKey: string): Uint8Array {
+  return signedBytes(signatureDomains.enrolRequest, utf8Bytes(leaderKey + request));
+}
+
+function answerBytes(answer: string, sealed: string): Uint8Array {
+  return signedBytes(signatureDomains.enrolAnswer, utf8Bytes(sha256Hex(utf8Bytes(sealed)) + answer));
+}
+
+function montgomeryOf(publicKey: string): Uint8Array {
+  return ed25519.utils.toMontgomery(decodeHex(publicKey));
+}
