@@ -1,6 +1,6 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
-export { missingFollows, reportedApps } from './apps/app-summary.ts';
+export { reportedApps } from './apps/app-summary.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export { relayStateOf } from './gossip/reports-actor.ts';

@@ -65,9 +65,15 @@ const steps = [
     env: { LEAK_ROUNDS: '1000' },
   },
   {
-    title: 'variations of trees, simulated groves and models, and the pictures of the manual',
+    title: 'variations of trees, simulated groves, models and enrolment, and the pictures of the manual',
     script: vitest,
-    options: ['run', 'test/simulation', 'test/models', 'test/browser/screenshots'],
+    options: [
+      'run',
+      'test/simulation',
+      'test/models',
+      'test/processes/enrolment',
+      'test/browser/screenshots',
+    ],
     env: { LONG_RUN: '1', TREE_SEEDS: '20' },
   },
   {

@@ -1,6 +1,6 @@
 /** How the apps of a node stand, as names, numbers and codes that every member may read: never a value or an output. */
 import { missingValues } from '../../src/apps/rules/index.ts';
-import type { AppRow, AppStore, GroveStore, MappingRow } from '../../src/ports/index.ts';
+import type { AppStore, GroveStore, MappingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
   type OwnDetails,
@@ -24,29 +24,34 @@ export const withoutApps: AppsSummary = {
 /** An operator on site holds the app. Among the problems it is `app-held`, which every released leader knows. */
 const onHold = 'on-hold';
 
-// g[impl report.apps]
+// g[impl report.apps] g[impl actuation.touched-only]
+/** Runs after every payload, so it reads the definitions of waiting apps only. */
 export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked'>): AppsSummary {
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
   if (apps.appsCount() === 0) return { ...withoutApps, problems: unique(setAside) };
-  const rows = new Map(apps.apps().map((row) => [row.definition.name, row]));
-  const mappings = apps.mappings().filter(({ app }) => rows.has(app));
-  const following = new Set(mappings.map(({ app }) => app));
+  const followers = apps.followingApps();
+  const following = new Set(followers.map(({ app }) => app));
   const safety = apps.safety();
   const failures = [
     ...safety.flatMap(({ app, isHeldByOperator }) => (isHeldByOperator ? [{ app, code: onHold }] : [])),
-    ...byApp('param-missing', missingFollows(apps, mappings)),
+    ...byApp(
+      'param-missing',
+      apps.missingFollows().filter(({ app }) => following.has(app)),
+    ),
     ...failedApps(apps, safety),
     ...byApp('mapping-incompatible', apps.misfits()),
   ];
   const failing = new Set(failures.map(({ app }) => app));
   const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps()]);
-  const differing: AppTrouble[] = [];
+  const differing = apps
+    .differingApps()
+    .flatMap((app): AppTrouble[] => (failing.has(app) ? [] : [{ app, code: 'file-differs' }]));
+  const uninstalled = new Set(followers.flatMap(({ app, installed }) => (installed ? [] : [app])));
   const unready: AppTrouble[] = [];
-  for (const [app, row] of rows) {
+  for (const app of [...new Set([...uninstalled, ...untold])].sort()) {
     if (failing.has(app)) continue;
-    if (row.filesState === 'differs' && row.owed === null) differing.push({ app, code: 'file-differs' });
-    if (!row.installed && following.has(app)) unready.push({ app, code: 'not-installed' });
-    else if (untold.has(app) && lacksOwnValue(apps, row)) unready.push({ app, code: 'value-missing' });
+    if (uninstalled.has(app)) unready.push({ app, code: 'not-installed' });
+    else if (lacksOwnValue(apps, app)) unready.push({ app, code: 'value-missing' });
   }
   for (const { app, isOnProbation } of safety)
     if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
@@ -59,20 +64,11 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
       ...[...failures, ...differing].map(({ code }) => (code === onHold ? 'app-held' : code)),
     ]),
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
-    follows: [...new Set(mappings.map(({ groveParam }) => groveParam))],
+    follows: apps.followedParams(),
     takesSeconds: Math.ceil(
       Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,
     ),
   };
-}
-
-// g[impl report.missing]
-/** The mappings whose grove param does not exist: its name is misspelt, or it was unset. None outside a grove. */
-export function missingFollows(apps: AppStore, mappings: readonly MappingRow[]): readonly MappingRow[] {
-  if (mappings.length === 0 || apps.groveId() === null) return [];
-  const names = [...new Set(mappings.map(({ groveParam }) => groveParam))];
-  const missing = new Set(names.filter((name) => apps.groveParam(name) === null));
-  return mappings.filter(({ groveParam }) => missing.has(groveParam));
 }
 
 function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTrouble[] {
@@ -103,8 +99,10 @@ function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): rea
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */
-function lacksOwnValue(apps: AppStore, { definition }: AppRow): boolean {
-  const { name: app, params } = definition;
+function lacksOwnValue(apps: AppStore, app: string): boolean {
+  const definition = apps.app(app)?.definition;
+  if (definition === undefined) return false;
+  const { params } = definition;
   if (!params.some(({ name, required }) => required && definition.follow?.[name] === undefined)) return false;
   const values = Object.fromEntries(apps.values(app).map((row) => [row.name, row]));
   const mapped = apps.mappingsOf(app).map(({ appParam }) => appParam);

@@ -260,12 +260,20 @@ export interface AppStore {
   differingCount(): number;
   /** Apps of this node with a param that follows the grove. */
   followingCount(): number;
+  /** The names of the apps that `differingCount` counts, ascending. */
+  differingApps(): readonly string[];
+  /** The apps that `followingCount` counts, ascending by name. */
+  followingApps(): readonly { readonly app: string; readonly installed: boolean }[];
+  /** Names of the grove params that apps of this node follow, ascending. */
+  followedParams(): readonly string[];
 
   /** Ascending by app and param. */
   mappings(): readonly MappingRow[];
   mappingsOf(app: string): readonly MappingRow[];
   /** Those whose value does not fit, ascending by app and param. */
   misfits(): readonly MappingRow[];
+  /** Those whose grove param does not exist: its name is misspelt, or it was unset. None outside a grove. Ascending by app and param. */
+  missingFollows(): readonly MappingRow[];
   mappingsCount(): number;
   /** Durable. Returns false when the mapping does not exist. */
   unmap(app: string, appParam: string): boolean;

@@ -45,7 +45,9 @@ type AppReads =
   | 'failingApps'
   | 'untoldApps'
   | 'differingCount'
-  | 'followingCount';
+  | 'differingApps'
+  | 'followingCount'
+  | 'followingApps';
 
 // g[impl apps.store]
 export function appsTable(connections: Connections, mappings: MappingsTable): AppStore {
@@ -119,11 +121,11 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
      ORDER BY name`,
   );
 
-  const differing = connection.prepare<{ readonly apps: number }>(
-    `SELECT count(*) AS apps FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL`,
+  const differing = connection.prepare<{ readonly name: string }>(
+    `SELECT name FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL ORDER BY name`,
   );
-  const following = connection.prepare<{ readonly apps: number }>(
-    'SELECT count(*) AS apps FROM apps WHERE name IN (SELECT app_name FROM grove_param_mappings)',
+  const following = connection.prepare<{ readonly app: string; readonly installed: number }>(
+    'SELECT name AS app, installed FROM apps WHERE name IN (SELECT app_name FROM grove_param_mappings) ORDER BY name',
   );
   const failing = connection.prepare<{
     readonly app: string;
@@ -155,8 +157,10 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
     appsCount: () => count.get()?.apps ?? 0,
     values: (app) => values.all(app),
     untoldApps: () => untold.all().map(({ name }) => name),
-    differingCount: () => differing.get()?.apps ?? 0,
-    followingCount: () => following.get()?.apps ?? 0,
+    differingCount: () => differing.all().length,
+    differingApps: () => differing.all().map(({ name }) => name),
+    followingCount: () => following.all().length,
+    followingApps: () => following.all().map(({ app, installed }) => ({ app, installed: installed === 1 })),
   };
 }
 

@@ -19,6 +19,8 @@ type MappingReads =
   | 'mappingsOf'
   | 'mappingsCount'
   | 'misfits'
+  | 'missingFollows'
+  | 'followedParams'
   | 'unmap'
   | 'pending'
   | 'pendingOf'
@@ -67,6 +69,7 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
 
   return {
     ...readMappings(durable),
+    ...readFollows(durable),
     ...changedSide(durable),
     unmap: (app, appParam) => remove.run(app, appParam) > 0,
     markMissed: () => missed.run(),
@@ -123,6 +126,23 @@ function readMappings(
     mappingsCount: () => count.get()?.mappings ?? 0,
     pending: () => pending.all(),
     pendingOf: (app) => pendingOf.all(app).map(toPending),
+  };
+}
+
+// g[impl report.missing]
+function readFollows(connection: Writer): Pick<MappingsTable, 'missingFollows' | 'followedParams'> {
+  const missing = connection.prepare<MappingRow>(
+    `SELECT ${mappingColumns} FROM ${joined}
+     WHERE grove_param_name NOT IN (SELECT name FROM grove_params) AND EXISTS (SELECT 1 FROM grove_membership)
+     ORDER BY app_name, app_param_name`,
+  );
+  const followed = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings WHERE app_name IN (SELECT name FROM apps)
+     ORDER BY grove_param_name`,
+  );
+  return {
+    missingFollows: () => missing.all(),
+    followedParams: () => followed.all().map(({ name }) => name),
   };
 }
 

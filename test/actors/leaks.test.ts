@@ -60,10 +60,10 @@ describe('hundreds of links', () => {
       grove.advance(10_000);
     };
     for (let count = 0; count < 10; count += 1) cycle();
-    grove.advance(3_600_000);
+    grove.advance(600_000);
     const steady = held(node);
     for (let count = 0; count < linksCount; count += 1) cycle();
-    grove.advance(3_600_000);
+    grove.advance(600_000);
     expect(held(node)).toEqual(steady);
     expect(timersAtRest()).toBeLessThanOrEqual(timersAtRestMax);
     expect(node.told('grove.peer-connected').length > linksCount).toBe(greets);

@@ -156,7 +156,9 @@ describe('joining a grove', () => {
     await leader.stop();
     expect(await told(joiner.join(leader))).toEqual([
       'not_found',
-      'nobody reachable at 10.0.0.1:7891 (10.0.0.1:7891: nothing answers there)',
+      expect.stringContaining(
+        'nobody reachable at 10.0.0.1:7891 (10.0.0.1:7891: nothing answers there). A node behind NAT cannot be dialled',
+      ),
     ]);
   });
 
@@ -166,7 +168,8 @@ describe('joining a grove', () => {
     await leader.found();
     await leader.set('greeting', 'x'.repeat(60_000));
     await leader.set('farewell', 'x'.repeat(60_000));
-    const joiner = grove.node(2, { directory: grove.directory(), databaseBytesMax: 200_000 });
+    // Room for the empty tables, but not for these values.
+    const joiner = grove.node(2, { directory: grove.directory(), databaseBytesMax: 240_000 });
     await leader.change({ kind: 'invite', member: joiner.member });
     expect(await joiner.join(leader)).toMatchObject({
       ok: false,

@@ -234,10 +234,9 @@ describe('a definition', () => {
 
   // i[verify app.definition-bounds]
   it('a definition that is too large, too deep or has too many entries is refused quickly', () => {
-    const deep = 100_000;
-    expect(problemsOf(`app: ${'['.repeat(deep)}${']'.repeat(deep)}`)).toEqual([
-      '1 file: is nested more than 32 deep',
-    ]);
+    const nested = (deep: number) => problemsOf(`app: ${'['.repeat(deep)}${']'.repeat(deep)}`);
+    expect(nested(90_000)).toEqual(['1 file: is nested more than 32 deep']);
+    expect(nested(100_000)).toEqual(['1 file: has more than 196608 words, blanks and line ends']);
     expect(problemsOf('x'.repeat(definitionFileBytesMax + 1))).toEqual([
       '1 file: is longer than 1048576 bytes',
     ]);

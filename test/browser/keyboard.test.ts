@@ -173,7 +173,10 @@ describe('with a keyboard alone', () => {
     await value.fill('second');
     await page.keyboard.press('ControlOrMeta+Enter');
     await expect.poll(() => readFileSync(target, 'utf8')).toBe('second');
-    expect(await leader.ask('grove', 'params')).toMatchObject([{ for_all: false }]);
+    const [second] = (await leader.ask('grove', 'params')) as [{ for_all: boolean; version_seq: number }];
+    expect(second.for_all).toBe(false);
+    // A dialog that opens on the version before would be told that another change came first.
+    await page.locator('[data-param="site-key"]').getByText(`version ${second.version_seq}`).waitFor();
 
     await pressForDialog(page, 'Change site-key');
     await page.getByLabel('For', { exact: true }).selectOption('every member');

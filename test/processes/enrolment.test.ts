@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isLongRun } from '../long-run.ts';
 import { askUntil, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
 
 let place: Place;
@@ -38,13 +39,14 @@ const startRefused = (name: string, token: string) =>
   place.run(['--data-dir', place.directory(name), '--listen', '127.0.0.1:0', '--join', token]);
 
 // i[verify daemon.join] g[verify enrolment.together]
-it('ten machines with one token and one app file are members, and their apps follow the grove', {
+it('several machines with one token and one app file are members, and their apps follow the grove', {
   timeout: 3 * deadlineMs,
 }, async () => {
+  const count = isLongRun ? 10 : 4;
   const leader = await startLeader();
   await leader.ask('grove', 'param', 'set', 'upstream', '192.0.2.1');
-  const { token } = await createToken(leader, '--uses', '10', '--label-prefix', 'clinic-');
-  const names = Array.from({ length: 10 }, (_, index) => `machine-${index}`);
+  const { token } = await createToken(leader, '--uses', `${count}`, '--label-prefix', 'clinic-');
+  const names = Array.from({ length: count }, (_, index) => `machine-${index}`);
   const machines = await Promise.all(
     names.map(async (name) => {
       const apps = join(place.path, `${name}-apps`);
@@ -61,7 +63,7 @@ it('ten machines with one token and one app file are members, and their apps fol
   await Promise.all(machines.map(({ daemon }) => joined(daemon)));
   const members = await membersOf(leader);
   expect(members.map(({ label }) => label).sort()).toEqual(
-    ['office', ...Array.from({ length: 10 }, (_, index) => `clinic-${index + 1}`)].sort(),
+    ['office', ...Array.from({ length: count }, (_, index) => `clinic-${index + 1}`)].sort(),
   );
   await leader.ask('grove', 'param', 'set', 'upstream', '192.0.2.2');
   for (const { daemon, target } of machines) {
@@ -69,9 +71,11 @@ it('ten machines with one token and one app file are members, and their apps fol
     const isWritten = async () => (readIfThere(target).trim() === 'server 192.0.2.2' ? true : null);
     await watch.until(isWritten, `the new value in ${target}`);
   }
-  expect(await startRefused('eleventh', token)).toMatchObject({
+  expect(await startRefused('one-more', token)).toMatchObject({
     code: 2,
-    stderr: expect.stringMatching(/seedlingd: the enrolment token is used up: it was made for 10 machines/),
+    stderr: expect.stringContaining(
+      `seedlingd: the enrolment token is used up: it was made for ${count} machines`,
+    ),
   });
 });
 

@@ -1,4 +1,7 @@
-/** The ways out of a leader's loss in docs/operating/leaders.md, followed command by command: the commands are read from the page. */
+/**
+ * The way from a backup to a new machine in docs/operating/leaders.md, followed command by command: the commands are read from the
+ * page. The other ways need no machines of their own, and are in `leader-procedures.test.ts`.
+ */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { canPlayMachines, createSite, type PlayedMachine, type Site } from './played-machines.ts';
@@ -6,7 +9,7 @@ import { canPlayMachines, createSite, type PlayedMachine, type Site } from './pl
 const page = readFileSync(new URL('../../docs/operating/leaders.md', import.meta.url), 'utf8');
 const startNode = "seedlingd --data-dir /var/lib/seedling --listen '[::]:7891'";
 
-/** Each story starts some twenty programs, one after the other, and the machine may be busy. */
+/** The story starts some twenty programs, one after the other, and the machine may be busy. */
 const storyMsMax = 400_000;
 
 /** Commands under a comment `# on MACHINE, when`. */
@@ -87,21 +90,6 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
     await expect.poll(sign).toMatchObject({ params: [{ name: 'text', value: 'haere mai' }] });
   }
 
-  // g[verify terms.take-over]
-  it(
-    'goes on under a standby',
-    async () => {
-      const [prepare, takeOver, ...more] = stepsUnder('With a standby');
-      if (prepare === undefined || takeOver === undefined) throw new Error('the page has two steps');
-      expect(more).toEqual([]);
-      await follow(prepare);
-      await loseLeader();
-      await follow(takeOver);
-      await expectToGoOn(takeOver.machine);
-    },
-    storyMsMax,
-  );
-
   // i[verify backup.whole] i[verify restore.next]
   it(
     'goes on from a backup on a new machine, also when the backup is older than the newest version',
@@ -118,25 +106,6 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
       await follow(restore);
       await expectToGoOn(restore.machine);
       expect(await on(restore.machine).run('seedling-ctl grove param get motd')).toContain('later');
-    },
-    storyMsMax,
-  );
-
-  // g[verify membership.found-again] g[verify membership.instead]
-  it(
-    'goes on as a new grove of its members when there is neither',
-    async () => {
-      const [found, join, ...more] = stepsUnder('With neither');
-      if (found === undefined || join === undefined) throw new Error('the page has two steps');
-      expect(more).toEqual([]);
-      await loseLeader();
-      const printed = await follow(found);
-      const [invite = 'no invite'] = /grove1:\S+/.exec(printed) ?? [];
-      const commands = join.commands.map((command) => command.replace('INVITE', invite));
-      // The page gives the line that the first command prints.
-      for (const command of commands) expect(printed).toContain(command);
-      await follow({ machine: 'clinic-8', commands });
-      await expectToGoOn(found.machine);
     },
     storyMsMax,
   );

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { unpackReleased } from '../released/program.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
@@ -24,9 +24,17 @@ let eight: Daemon;
 /** Words of the page that stand for something of this test. */
 let words: { [word: string]: string };
 
+let shelf: Place;
+let program: string;
+
+beforeAll(() => {
+  shelf = createPlace();
+  program = unpackReleased(shelf.directory('released'), 'ea6f906');
+});
+afterAll(() => shelf.clear());
+
 beforeEach(async () => {
   place = createPlace();
-  const program = unpackReleased(place.directory('released'), 'ea6f906');
   [office, seven, eight] = await Promise.all([
     place.start('head-office'),
     place.start('clinic-7'),
@@ -96,17 +104,31 @@ async function labelsOn(daemon: Daemon): Promise<readonly string[]> {
 }
 
 describe('a lost leader is replaced', () => {
+  beforeEach(async () => {
+    await eight.ask('apps', 'create', 'sign', '--param', 'text=none');
+    await eight.ask('grove', 'map', 'sign', 'text', 'greeting');
+  });
+
+  async function expectToShow(value: string): Promise<void> {
+    await expect
+      .poll(() => eight.ask('apps', 'show', 'sign'))
+      .toMatchObject({ params: [{ name: 'text', value }] });
+  }
+
+  // g[verify terms.take-over]
   it.each(['With a standby', 'With the recovery key'])('%s', async (heading) => {
     const [before, after] = stepsUnder(heading);
     await follow(office, before);
     await expectToFollow(office, seven, eight);
     await office.stop();
     await follow(seven, after);
+    expect(await seven.ask('grove', 'param', 'get', 'greeting')).toMatchObject({ value: 'kia ora' });
     await seven.ask('grove', 'param', 'set', 'greeting', 'haere mai');
     await expectToFollow(seven, eight);
+    await expectToShow('haere mai');
   });
 
-  // g[verify membership.found-again]
+  // g[verify membership.found-again] g[verify membership.instead]
   it('With neither', async () => {
     const [found, move] = stepsUnder('With neither');
     await expectToFollow(office, seven, eight);
@@ -115,9 +137,15 @@ describe('a lost leader is replaced', () => {
     });
     await office.stop();
     await Promise.all([seven, eight].map(awaitLoss));
-    words.INVITE = /grove1:\S+/.exec(await follow(seven, found))?.[0] ?? '';
+    const printed = await follow(seven, found);
+    const invite = /grove1:\S+/.exec(printed)?.[0] ?? '';
+    words.INVITE = invite;
+    // The page gives the line that the first command prints.
+    for (const command of move ?? []) expect(printed).toContain(command.replace('INVITE', invite));
     await follow(eight, move);
     await expectToFollow(seven, eight);
+    await seven.ask('grove', 'param', 'set', 'greeting', 'haere mai');
+    await expectToShow('haere mai');
     expect(await labelsOn(eight)).toEqual(['clinic-7', 'clinic-8']);
   });
 

@@ -50,6 +50,7 @@ describe.runIf(process.platform === 'linux')('a node', () => {
     const name = 'n'.repeat(200);
     for (let number = 0; number < 600; number++)
       writeFileSync(join(definitions, `${name}${number}.yaml`), 'app: no\n');
+    writeFileSync(join(definitions, 'the-last.yaml'), 'app: last\n');
     const pipe = fullPipe(place.directory('pipe'));
     const argv = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--apps-dir', definitions];
     const child = spawn(process.execPath, [daemonProgram, ...argv], {
@@ -57,8 +58,9 @@ describe.runIf(process.platform === 'linux')('a node', () => {
     });
     const exited = new Promise((resolve) => child.once('exit', (code) => resolve(code)));
     try {
-      const ping = async () => (await ctl(['--data-dir', dataDir, 'ping'])).exitCode;
-      await expect.poll(ping, { timeout: deadlineMs }).toBe(0);
+      // The node answers while it still reads the files, in the order of their names.
+      const showLast = async () => (await ctl(['--data-dir', dataDir, 'apps', 'show', 'last'])).exitCode;
+      await expect.poll(showLast, { timeout: deadlineMs }).toBe(0);
       const founded = await ctl(['--data-dir', dataDir, 'grove', 'init', '--label', 'c']);
       expect(founded).toMatchObject({ exitCode: 0 });
 

@@ -43,11 +43,23 @@ async function expectToFollow({ office, clinic }: { office: Daemon; clinic: Daem
 
 describe('two nodes that both moved', () => {
   // g[verify dial.told]
-  it('are linked after `grove peers add` on one of them, and the mappings are still there', async () => {
+  it('are linked after `grove peers add`, which refuses a wrong address or member, and the mappings are still there', async () => {
     const pair = await movedPair();
     const { office, clinic } = pair;
     const watch = await clinic.follow();
     const [address] = office.listening;
+    const add = (...words: string[]) => clinic.ctl('--json', 'grove', 'peers', 'add', ...words);
+    const codeOf = (stderr: string) => (JSON.parse(stderr) as { error: { code: string } }).error.code;
+    const refusals = [
+      await add(office.fingerprint, 'office'),
+      await add('abcdabcd', address),
+      await add(clinic.fingerprint, address),
+    ];
+    expect(refusals.map(({ exitCode, stderr }) => [exitCode, codeOf(stderr)])).toEqual([
+      [2, 'usage'],
+      [1, 'not_found'],
+      [1, 'not_found'],
+    ]);
     const added = await clinic.ask('grove', 'peers', 'add', office.fingerprint.slice(0, 12), address);
     expect(added).toEqual({ fingerprint: office.fingerprint, address });
     await watch.event(isLinked(office), 'the link');
@@ -82,24 +94,6 @@ describe('two nodes that both moved', () => {
     expect(joined).toMatchObject({ leader_fp: office.fingerprint, already_member: true });
     await watch.event(isLinked(office), 'the link');
     await expectToFollow(pair);
-  });
-
-  // g[verify dial.told]
-  it('an invalid address and an unknown member are refused with a reason', async () => {
-    const { office, clinic } = await movedPair();
-    const add = (...words: string[]) => clinic.ctl('--json', 'grove', 'peers', 'add', ...words);
-    const [address] = office.listening;
-    const codeOf = (stderr: string) => (JSON.parse(stderr) as { error: { code: string } }).error.code;
-    const refusals = [
-      await add(office.fingerprint, 'office'),
-      await add('abcdabcd', address),
-      await add(clinic.fingerprint, address),
-    ];
-    expect(refusals.map(({ exitCode, stderr }) => [exitCode, codeOf(stderr)])).toEqual([
-      [2, 'usage'],
-      [1, 'not_found'],
-      [1, 'not_found'],
-    ]);
   });
 });
 

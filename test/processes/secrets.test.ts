@@ -155,7 +155,8 @@ describe('a secret of the grove', () => {
         'seedling-ctl grove param set root-key --kind password --file FILE --for leader',
       ),
     ]);
-    expect(stdout).not.toMatch(/smtp-password|db-token/);
+    // The recent versions above it name every secret that was set.
+    expect(stdout.split('the new grove lacks these secrets')[1]).not.toMatch(/smtp-password|db-token/);
     await second.ask('grove', 'join', '--instead', /grove1:\S+/.exec(stdout)?.[0] ?? '');
     for (const name of ['db-token', 'smtp-password']) {
       const mailer = await createMailer(second, name);

@@ -364,7 +364,9 @@ describe('enrolment tokens', () => {
     store.enrolments.withdraw(fingerprint(1), '2026-05-07T03:00:00Z');
     store.close();
     const again = openStore({ directory: directory.path });
-    expect(again.enrolments.tokens()).toEqual([{ ...token(1), withdrawnAt: '2026-05-07T02:00:00Z' }]);
+    expect(again.enrolments.tokens()).toEqual([
+      { ...token(1), withdrawnAt: '2026-05-07T02:00:00Z', withdrawnBecause: null, leftMs: null },
+    ]);
     expect(again.enrolments.enrolments(fingerprint(1))).toEqual([{ ...came, label: 'clinic-1' }]);
     again.close();
   });

@@ -1,5 +1,4 @@
 /** What the reports of members show beside their state: followed params that do not exist, copied keys, full hubs, and who follows a param. */
-import { missingFollows } from '../../../actors/index.ts';
 import type { ParamStatus, Problem } from '../../operator/index.ts';
 import { conflictsOf, countFollowers, detailsOf, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
@@ -21,7 +20,7 @@ export function reportedProblems(parts: ControlSources): readonly Problem[] {
 
 // g[impl report.missing]
 function missingHere({ store: { apps } }: ControlSources): readonly Problem[] {
-  return missingFollows(apps, apps.mappings()).map(({ app, appParam, groveParam }) => ({
+  return apps.missingFollows().map(({ app, appParam, groveParam }) => ({
     code: 'param-missing',
     message: `${appParam} of ${app} follows ${groveParam}, which the grove does not have. Set ${groveParam} on the leader, correct the name in the app's definition, or run \`grove unmap ${app} ${appParam}\``,
   }));

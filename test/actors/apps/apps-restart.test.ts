@@ -264,6 +264,10 @@ function countReads(looked: string[]): (store: GroveStore) => GroveStore {
     apps: {
       ...store.apps,
       apps: count('apps', store.apps.apps),
+      app: (name) => {
+        looked.push(`app ${name}`);
+        return store.apps.app(name);
+      },
       values: count('values', store.apps.values),
       mappings: count('mappings', store.apps.mappings),
       mappingsOf: count('mappingsOf', store.apps.mappingsOf),

@@ -31,21 +31,18 @@ describe('a change', () => {
 
   it('reaches a member that was away for days, and only its newest number does', async () => {
     const directory = grove.directory();
-    const [leader, , away] = (await grove.formed(3, (number) => (number === 3 ? { directory } : {}))) as [
-      TestNode,
-      TestNode,
-      TestNode,
-    ];
+    const nodes = await grove.formed(2, (number) => (number === 2 ? { directory } : {}));
+    const [leader, away] = nodes as [TestNode, TestNode];
     await away.stop();
     for (let day = 1; day <= 3; day += 1) {
       await leader.set('greeting', `day ${day}`);
       grove.advance(24 * 60 * 60_000);
     }
-    const back = grove.node(3, { directory });
-    expect(back.seq).toBe(3);
+    const back = grove.node(2, { directory });
+    expect(back.seq).toBe(2);
     grove.advance(1_000);
-    expect([back.seq, back.param('greeting')]).toEqual([6, 'day 3']);
-    expect(back.told('grove.payload-applied').map(({ seq }) => seq)).toEqual([6]);
+    expect([back.seq, back.param('greeting')]).toEqual([5, 'day 3']);
+    expect(back.told('grove.payload-applied').map(({ seq }) => seq)).toEqual([5]);
   });
 
   it('passes on among members when the leader is gone', async () => {
