@@ -84,7 +84,7 @@ describe('behind one hub', () => {
 
   // g[verify gossip.send-slots]
   it('at most 32 whole payloads wait in its send buffers, and all members get theirs', () => {
-    const world = new World({ seed: 1, nodes: 36, sites: { hubs: [0] }, conditions: { bytesPerMs: 2_000 } });
+    const world = new World({ seed: 1, nodes: 45, sites: { hubs: [0] }, conditions: { bytesPerMs: 2_000 } });
     onTestFinished(() => world.close());
     // Two changes before the members start, so that no patch will do.
     world.leader.start();
