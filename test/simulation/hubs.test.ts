@@ -112,6 +112,9 @@ describe('behind two hubs', () => {
     () => {
       const nodes = Number(process.env.HUB_MEMBERS ?? 12);
       const world = started({ nodes, sites: { hubs: [1, 2], metered: [3, 4] } });
+      // The first change builds the tree: in a large grove each hop is announced and grafted.
+      expectChangeWithin(world, 12);
+      world.run(3_000);
       expectChangeWithin(world, 6);
       world.node(1).crash();
       expect(world.runUntil(() => isWhole(world), 2 * minute, 1_000)).toBe(true);
