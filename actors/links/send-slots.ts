@@ -1,40 +1,93 @@
 /**
- * Bounds the whole payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand members at
+ * Bounds the payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand members at
  * once would hold a copy for each of them.
  */
-import { assert, versionLineBytesMax } from '../../src/protocol/index.ts';
+import type { Clock, Link } from '../../src/ports/index.ts';
+import { assert, closeCodes, keepsLeastRate, versionLineBytesMax } from '../../src/protocol/index.ts';
 
 export const waitingPayloadsMax = 32;
-const waitingBytesMax = 64 * 1_048_576;
+export const waitingBytesMax = 64 * 1_048_576;
+/** While links wait for a slot, the holders' progress is measured over this time. */
+export const slotLookMs = 30_000;
 
-assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the number bounds the bytes');
+assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
+
+/** The line of a payload, whole or as a patch. */
+export interface LineSize {
+  readonly bytes: number;
+  readonly isWhole: boolean;
+}
+
+type Holder = Pick<Link, 'id' | 'waitingBytes' | 'close'>;
 
 // g[impl gossip.send-slots]
 export class SendSlots {
+  readonly #clock: Clock;
   /** Links whose carrier has not taken their payload yet. */
-  readonly #taken = new Set<string>();
+  readonly #taken = new Map<string, { readonly link: Holder; readonly size: LineSize }>();
   /** By link, in the order of asking. */
-  readonly #queue = new Map<string, () => void>();
+  readonly #queue = new Map<string, { readonly size: LineSize; readonly retry: () => void }>();
+  #wholeCount = 0;
+  #bytes = 0;
+  #timer: unknown = null;
 
-  /** Whether the link may send a whole payload now. If not, `retry` is called when its turn has come. */
-  ask(linkId: string, retry: () => void): boolean {
-    if (this.#taken.size < waitingPayloadsMax) return true;
-    this.#queue.set(linkId, retry);
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether the link may send the line now. If not, `retry` is called when its turn has come. */
+  ask(linkId: string, size: LineSize, retry: () => void): boolean {
+    if (this.#fits(size)) return true;
+    this.#queue.set(linkId, { size, retry });
+    if (this.#timer === null) this.#watchHolders();
     return false;
   }
 
-  take(linkId: string): void {
-    this.#taken.add(linkId);
+  take(link: Holder, size: LineSize): void {
+    if (this.#taken.has(link.id)) return;
+    this.#taken.set(link.id, { link, size });
+    this.#count(size, 1);
   }
 
   /** The link's buffer is empty, or the link has ended. */
   release(linkId: string): void {
     this.#queue.delete(linkId);
-    if (!this.#taken.delete(linkId)) return;
-    for (const [next, retry] of this.#queue) {
-      if (this.#taken.size >= waitingPayloadsMax) return;
-      this.#queue.delete(next);
-      retry();
+    const taken = this.#taken.get(linkId);
+    if (taken !== undefined) {
+      this.#taken.delete(linkId);
+      this.#count(taken.size, -1);
+      this.#serve();
     }
+    if (this.#queue.size > 0 || this.#timer === null) return;
+    this.#clock.clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+
+  #serve(): void {
+    for (const [linkId, { size, retry }] of [...this.#queue])
+      if (this.#fits(size) && this.#queue.delete(linkId)) retry();
+  }
+
+  #fits({ bytes, isWhole }: LineSize): boolean {
+    return this.#bytes + bytes <= waitingBytesMax && (!isWhole || this.#wholeCount < waitingPayloadsMax);
+  }
+
+  #count({ bytes, isWhole }: LineSize, sign: 1 | -1): void {
+    this.#bytes += sign * bytes;
+    if (isWhole) this.#wholeCount += sign;
+  }
+
+  /** Peers that answer keep-alives and read nothing would otherwise keep payloads from all others for good. */
+  #watchHolders(): void {
+    const holders = [...this.#taken.values()].map((taken) => ({ taken, before: taken.link.waitingBytes }));
+    this.#timer = this.#clock.setTimeout(() => {
+      this.#watchHolders();
+      for (const { taken, before } of holders) {
+        const { link } = taken;
+        const read = { bytes: before - link.waitingBytes, atMs: slotLookMs };
+        if (this.#taken.get(link.id) === taken && !keepsLeastRate({ bytes: 0, atMs: 0 }, read))
+          link.close(closeCodes.busy, 'the peer does not read');
+      }
+    }, slotLookMs);
   }
 }

@@ -38,7 +38,7 @@ type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMes
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
   const lineOfHello = helloLines(work, needs.metered);
-  const slots = new SendSlots();
+  const slots = new SendSlots(ports.clock);
   return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, self, system }) => {
     const link = links.get(input.linkId);
     const tell = (event: WireToPeer) => sendBack(event);
@@ -60,28 +60,31 @@ export function wireActor(needs: WireNeeds) {
       needs.enrolments.gone(link.id);
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
-    let held: Version | null = null;
-    const sendPayload = (version: Version, base: string | null) => {
+    let held: { readonly version: Version; readonly base: string | null } | null = null;
+    const sendPayload = (version: Version, base: string | null, { mayWait = true } = {}) => {
       const payload = shelf.get(version);
       // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
       if (payload === null) return;
       const isPatched = base !== null && payload.patch?.base === base;
-      // The last payload before a close cannot wait.
-      if (!isPatched && !isClosing && !slots.ask(link.id, sendHeld)) {
-        held = version;
+      const line = isPatched ? payload.patch.line : payload.line;
+      const size = { bytes: line.length, isWhole: !isPatched };
+      if (mayWait && !slots.ask(link.id, size, sendHeld)) {
+        held = { version, base };
         return;
       }
-      link.send(isPatched ? payload.patch.line : payload.line);
-      if (!isPatched && !over && link.waitingBytes > 0) slots.take(link.id);
+      link.send(line);
+      if (!over && link.waitingBytes > 0) slots.take(link, size);
     };
     const sendHeld = () => {
-      const version = held;
+      const next = held;
       held = null;
-      if (version !== null) sendOrHold(version, null);
+      if (next !== null) sendOrHold(next.version, next.base);
     };
     // g[impl gossip.one-queued]
     const sendOrHold = ({ seq, hash }: Version, base: string | null) => {
-      if (link.waitingBytes > 0 || held !== null) held = { seq, hash };
+      // The peer never gets a payload that is replaced here, so the next one cannot be a patch of it.
+      if (held !== null) held = { version: { seq, hash }, base: null };
+      else if (link.waitingBytes > 0) held = { version: { seq, hash }, base };
       else sendPayload({ seq, hash }, base);
     };
     const pass = (event: WireToPeer) => {
@@ -127,7 +130,8 @@ export function wireActor(needs: WireNeeds) {
       if (event.type === 'wire.close') {
         isClosing = true;
         // The held payload is sent before the close, because it may be the one that removes the peer.
-        if (held !== null) sendPayload(held, null);
+        if (held !== null)
+          sendPayload(held.version, held.base, { mayWait: event.code !== closeCodes.revoked });
         held = null;
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {

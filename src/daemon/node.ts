@@ -67,6 +67,8 @@ export interface NodeOptions {
   /** False: links do not use that carrier. */
   readonly quic?: boolean;
   readonly tcp?: boolean;
+  /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy. */
+  readonly proxy?: string;
   readonly strictTimestampWindow?: boolean;
   /** Payloads whose line has more bytes are announced before they are sent. */
   readonly announceFirstBytes?: number;
@@ -128,7 +130,15 @@ export async function startNode(options: NodeOptions): Promise<GroveNode> {
   try {
     const identity = loadIdentity(dataDir);
     const limits = options.limits === undefined ? {} : { limits: options.limits };
-    const endpoint = await createEndpoint({ identity, listen, log, quic, tcp, ...limits });
+    const endpoint = await createEndpoint({
+      identity,
+      listen,
+      log,
+      quic,
+      tcp,
+      proxy: options.proxy,
+      ...limits,
+    });
     try {
       reportMissing(endpoint, log);
       const libsodium = loadLibsodium();
@@ -402,6 +412,7 @@ function describeOptions(options: NodeOptions) {
     advertise: [...(advertise ?? [])],
     quic,
     tcp,
+    ...(options.proxy === undefined ? {} : { proxy: options.proxy }),
     strictTimestampWindow: strictTimestampWindow ?? false,
     inspector:
       inspector === undefined

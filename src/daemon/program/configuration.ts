@@ -21,7 +21,7 @@ import {
 import type { Json } from '../../protocol/types.ts';
 import { withoutEmptyFields } from '../../text/index.ts';
 import { describeProblems, YamlFile, YamlValues } from '../../text/yaml/index.ts';
-import { listenMax } from '../../transport/index.ts';
+import { listenMax, parseProxy, proxyRule } from '../../transport/index.ts';
 import { type LogFormat, type LogLevel, logFormats, logLevels } from '../log.ts';
 import { listenDefault } from '../node.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
@@ -45,6 +45,8 @@ export interface Configuration {
   /** False: links do not use that carrier. */
   readonly quic: boolean;
   readonly tcp: boolean;
+  /** `http://HOST:PORT`. Absent: dials over TCP connect directly. */
+  readonly proxy?: string;
   readonly logLevel: LogLevel;
   readonly logFormat?: LogFormat;
   readonly strictTimestampWindow: boolean;
@@ -123,6 +125,10 @@ const settingsSchema = z.strictObject({
   log_format: z.enum(logFormats, `must be ${logFormats.join(' or ')}`).optional(),
   quic: z.boolean('must be true or false').optional(),
   tcp: z.boolean('must be true or false').optional(),
+  proxy: z
+    .string(proxyRule)
+    .refine((text) => parseProxy(text) !== null, proxyRule)
+    .optional(),
   strict_timestamp_window: z.boolean('must be true or false').optional(),
   announce_first_bytes: z
     .int(announceRule)
@@ -178,12 +184,17 @@ export function readConfiguration(
     throw new ConfigurationError('SEEDLING_HELPER must be the full path of a socket');
   if (!quic && !tcp)
     throw new ConfigurationError('quic and tcp are both switched off: links need one of them');
+  if (!tcp && settings.proxy !== undefined)
+    throw new ConfigurationError(
+      'proxy carries links over TCP, and tcp is switched off: remove one of the two settings',
+    );
   return {
     dataDir,
     listen: settings.listen ?? [listenDefault],
     advertise: settings.advertise ?? [],
     quic,
     tcp,
+    ...(settings.proxy === undefined ? {} : { proxy: settings.proxy }),
     logLevel: settings.log_level ?? 'info',
     ...(settings.log_format === undefined ? {} : { logFormat: settings.log_format }),
     strictTimestampWindow: settings.strict_timestamp_window ?? false,
@@ -224,6 +235,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
       advertise?: string[];
       quic: boolean;
       tcp: boolean;
+      proxy?: string;
       config?: string;
       logLevel?: string;
       logFormat?: string;
@@ -244,6 +256,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     // The options can only switch off: absent, they are true and say nothing.
     quic: options.quic ? undefined : false,
     tcp: options.tcp ? undefined : false,
+    proxy: options.proxy,
     log_level: options.logLevel,
     log_format: options.logFormat,
     strict_timestamp_window: options.strictTimestampWindow,
@@ -280,6 +293,9 @@ export function daemonCommand(): Command {
     )
     .addOption(new Option('--no-quic', 'link over TCP only [SEEDLING_QUIC=false]'))
     .addOption(new Option('--no-tcp', 'link over QUIC only [SEEDLING_TCP=false]'))
+    .addOption(
+      new Option('--proxy <url>', 'dial over TCP through the proxy http://HOST:PORT [SEEDLING_PROXY]'),
+    )
     .addOption(
       new Option(
         '--config <file>',
@@ -343,6 +359,7 @@ function readEnvironment(environment: Environment): object {
     advertise: list('SEEDLING_ADVERTISE'),
     quic: truth(nonEmpty(environment['SEEDLING_QUIC'])),
     tcp: truth(nonEmpty(environment['SEEDLING_TCP'])),
+    proxy: nonEmpty(environment['SEEDLING_PROXY']),
     log_level: nonEmpty(environment['SEEDLING_LOG_LEVEL']),
     log_format: nonEmpty(environment['SEEDLING_LOG_FORMAT']),
     strict_timestamp_window: truth(nonEmpty(environment['SEEDLING_STRICT_TIMESTAMP_WINDOW'])),
@@ -424,8 +441,9 @@ function check(settings: object, sourceName: (setting: string) => string): Setti
   const [setting = '', index] = issue?.path.map(String) ?? [];
   const given: unknown = (settings as { readonly [name: string]: unknown })[setting];
   const value = Array.isArray(given) ? given[Number(index)] : given;
-  // A token is a secret.
-  const isShown = setting !== 'join' && value !== undefined && /^must be/.test(issue?.message ?? '');
+  // A token is a secret, and the URL of a proxy may hold a password.
+  const isShown =
+    !['join', 'proxy'].includes(setting) && value !== undefined && /^must be/.test(issue?.message ?? '');
   const written = isShown ? ` (it is \`${printable(String(value), shownCharactersMax)}\`)` : '';
   throw new ConfigurationError(`${sourceName(setting)} ${issue?.message ?? 'is not understood'}${written}`);
 }

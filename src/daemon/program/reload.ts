@@ -91,6 +91,7 @@ function settingsOf(configuration: Configuration): Settings {
     advertise: [...configuration.advertise],
     quic: configuration.quic,
     tcp: configuration.tcp,
+    proxy: configuration.proxy ?? null,
     log_level: configuration.logLevel,
     log_format: configuration.logFormat ?? 'auto',
     strict_timestamp_window: configuration.strictTimestampWindow,

@@ -189,6 +189,26 @@ describe('a wire', () => {
     expect(await lines.next()).toBe(shelved[2]?.text);
   });
 
+  // g[verify gossip.one-copy]
+  it('sends the patch that waited behind its base, and no second whole payload', async () => {
+    const { ours, say, lines, shelf } = await startWire();
+    const shelve = (seq: number) => {
+      const payload = examplePayload({
+        seq,
+        params: [{ name: 'motd', kind: 'text', value: 'x'.repeat(64_000) }],
+      });
+      const { signature, leader_key = '' } = versionOf(payload);
+      return shelf.put({ payload, signature, leader_key }, digestPayload(payload));
+    };
+    const [base, next] = [shelve(42), shelve(43)];
+    shelf.patch(next, { seq: 42, hash: base.hash });
+    say({ type: 'version', seq: 42, hash: base.hash, base: null });
+    expect(ours.waitingBytes).toBeGreaterThan(0);
+    say({ type: 'version', seq: 43, hash: next.hash, base: base.hash });
+    const bases = [await lines.next(), await lines.next()].map((line) => JSON.parse(line).base);
+    expect(bases).toEqual([undefined, base.hash]);
+  });
+
   it('skips a payload that is no longer in memory, and continues', async () => {
     const { say, lines } = await startWire();
     say({ type: 'version', seq: 41, hash: 'ab'.repeat(32), base: null });

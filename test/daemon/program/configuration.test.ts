@@ -39,6 +39,27 @@ describe('the bound above which payloads are announced first', () => {
   });
 });
 
+// t[verify dial.proxy]
+describe('the proxy', () => {
+  it('is a setting of its own: the usual variables are not read', () => {
+    const proxy = 'http://proxy.example:3128';
+    expect(readAll([], { HTTPS_PROXY: proxy, http_proxy: proxy }).proxy).toBeUndefined();
+    expect([readAll(['--proxy', proxy]).proxy, readAll([], { SEEDLING_PROXY: proxy }).proxy]).toEqual([
+      proxy,
+      proxy,
+    ]);
+    writeFileSync(configFile, `proxy: ${proxy}`);
+    expect(readAll().proxy).toBe(proxy);
+    expect(() => readAll(['--no-tcp'])).toThrow('tcp is switched off');
+  });
+
+  it('is refused with a password, which the message does not repeat', () => {
+    expect(() => readAll(['--proxy', 'http://me:hunter2@proxy:3128'])).toThrow(
+      /^--proxy must be http:\/\/HOST:PORT[^@]*$/,
+    );
+  });
+});
+
 describe('the carriers of links', () => {
   const carriers = (argv: readonly string[] = [], environment = {}) => {
     const { quic, tcp } = readAll(argv, environment);
