@@ -108,7 +108,7 @@ function pagePackages() {
   );
   const text = sources.map((name) => read(join(web, name))).join('\n');
   const named = Object.keys(manifestOf(root).devDependencies).filter((name) =>
-    new RegExp(`(?:from |import |url\\(|node_modules/)['"]?${name}['"/]`).test(text),
+    new RegExp(`(?:from |import[ (]|url\\(|node_modules/)['"]?${name}['"/]`).test(text),
   );
   const directories = new Set(named.map((name) => join(root, 'node_modules', name)));
   for (const directory of directories)

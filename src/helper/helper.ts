@@ -103,12 +103,34 @@ export class Helper {
   }
 
   #carryOut(call: Call, hear: Hear): RunningTask {
-    if (call.method === 'change') return this.#change(call.request, hear);
+    const { name: app, install } = call.request.definition;
+    const awaitsInstall = install !== null && this.#readRecord(app)?.isInstalled !== true;
+    if (call.method === 'change') {
+      const isEarly = awaitsInstall && call.request.operation === 'on_change';
+      return isEarly ? this.#installAndChange(call.request, hear) : this.#change(call.request, hear);
+    }
+    if (call.method === 'undo' && awaitsInstall) return this.#refuse(hear, `${app} is not installed`);
     return this.#users.perform(call, (answer) =>
       hear(
         answer.type === 'compared' ? { ...answer, comparison: withoutContents(answer.comparison) } : answer,
       ),
     );
+  }
+
+  // i[impl helper.install-once]
+  /** A node that was restored on another machine takes the app for installed. */
+  #installAndChange(request: ChangeRequest, hear: Hear): RunningTask {
+    let second: RunningTask | null = null;
+    const first = this.#change({ ...request, operation: 'install' }, (answer) => {
+      if (answer.type !== 'ended' || answer.outcome.failure !== null) return hear(answer);
+      try {
+        second = this.#change({ ...request, isAfterFailure: true }, hear);
+      } catch (error) {
+        hear({ type: 'lost', message: `the helper's record cannot be used: ${fileReason(error)}` });
+      }
+      return null;
+    });
+    return { stop: () => (second ?? first).stop(), cancel: () => (second ?? first).cancel() };
   }
 
   // i[impl helper.install-once]

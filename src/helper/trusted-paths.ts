@@ -105,7 +105,13 @@ function pathsOf(
     ...(found === -1 ? places : places.slice(0, found + 1)),
     ...(working_directory === null ? [] : [working_directory]),
     ...(hasScript && (words[first]?.startsWith('/') || isThere(script)) ? [script] : []),
+    // The script may come behind the value of an option, or behind a variable of `env`.
+    ...(hasScript ? words.filter((word) => word.startsWith('/') && isFile(word)) : []),
   ];
+}
+
+function isFile(path: string): boolean {
+  return isThere(path) && statSync(path).isFile();
 }
 
 function isProgram(path: string): boolean {

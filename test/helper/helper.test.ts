@@ -162,6 +162,24 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('installed\ninstalled\n');
   });
 
+  // i[verify helper.install-once]
+  it('gets no other command run before install has succeeded', async () => {
+    install({ install: shell('test -e may && echo installed >> ran') });
+    const undo = {
+      method: 'undo',
+      ...task,
+      reason: 'undo',
+      groveSeq: null,
+      changes: [],
+      values: { size: '1' },
+    };
+    expect(await ask(undo)).toEqual(refused('not installed'));
+    expect(await ask(change)).toMatchObject({ outcome: { failure: { step: 'install' } } });
+    writeFileSync(path('may'), '');
+    expect(await ask(change)).toMatchObject(succeeded);
+    expect(readFileSync(path('ran'), 'utf8')).toBe('installed\n>\n');
+  });
+
   // i[verify helper.definitions]
   it.each(['web.json', '.'])('is refused while others can write %s of the definitions', async (name) => {
     chmodSync(join(place.apps, name), 0o777);
@@ -180,6 +198,7 @@ describe('a caller of the helper', () => {
       'a working directory',
       () => ({ confirm: { command: { command: ['true'], working_directory: path('open') } } }),
     ],
+    ['a script behind env', () => ({ check: ['env', 'A=1', 'sh', path('open/file')] })],
     ['a pid file', () => ({ signal: { pid_file: path('open/file') } })],
   ])('is refused %s in a directory that others can write', async (_what, fields) => {
     mkdirSync(path('open'));
