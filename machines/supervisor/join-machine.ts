@@ -108,7 +108,14 @@ export const joinMachine = setup({
   delays: joinDelays,
 }).createMachine({
   id: 'join',
-  context: ({ input }) => ({ ...input, failures: [], retries: 0, link: null, timedOut: false }),
+  context: ({ input }) => ({
+    leaderDials: false,
+    ...input,
+    failures: [],
+    retries: 0,
+    link: null,
+    timedOut: false,
+  }),
   initial: 'trying',
   states: {
     trying: {

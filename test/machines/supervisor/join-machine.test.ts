@@ -1,6 +1,7 @@
 /** What the model of the join leaves out: the words for each failure, and the delays. */
 import { expect, it } from 'vitest';
 import { type JoinEvent, joinMachine } from '../../../machines/supervisor/join-machine.ts';
+import { natWaysOut } from '../../../src/protocol/index.ts';
 import { second } from '../grove-fixtures.ts';
 import { begin, step, walk } from '../transition-rows.ts';
 import { address, closed, join, judged } from './supervisor-cases.ts';
@@ -98,14 +99,14 @@ it.each([
     'dial',
     {},
     'not_found',
-    `nobody reachable at ${address}, ${other.address} (${address}: unreachable there; ${other.address}: unreachable there)`,
+    `nobody reachable at ${address}, ${other.address} (${address}: unreachable there; ${other.address}: unreachable there). ${natWaysOut}`,
   ],
   [
     'a link that broke',
     'close',
     { by: 'transport', code: null, reason: 'gone' },
     'not_found',
-    `nobody reachable at ${address}, ${other.address} (${address}: time-out: gone; ${other.address}: unreachable there)`,
+    `nobody reachable at ${address}, ${other.address} (${address}: time-out: gone; ${other.address}: unreachable there). ${natWaysOut}`,
   ],
   [
     'a bad signature',
