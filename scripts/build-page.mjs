@@ -48,7 +48,7 @@ await writeCharts();
 async function writeCharts() {
   /** @param {string} file */
   const load = (file) => import(pathToFileURL(join(built, file)).href);
-  const { describeMachine, drawSvg, layOut } = await load('src/inspector/charts/index.js');
+  const { describeMachine, drawSvg, forPage, layOut } = await load('src/inspector/charts/index.js');
   const elk = new /** @type {any} */ (ELK)();
   const folder = join(built, 'charts');
   mkdirSync(folder, { recursive: true });
@@ -60,7 +60,7 @@ async function writeCharts() {
     const description = describeMachine(machine, { title, about, delays });
     const chart = await layOut(description, elk);
     descriptions.push(description);
-    charts.push(chart);
+    charts.push(forPage(chart));
     writeFileSync(join(folder, `${chart.name}.svg`), drawSvg(chart));
     writeFileSync(join(folder, `${chart.name}.mmd`), `${diagramOf(machine, delays)}\n`);
   }

@@ -22,6 +22,8 @@ export interface PeerContext extends PeerInput {
   /** The peer's last hello; null before the greeting. */
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
+  /** The link closes in a moment. The first order counts: a second timer of the same id would outlive the actor. */
+  readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };
   readonly end: (LinkEnd & { readonly at: string | null }) | null;
 }
@@ -42,5 +44,12 @@ export interface PeerStep {
 export const nothing: PeerStep = { changes: {}, effects: [] };
 
 export function initialPeerContext(input: PeerInput): PeerContext {
-  return { hello: null, aborted: null, closing: { code: 0, reason: '' }, end: null, ...input };
+  return {
+    hello: null,
+    aborted: null,
+    isRetiring: false,
+    closing: { code: 0, reason: '' },
+    end: null,
+    ...input,
+  };
 }

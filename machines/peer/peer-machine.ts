@@ -118,9 +118,9 @@ export const peerMachine = base
         effects: [],
       })),
       revoke: on('peer.revoke', revoke),
-      planRetirement: on('peer.retire', (_context, { code, reason }) => ({
-        changes: {},
-        effects: [{ do: 'retire', code, reason }],
+      planRetirement: on('peer.retire', ({ isRetiring }, { code, reason }) => ({
+        changes: { isRetiring: true },
+        effects: isRetiring ? [] : [{ do: 'retire', code, reason }],
       })),
       noteRetirement: on('retire.due', (_context, { code, reason }) => closingWith(code, reason)),
       noteClosing: on('peer.close', (_context, { code, reason }) => closingWith(code, reason)),

@@ -9,12 +9,14 @@ import { startNode } from '../../src/daemon/node.ts';
 import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import type { WorldInspector } from '../../src/simulation/world/simulated-node.ts';
+import { isLongRun } from '../long-run.ts';
 
 function play(name: string, inspector: WorldInspector | null) {
   const scenario = scenarioNamed(name);
   if (scenario === undefined) throw new Error(`there is no scenario ${name}`);
   const played = playScenario(scenario, {
     seed: 1,
+    nodes: isLongRun ? scenario.nodes : 5,
     prepare: (world) => {
       world.inspector = inspector;
     },

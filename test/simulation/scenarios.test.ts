@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Played } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed, scenarios } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
-import { variations } from '../long-run.ts';
+import { isLongRun, variations } from '../long-run.ts';
 
 /** Smaller groves than the defaults keep the whole library below a minute. */
 const sizes: { readonly [name: string]: number } = {
@@ -13,6 +13,9 @@ const sizes: { readonly [name: string]: number } = {
   'thousand-nodes': 20,
 };
 const nodesDefault = 6;
+/** `apps.test.ts` plays the first, and `test/actors/payloads/publish.test.ts` has a node that is away for days. */
+const onlyInLongRun = ['apps-undo-at-every-step', 'leader-away-for-a-week'];
+const library = scenarios.filter(({ name }) => isLongRun || !onlyInLongRun.includes(name));
 
 function played(name: string, seed: number, nodes = sizes[name] ?? nodesDefault): Played {
   const scenario = scenarioNamed(name);
@@ -23,7 +26,7 @@ function played(name: string, seed: number, nodes = sizes[name] ?? nodesDefault)
 }
 
 describe('a grove comes through', () => {
-  it.each(scenarios.map(({ name, about }) => ({ name, about })))('$name: $about', ({ name }) => {
+  it.each(library.map(({ name, about }) => ({ name, about })))('$name: $about', ({ name }) => {
     expect(played(name, 1).violations).toEqual([]);
   });
 
@@ -38,7 +41,8 @@ describe('a grove comes through', () => {
 });
 
 describe('a scenario', () => {
-  it.each(variations('everything', 'partition-flapping', 'crash-apps-at-every-step'))(
+  // `one-way.test.ts` plays `everything` twice as well.
+  it.each(variations('partition-flapping', 'everything', 'crash-apps-at-every-step'))(
     'is the same run for the same seed (%s)',
     (name) => {
       const [one, again, other] = [played(name, 7, 5), played(name, 7, 5), played(name, 8, 5)];

@@ -116,3 +116,11 @@ export interface Chart {
   readonly full: Drawing;
   readonly outline: Drawing;
 }
+
+/** A transition without its words, which the lines of the drawings have already. */
+export type PageTransition = Omit<ChartTransition, 'trigger' | 'guard' | 'actions'>;
+
+/** A chart as the page loads it. */
+export interface PageChart extends Omit<Chart, 'transitions'> {
+  readonly transitions: readonly PageTransition[];
+}

@@ -11,6 +11,7 @@ import type {
   DrawnMark,
   DrawnState,
   MachineDescription,
+  PageChart,
   Point,
 } from './chart.ts';
 import { anyHeight, anyWidth, gap, lineHeight, markSize, nameHeight, padding, textWidth } from './metrics.ts';
@@ -20,6 +21,13 @@ export async function layOut(description: MachineDescription, elk: Pick<ELK, 'la
   const full = await draw(description, elk, true);
   const outline = await draw(description, elk, false);
   return { name, title, about, delays, transitions, begins, full, outline };
+}
+
+export function forPage(chart: Chart): PageChart {
+  const transitions = chart.transitions.map(({ source, event, targets, candidate }) => {
+    return { source, event, targets, candidate };
+  });
+  return { ...chart, transitions };
 }
 
 /** Transitions with the same source and target. Both are the path of a state, or `any:` and the path of a level. */

@@ -161,7 +161,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   },
   peer: {
     ...plain('linkId', 'direction', 'fingerprint', 'address', 'ownFingerprint', 'boot'),
-    ...plain('groveId', 'leaderFingerprint', 'joins'),
+    ...plain('groveId', 'leaderFingerprint', 'joins', 'isRetiring'),
     hello: fields(hello),
     aborted: reason,
     closing: fields(plain('code', 'reason')),

@@ -143,9 +143,10 @@ describe('a running link', () => {
     expect([heard.at(-1), wires()]).toEqual([{ by: 'supervisor', event }, 0]);
   });
 
-  it('leaves no timer behind when its wire is closed', () => {
+  it('leaves no timer behind when its wire is closed, also after two orders to retire', () => {
     const { clock, send, wires } = startLink();
     send({ type: 'peer.retire', code: 5, reason: 'the other link is kept' });
+    send({ type: 'peer.retire', code: closeCodes.revoked, reason: 'no member' });
     send({ type: 'wire.closed', by: 'transport', code: null, reason: 'timed out', at: end.at });
     expect([wires(), clock.pending]).toEqual([0, 0]);
   });

@@ -1,9 +1,9 @@
 /** The charts that the build laid out, fetched once and only when a view shows them. */
 import { signal } from '@preact/signals';
-import type { Chart } from '../../charts/index.ts';
+import type { PageChart } from '../../charts/index.ts';
 import { fetchJson } from './request.ts';
 
-export const charts = signal<readonly Chart[]>([]);
+export const charts = signal<readonly PageChart[]>([]);
 export const chartsProblem = signal<string | null>(null);
 
 let loading: Promise<void> | null = null;
@@ -14,7 +14,7 @@ export function loadCharts(): Promise<void> {
 }
 
 async function load(): Promise<void> {
-  const answer = await fetchJson<readonly Chart[]>('/charts.json');
+  const answer = await fetchJson<readonly PageChart[]>('/charts.json');
   if (answer.ok) charts.value = answer.value;
   else {
     chartsProblem.value = answer.refusal.message;

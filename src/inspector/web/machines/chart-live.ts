@@ -2,7 +2,7 @@
  * Updates a drawn chart: marks the current states and the last transition, and highlights each new one. It changes
  * the SVG elements directly, because drawing the chart again for every event would be too slow.
  */
-import type { Chart } from '../../charts/index.ts';
+import type { PageChart } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
 import { activePaths } from '../data/timeline.ts';
 
@@ -20,7 +20,7 @@ export class LiveChart {
   private readonly flashed = new Map<number, number>();
   private readonly isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
 
-  constructor(layer: Element, chart: Chart) {
+  constructor(layer: Element, chart: PageChart) {
     for (const element of layer.querySelectorAll('[data-state]')) {
       this.states.set(element.getAttribute('data-state') ?? '', element);
     }

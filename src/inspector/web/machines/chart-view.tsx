@@ -1,7 +1,7 @@
 /** One machine as a chart, with the picked actor's state and transitions on it. */
 import { effect, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Chart } from '../../charts/index.ts';
+import type { PageChart } from '../../charts/index.ts';
 import { Icon } from '../parts/icon.tsx';
 import { ChartDrawing } from './chart-drawing.tsx';
 import { LiveChart } from './chart-live.ts';
@@ -13,7 +13,7 @@ const detail = signal<'full' | 'outline'>('outline');
 /** Below this a chart that fits its frame has letters of less than 11 pixels: then the current state is shown at a size that can be read. */
 const fitScaleMin = 0.9;
 
-export function ChartView({ chart }: { readonly chart: Chart }) {
+export function ChartView({ chart }: { readonly chart: PageChart }) {
   const frame = useRef<SVGSVGElement>(null);
   const layer = useRef<SVGGElement>(null);
   const zoom = useRef<Zoom | null>(null);

@@ -4,7 +4,7 @@
  * Tolerant: lines that are not understood are counted and left out, and a state may also be nested, or a snapshot with `value` and
  * `context`.
  */
-import type { Chart } from '../../charts/index.ts';
+import type { PageChart } from '../../charts/index.ts';
 import type { Json, ShownEvent, StateValue, TransitionTaken } from '../../contract.ts';
 import { Timeline, type TracedRecord } from '../data/timeline.ts';
 import { transitionsTaken } from './taken-transitions.ts';
@@ -22,7 +22,7 @@ export interface ReadTrace {
 type Fields = { readonly [name: string]: Json };
 
 /** What is read of a chart: by its name the machine of an actor is recognised, by the rest what a step took. */
-export type ReadableChart = Pick<Chart, 'name' | 'transitions' | 'begins'>;
+export type ReadableChart = Pick<PageChart, 'name' | 'transitions' | 'begins'>;
 
 // w[impl view.trace]
 export function readTrace(text: string, title: string, charts: readonly ReadableChart[]): ReadTrace {

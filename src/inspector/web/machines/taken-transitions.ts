@@ -2,7 +2,7 @@
  * Derives the transitions of a step from its event and the states before and after it, by the machine's definition.
  * When several transitions fit, it returns all of them, because a trace does not contain the results of guards.
  */
-import type { Chart, ChartTransition } from '../../charts/index.ts';
+import type { PageChart, PageTransition } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
 import { activePaths } from '../data/timeline.ts';
 
@@ -15,7 +15,7 @@ export interface StateStep {
   readonly after: StateValue;
 }
 
-type Definition = Pick<Chart, 'transitions' | 'begins'>;
+type Definition = Pick<PageChart, 'transitions' | 'begins'>;
 
 // w[impl view.trace-steps]
 export function transitionsTaken(
@@ -28,7 +28,7 @@ export function transitionsTaken(
   // A step without a change of state returned to the same state.
   for (const leaf of goals.size > 0 ? [] : leavesOf(to)) goals.add(leaf);
   const heard = definition.transitions.filter((one) => hears(one.event, event));
-  const found = new Set<ChartTransition>();
+  const found = new Set<PageTransition>();
   for (const leaf of leavesOf(from)) {
     // The innermost state that leads there has the say, as in the machine.
     for (const source of outwards(leaf)) {
@@ -48,10 +48,10 @@ export function transitionsTaken(
  */
 function chainsTo(
   goals: ReadonlySet<string>,
-  first: readonly ChartTransition[],
+  first: readonly PageTransition[],
   leaf: string,
   definition: Definition,
-): readonly ChartTransition[] {
+): readonly PageTransition[] {
   let chains = first.map((one) => ({ taken: [one], at: leafAfter(one, leaf, definition) }));
   for (let length = 1; length <= chainMax && chains.length > 0; length += 1) {
     const arrived = chains.filter(({ taken, at }) => goals.has(at) && taken.at(-1)?.targets.length !== 0);
@@ -68,12 +68,12 @@ function chainsTo(
 }
 
 /** Whether a transition is taken without an event and leads to another state. */
-function isAutomatic({ event, targets }: ChartTransition): boolean {
+function isAutomatic({ event, targets }: PageTransition): boolean {
   return targets.length > 0 && (event === '' || event.startsWith('xstate.done.state.'));
 }
 
 /** The innermost state after a transition. Our machines have no parallel states. */
-function leafAfter({ targets: [target] }: ChartTransition, leaf: string, { begins }: Definition): string {
+function leafAfter({ targets: [target] }: PageTransition, leaf: string, { begins }: Definition): string {
   let at = target ?? leaf;
   // Descends one level in each iteration.
   for (let inner = begins[at]; inner !== undefined; inner = begins[at]) at = inner;
