@@ -178,9 +178,10 @@ it('without --timeout the wait lasts a minute, and the time that apps of members
   // The clock of the command gains two minutes with each look at the node.
   const looks = vi.spyOn(node.control, 'rollout');
   const realNow = performance.now.bind(performance);
-  const clock = vi
-    .spyOn(performance, 'now')
-    .mockImplementation(() => realNow() + looks.mock.calls.length * 120_000);
+  // The connection to the node reads the same clock, and would end after two minutes of silence.
+  const gainedMs = () =>
+    new Error().stack?.includes('commands/rollout.ts') ? looks.mock.calls.length * 120_000 : 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + gainedMs());
   onTestFinished(() => clock.mockRestore());
   expect([(await run('grove', 'rollout', '--wait')).exitCode, looks.mock.calls.length]).toEqual([4, 3]);
 });

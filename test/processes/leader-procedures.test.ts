@@ -56,6 +56,13 @@ afterEach(() => place.clear());
 async function admit(leader: Daemon, member: Daemon, label: string): Promise<void> {
   const { invite } = (await leader.ask('grove', 'invite', member.fingerprint, label)) as { invite: string };
   await member.ask('grove', 'join', invite);
+  // `join` may return before the leader has heard of the member, and until then it cannot be a standby.
+  const watch = await leader.follow('');
+  await watch.event(
+    ({ type, fp }) => type === 'grove.peer-connected' && fp === member.fingerprint,
+    'the link to the leader',
+  );
+  await watch.close();
 }
 
 /** The commands under each `# on MACHINE` of a section. */
