@@ -16,7 +16,7 @@ import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '.
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 
-import { unreadableSecrets } from './apps/grove-value.ts';
+import { secretValue, unreadableSecrets } from './apps/grove-value.ts';
 import { reportNews } from './gossip/report-triggers.ts';
 import { Reporter } from './gossip/reporter.ts';
 import { storedReports } from './gossip/signed-reports.ts';
@@ -92,6 +92,8 @@ export interface GroveSystem {
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */
   unreadableSecrets(payload: Payload): readonly string[];
+  /** For comparisons only; null when this node cannot open the secret. */
+  secretValue(payload: Payload, name: string): string | null;
   /** What a new grove led by `leader`, this node, takes over from the payload. */
   carryGrove(from: Payload, leader: Member): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
@@ -212,6 +214,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     survey: createAppSurvey(ports),
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
+    secretValue: (payload, name) => secretValue(ports, payload, name),
     carryGrove: (from, leader) => carryGrove(parts, from, leader),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;

@@ -45,6 +45,16 @@ export function unreadableSecrets(
     .filter((name) => !openSecret(payload, name, own).ok);
 }
 
+/** Null when this node cannot open the secret. */
+export function secretValue(
+  { signer }: Pick<GrovePorts, 'signer'>,
+  payload: Payload,
+  name: string,
+): string | null {
+  const opened = openSecret(payload, name, ownKeyOf({ signer }));
+  return opened.ok ? opened.value : null;
+}
+
 /** The mappings of an app that wait for a value, with the values that it gets. */
 export function pendingValues(
   parts: Needs<never, 'store' | 'signer'>,

@@ -10,6 +10,8 @@ export interface ChangeBase {
   readonly payload: Payload;
   /** The stored payload that the content is taken from, if a new term has to name it. */
   readonly after?: Version;
+  /** Members of the payload in force are not in this one, and may have its grove key. */
+  readonly leavesOut?: boolean;
 }
 
 export function baseOfChange(
@@ -28,7 +30,9 @@ export function baseOfChange(
       members.some(({ fp }) => fp === leader_fp),
     );
     const after = { seq: version.seq, hash: version.hash };
-    return { ok: true, value: { payload: { ...held, members, params, secrets, standby }, after } };
+    const listed = new Set(members.map(({ fp }) => fp));
+    const leavesOut = held.members.some(({ fp }) => !listed.has(fp));
+    return { ok: true, value: { payload: { ...held, members, params, secrets, standby }, after, leavesOut } };
   }
   const mayBeRemoved =
     change.kind === 'take-over' && !held.members.some(({ fp }) => fp === signer.fingerprint);

@@ -2,7 +2,7 @@
 import type { Found } from '../../machines/events.ts';
 import { carrySecrets, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
-import type { NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { createSealer } from './secret-sealer.ts';
 
 export interface CarriedGrove {
@@ -16,7 +16,7 @@ export interface CarriedGrove {
  * the new grove could not be founded.
  */
 export function carryGrove(
-  { ports, links, work }: NodeResources,
+  { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,
   from: Payload,
   leader: Member,
 ): Verdict<CarriedGrove, Refusal> {

@@ -16,7 +16,7 @@ import {
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
-import { heldFloor, replacedBy } from './what-ends.ts';
+import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
 export type CommitNeeds = Needs<'shelf' | 'work' | 'patches', 'store' | 'clock' | 'signer'>;
 
@@ -85,7 +85,10 @@ function prepare(
     replacesSameSeq,
   };
   if (audit !== undefined) commit.audit = audit;
-  const isPatched = before !== null && needs.patches.get(shelved.signed.payload)?.base === before.hash;
+  const isPatched =
+    before !== null &&
+    needs.patches.get(shelved.signed.payload)?.base === before.hash &&
+    !listsFormerMember(needs.ports.store, diff.membersAdded);
   const how = audit !== undefined ? 'published' : isPatched ? 'patched' : 'whole';
   const replaced = before === null ? undefined : replacedBy(before, payload, how);
   if (replaced !== undefined) commit.replaced = replaced;

@@ -49,6 +49,7 @@ export function publishChange(needs: PublishNeeds) {
       now,
       signer: ports.signer,
       limits: needs.work.limits,
+      leavesOut: base.leavesOut,
       sealer: { prepared: keys, ...createSealer(ports, base.payload) },
       ...(secretValue === undefined ? {} : { secretValue }),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),

@@ -1,7 +1,7 @@
 /** What the commit of a payload ends: a payload that the leader may have to hear of, or a whole grove. */
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
 import { beginnersOf, judgeDescent, lineOf, readSuccession } from '../../src/protocol/index.ts';
-import type { Payload } from '../../src/protocol/types.ts';
+import type { Member, Payload } from '../../src/protocol/types.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 
 // g[impl undone.noticed]
@@ -18,6 +18,13 @@ export function replacedBy(
   const state = judgeDescent(held.payload, held.hash, next);
   if (state === 'built-on' || (state === 'doubted' && how !== 'whole')) return undefined;
   return { seq: held.payload.seq, hash: held.hash, state };
+}
+
+/** A patch that lists a former member again may be that member's own: no honest sender answers for it then. */
+export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
+  if (added.length === 0) return false;
+  const former = new Set(store.formerMembers().map(({ fingerprint }) => fingerprint));
+  return added.some(({ fp }) => former.has(fp));
 }
 
 // g[impl membership.floor]

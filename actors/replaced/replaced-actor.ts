@@ -8,8 +8,8 @@ import type { GroveEvent } from '../../machines/grove-events.ts';
 import { replacedNews, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
 import type { ReplacedNews, ToReplaced } from '../../machines/replaced-events.ts';
 import type { LinkRecord, SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
-import type { ReplacedRow } from '../../src/ports/index.ts';
-import { isListed, isVerdictOf, signVerdict } from '../../src/protocol/index.ts';
+import type { GroveStore, ReplacedRow } from '../../src/ports/index.ts';
+import { isListed, isVerdictOf, payloadView, signVerdict } from '../../src/protocol/index.ts';
 import type {
   Payload,
   ReplacedClaim,
@@ -149,7 +149,8 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(told);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      if (!told.left_out && this.#sender !== null)
+      // A sender that the replaced payload had removed gains by a false `held`.
+      if (!told.left_out && this.#sender !== null && lists(store, told, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.wakeIn(firstWaitMs);
     }
@@ -357,6 +358,11 @@ class ClaimRelay {
 /** A former leader does not pass on a word for which it had no proof. */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';
+}
+
+function lists(store: GroveStore, claim: ReplacedClaim, fingerprint: string): boolean {
+  const stored = storedWithHash(store, claim);
+  return stored !== null && payloadView(stored.signed.payload).members.some(({ fp }) => fp === fingerprint);
 }
 
 function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {

@@ -16,6 +16,7 @@ import { type Failed, failed, failedFile } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
+import { copyWithoutSecrets } from './secret-bytes.ts';
 import { renderTemplate } from './template.ts';
 import { templateOfFile } from './template-file.ts';
 
@@ -60,13 +61,19 @@ export class FileRenderer {
 
   async #put(request: PutRequest): Promise<ActionOutcome<RenderResult>> {
     const { app, target, content, known, madeFrom, secrets } = request;
-    const isOfOtherValues = known !== null && known.madeFrom !== madeFrom;
-    const wanted =
-      content !== null && (isOfOtherValues || secrets === null) ? Buffer.from(content.bytes) : null;
+    const [before, next] = [readMadeFrom(known?.madeFrom ?? madeFrom), readMadeFrom(madeFrom)];
+    // Without the secrets, even a line that stays may have one.
+    const isComparable = content !== null && secrets !== null && before.source !== next.source;
+    const wanted = isComparable ? Buffer.from(content.bytes) : null;
+    // i[impl app.earlier-secrets]
+    const dropsSecret =
+      madeFrom !== '' && before.secretNames.some((name) => !next.secretNames.includes(name));
+    const withoutDropped = (bytes: Buffer) =>
+      dropsSecret ? copyWithoutSecrets(bytes, { secrets: null, wanted }) : bytes;
     const place = {
       path: target,
       knownSeal: known?.seal ?? null,
-      keep: (bytes: Buffer) => this.#kept.keep(app, target, bytes, { secrets, wanted }),
+      keep: (bytes: Buffer) => this.#kept.keep(app, target, withoutDropped(bytes), { secrets, wanted }),
     };
     const written =
       content === null
@@ -138,7 +145,7 @@ export async function compareFile(request: RenderRequest): Promise<ActionOutcome
     if (
       known !== null &&
       seal === known.seal &&
-      (await madeFrom(stamp, render.template_file)) === known.madeFrom
+      (await madeFrom(stamp, render.template_file)) === readMadeFrom(known.madeFrom).source
     )
       return { ok: true, result: { state: 'same', file: known } };
     const made = await make(request);
@@ -193,13 +200,20 @@ async function make({ render, values, secretNames, stamp }: RenderRequest): Prom
   const bytes = Buffer.from(rendered.value.text);
   if (bytes.length > renderedBytesMax)
     return failed('value', `${render.target} would have more than ${renderedBytesMax} bytes`);
+  // A template with a secret gets a private file even before the secret has a value, because a file keeps its first mode.
+  const holdsSecret = rendered.value.named.some((name) => secretNames.includes(name));
   return {
     bytes,
     mode: render.mode === null ? null : Number.parseInt(render.mode, 8),
-    // A template with a secret gets a private file even before the secret has a value, because a file keeps its first mode.
-    holdsSecret: rendered.value.named.some((name) => secretNames.includes(name)),
-    madeFrom: from,
+    holdsSecret,
+    madeFrom: holdsSecret ? [from, ...secretNames].join('\n') : from,
   };
+}
+
+/** The record of a file with secrets names the app's secret params: the node forgets their values with a definition that drops them. */
+function readMadeFrom(record: string): { readonly source: string; readonly secretNames: readonly string[] } {
+  const [source = '', ...secretNames] = record.split('\n');
+  return { source, secretNames };
 }
 
 async function madeFrom(stamp: string, templateFile: string | null): Promise<string> {

@@ -30,6 +30,8 @@ function open(data = temporaryDirectory()) {
   });
   return {
     kept,
+    actions,
+    request,
     write: (target: string, template: string, known: AppFileRow | null = null) =>
       new Promise<ActionOutcome<RenderResult>>((resolve) =>
         actions.renderFile(request(target, template, known), resolve),
@@ -66,6 +68,28 @@ describe('what somebody wrote into a file', () => {
     expect((await kept.read('web', copy?.name ?? ''))?.toString()).toBe('by hand\n');
     expect(await kept.read('web', '../../../../etc/passwd')).toBeNull();
   });
+
+  // i[verify app.earlier-secrets]
+  it.each(['is dropped from the definition', 'is not at hand, as after a crash'])(
+    'is kept without a secret that %s',
+    async (why) => {
+      const { actions, request, write, kept } = open();
+      const target = join(temporaryDirectory(), 'site.conf');
+      const secret = { values: { word: 'hunter2' }, secretNames: ['word'] };
+      const known = fileOf(
+        await new Promise((resolve) =>
+          actions.renderFile({ ...request(target, 'A={{word}}\n', null), ...secret }, resolve),
+        ),
+      );
+      writeFileSync(target, 'A=hunter2\nDEBUG=1\n');
+      const content = { bytes: Buffer.from('A=hunter2\n'), mode: 0o600 };
+      const putBack = { app: 'web', target, content, known, madeFrom: '', secrets: null };
+      if (why.includes('crash')) await new Promise((resolve) => actions.putFile(putBack, resolve));
+      else await write(target, 'B=2\n', known);
+      const [copy] = await kept.list('web');
+      expect(readFileSync(copy?.path ?? '', 'utf8')).not.toContain('hunter2');
+    },
+  );
 
   // i[verify app.compare]
   it('is told from a template that changed, without reading a file that nobody touched', async () => {

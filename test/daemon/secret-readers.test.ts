@@ -65,8 +65,35 @@ it('advice on secrets comes with the end of a standby, a revocation and a hand-o
   expect(await leader.run('grove', 'revoke', 'clinic-2')).toContain(exposed);
   expect(await leader.run('grove', 'hand-over', 'clinic-1')).toContain('--file FILE --for clinic-1\n');
   await expect.poll(() => advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);
-  await setToken(next, 'two', '--for', 'clinic-1', '--force');
+  // The removed member still knows a value that only got other readers.
+  await setToken(next, 'one', '--for', 'clinic-1', '--force');
+  expect(await advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);
+  await setToken(next, 'two');
   expect(await advice(next, 'secrets-exposed')).toEqual([]);
+});
+
+// g[verify secret.former-leaders]
+it('the command that a takeover prints drops the former leader from the readers', async () => {
+  const [leader, next] = (await groveOf('clinic-1', 'clinic-2')) as Three;
+  await setFirstToken(leader);
+  const { seq } = await leader.json('grove', 'standby', 'add', 'clinic-1');
+  await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
+  const printed = /seedling-ctl (grove param set .*)\n/.exec(await next.run('grove', 'take-over'))?.[1] ?? '';
+  const file = join(temporaryDirectory(), 'token');
+  writeFileSync(file, 'two');
+  const words = printed.split(' ').map((word) => (word === 'FILE' ? file : word));
+  expect(await next.run(...words)).toContain('read by clinic-1\n');
+});
+
+// g[verify membership.found-again] g[verify secret.carried]
+it('found-again --keep-leader lists the lost leader, and gives it no key', async () => {
+  const [leader, next] = (await groveOf('clinic-1')) as Three;
+  await setToken(leader, 'one');
+  const readers = async () => (await next.json('grove', 'params'))[0]?.readers;
+  await expect.poll(readers, { timeout: 30_000 }).toContain(next.fingerprint);
+  const founded = await next.json('grove', 'found-again', '--keep-leader', '--force');
+  expect(founded).toMatchObject({ members_count: 2, left_out: [], secrets_to_set: [] });
+  expect(await readers()).toEqual([next.fingerprint]);
 });
 
 // g[verify payload.room] i[verify ctl.secret-warning]

@@ -1,4 +1,4 @@
-/** Verdicts in a grove in which a member or the leader runs version 0.1.0. */
+/** Verdicts and enrolment in a grove in which a member or the leader runs version 0.1.0. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -40,4 +40,17 @@ it('a released leader reads a report with details, and sees that an app which mi
   await expect
     .poll(() => old.ask('grove', 'members'), { timeout: 30_000, interval: 500 })
     .toContainEqual(expect.objectContaining({ fingerprint: member.fingerprint, state: 'failing' }));
+});
+
+// g[verify enrolment.copy]
+it.each(['leader', 'machine'])('a machine enrols with a token when the %s is released', async (released) => {
+  const start = (name: string, argv: readonly string[] = []) =>
+    place.start(name, { argv, ...(name === released ? { program } : {}) });
+  const leader = await start('leader');
+  await leader.ask('grove', 'init', '--label', 'office');
+  const { token } = (await leader.ask('grove', 'token', 'create')) as { token: string };
+  const machine = await start('machine', ['--join', token]);
+  await expect
+    .poll(() => machine.ask('grove', 'status'), { timeout: 30_000, interval: 500 })
+    .toMatchObject({ is_member: true, leader_fp: leader.fingerprint });
 });

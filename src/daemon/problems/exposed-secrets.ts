@@ -17,12 +17,19 @@ const namedRemovalsMax = 8;
 /** The advice is the same until the next payload. */
 const found = new WeakMap<Payload, readonly Advice[]>();
 
+/** The value of a secret in a payload; null when this node cannot open it. */
+type Open = (payload: Payload, name: string) => string | null;
+
 // g[impl secret.exposed]
-export function exposedSecrets(payload: Payload, store: GroveStore): readonly Advice[] {
+export function exposedSecrets(
+  payload: Payload,
+  store: GroveStore,
+  open: Open = () => null,
+): readonly Advice[] {
   if (payload.secrets.length === 0) return [];
   const known = found.get(payload);
   if (known !== undefined) return known;
-  const exposures = presentExposures(payload, store);
+  const exposures = presentExposures(payload, store, open);
   const advice = exposures.slice(0, namedRemovalsMax).map((exposure) => ({
     ...adviceFor(`${exposure.label} was`, [exposure]),
     fingerprint: exposure.fingerprint,
@@ -35,14 +42,19 @@ export function exposedSecrets(payload: Payload, store: GroveStore): readonly Ad
 }
 
 /** Newest removal first, each with the secrets that have got no new value since. */
-function presentExposures(payload: Payload, store: GroveStore): readonly Exposure[] {
+function presentExposures(payload: Payload, store: GroveStore, open: Open): readonly Exposure[] {
   const secrets = secretsOf(payload);
   const recorded = new Map(store.exposures().map((exposure) => [exposure.fingerprint, exposure]));
   return store
     .formerMembers()
     .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
     .flatMap(({ fingerprint, removedAtSeq: seq }, index) => {
-      const older = new Set(secrets.filter((secret) => isSetBefore(secret, { seq })).map(({ name }) => name));
+      const isUnchanged = index < namedRemovalsMax ? sameValueAs(store, seq, payload, open) : () => false;
+      const older = new Set(
+        secrets
+          .filter((secret) => isSetBefore(secret, { seq }) || isUnchanged(secret.name))
+          .map(({ name }) => name),
+      );
       if (older.size === 0) return [];
       const exposure =
         recorded.get(fingerprint) ??
@@ -54,6 +66,19 @@ function presentExposures(payload: Payload, store: GroveStore): readonly Exposur
         ? []
         : [{ fingerprint, label, couldRead, mayHaveRead }];
     });
+}
+
+/** A secret that was set again for other readers, or set back, has a new number and the value of the removal. */
+function sameValueAs(store: GroveStore, removedAtSeq: number, payload: Payload, open: Open) {
+  let removal: Payload | null | undefined;
+  return (name: string): boolean => {
+    if (removal === undefined) {
+      const stored = store.payloadAt(removedAtSeq);
+      removal = stored === null ? null : payloadView(stored.signed.payload);
+    }
+    const value = removal === null ? null : open(removal, name);
+    return value !== null && value === open(payload, name);
+  };
 }
 
 /** An earlier release stored removals without a record. */

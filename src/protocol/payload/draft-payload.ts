@@ -89,6 +89,8 @@ export interface DraftOptions {
   readonly limits?: PayloadLimits;
   /** The sequence number of the new payload also exceeds this number. */
   readonly seqAbove?: number;
+  /** `current` is an earlier version, which lacks members that may have its grove key. */
+  readonly leavesOut?: boolean | undefined;
 }
 /** The changed content; null when the change has no effect. */
 type ContentVerdict = Verdict<Content | null, Refusal>;
@@ -165,7 +167,7 @@ function nextSecrets(
   current: Payload,
   change: Change,
   { members, leader_fp, succession, seq, unsetSecrets }: Content & Pick<Payload, 'leader_fp' | 'seq'>,
-  { sealer, secretValue }: DraftOptions,
+  { sealer, secretValue, leavesOut }: DraftOptions,
 ): Verdict<Payload['secrets'] | null, Refusal> {
   if (change.kind === 'params' && current.secrets.length === 0) return { ok: true, value: current.secrets };
   const next: NextReaders = {
@@ -173,6 +175,7 @@ function nextSecrets(
     leader_fp,
     standby: succession?.standby ?? [],
     seq,
+    leavesOut,
   };
   if (change.kind === 'secret') {
     assert(secretValue !== undefined, 'a secret comes with its value');

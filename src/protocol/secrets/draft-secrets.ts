@@ -52,6 +52,8 @@ export interface NextReaders {
   readonly leader_fp: string;
   readonly standby: readonly Standby[];
   readonly seq: number;
+  /** It removes members that the payload on which it builds does not list. */
+  readonly leavesOut?: boolean | undefined;
 }
 
 /** The secrets of a payload, with the grove key opened when it is needed first. */
@@ -86,7 +88,7 @@ class SecretDraft {
   /** Removed members lose their keys. Secrets for all members are sealed again with a new grove key. */
   dropRemoved(): void {
     const staying = new Set(this.#next.members.map(({ fp }) => fp));
-    if (this.#current.members.every(({ fp }) => staying.has(fp))) return;
+    if (this.#next.leavesOut !== true && this.#current.members.every(({ fp }) => staying.has(fp))) return;
     this.#secrets = this.#secrets.map((secret) =>
       secret.for === undefined ? secret : { ...secret, for: secret.for.filter(({ fp }) => staying.has(fp)) },
     );
