@@ -14,6 +14,7 @@ import {
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
 import { awaitLinkActor, probeChangeActor, recordVerdictActor } from './apps/probation-actor.ts';
+import { probesActor } from './apps/probes-actor.ts';
 import { recordOperationActor } from './apps/record-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
@@ -75,6 +76,7 @@ function provideSupervisor() {
       endpoint: actorWithParts(listenerActor),
       bookkeeper: actorWithParts(bookkeeperActor),
       replaced: actorWithParts(replacedActor),
+      probes: actorWithParts(probesActor),
       departGrove: actorWithParts(departGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt, arrival: actorWithParts(arrivalActor) } }),
       dialLoop,

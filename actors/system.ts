@@ -11,7 +11,7 @@ import type { SupervisorInput } from '../machines/supervisor/supervisor-context.
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore, PeerRow } from '../src/ports/index.ts';
-import { formatTimestamp, isLater, parseTimestamp } from '../src/protocol/index.ts';
+import { formatTimestamp, isLater, parseTimestamp, refusedPayloadMs } from '../src/protocol/index.ts';
 import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '../src/protocol/types.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
@@ -294,7 +294,11 @@ function supervisorInput(
     wasInterrupted: store.wasInterrupted,
     book: store.peers().flatMap(knownRow),
     reports: storedReports(options.ports, reporter),
-    refused: store.refused(at).map(({ hash, until }) => ({ hash, untilMs: parseTimestamp(until) ?? 0 })),
+    // The clock may have been set back since a refusal was stored.
+    refused: store.refused(at).map(({ hash, until }) => ({
+      hash,
+      untilMs: Math.min(parseTimestamp(until) ?? 0, clock.now() + refusedPayloadMs),
+    })),
     ownAddresses: transport.addresses(),
     listensOnLoopback: options.listensOnLoopback,
     seed: random.uuid(),

@@ -33,6 +33,8 @@ export class FileWatch {
   readonly #parts: FileWatchParts;
   /** Called with the name of an app whose files are to be repaired. Null while the registry does not run. */
   #differs: ((app: string) => void) | null = null;
+  /** Called when files begin or cease to differ and no operation follows that would tell of it. */
+  #stateChanged: (() => void) | null = null;
   #waiting: string[] = [];
   #isLooking = false;
   #comparing: RunningTask | null = null;
@@ -51,7 +53,8 @@ export class FileWatch {
     this.#parts = parts;
   }
 
-  begin(differs: (app: string) => void): void {
+  begin(differs: (app: string) => void, stateChanged: (() => void) | null = null): void {
+    this.#stateChanged = stateChanged;
     this.#differs = differs;
     this.#lookAtAll();
   }
@@ -213,7 +216,9 @@ export class FileWatch {
     const reasons = failed.filter((reason) => reason !== '');
     const isInherited = this.#isInherited(now, [...differs.map(({ mark }) => mark), ...reasons]);
     if (differs.length === 0 && reasons.length === 0) {
-      if (failed.length === 0) store.apps.noteFiles(app, 'same', null);
+      if (failed.length > 0) return;
+      store.apps.noteFiles(app, 'same', null);
+      if (now.filesState === 'differs') this.#stateChanged?.();
       return;
     }
     store.apps.noteFiles(app, 'differs', [...differs.map(({ text }) => text), ...reasons].join('; '));
@@ -221,8 +226,10 @@ export class FileWatch {
     const isForPeople = row.definition.on_drift === 'report' && byOthers;
     // An app with a failed operation waits for its back-off and then writes all of its files.
     const isRetried = now.lastError !== null && !keepsGood;
-    if (isForPeople || isInherited || isRetried || now.held !== null || failed.includes('') || isOnlyNoted)
+    if (isForPeople || isInherited || isRetried || now.held !== null || failed.includes('') || isOnlyNoted) {
+      if (now.filesState !== 'differs') this.#stateChanged?.();
       return;
+    }
     if (keepsGood) this.#parts.pace.of(app).isMendDue = true;
     else store.apps.owe(app, byOthers ? 'drift' : 'template');
     this.#told.set(app, clock.monotonicMs());

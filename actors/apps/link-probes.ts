@@ -2,13 +2,15 @@
  * The probes of `confirm: {link: true}`: whether new connections from this node and to it can still be made. An open
  * link proves nothing, because a stateful firewall lets it through until the next boot.
  */
+import type { AnyActorRef } from 'xstate';
+import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rules/index.ts';
 import type { Link } from '../../src/ports/index.ts';
-import { encodeProbe, type ProbeMessage, type RelayState } from '../../src/protocol/index.ts';
+import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
+import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
-import { Slots } from './slots.ts';
 
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
@@ -16,11 +18,9 @@ type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
 type Neighbours = Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links'> | undefined;
 
 const placesMax = 6;
-const peersAskedMax = 3;
+export const peersAskedMax = 3;
 /** A peer's probe has five seconds. A peer of an older version never answers. */
 const answerTimeoutMs = 8_000;
-/** Connections that this node makes for its peers at once. Each link has at most one request here. */
-const favoursAtOnceMax = 16;
 
 // g[impl change.link]
 export class LinkProbes {
@@ -29,9 +29,6 @@ export class LinkProbes {
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
   #requests = 0;
-  readonly #favours = new Slots(favoursAtOnceMax);
-  /** By link: the ids of its requests that the connection under way answers. */
-  readonly #owed = new Map<string, number[]>();
 
   constructor(ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
     this.#ports = ports;
@@ -40,10 +37,11 @@ export class LinkProbes {
 
   /** Before a change: the member that its probes will go to. The leader is preferred, since the change may cut others off too. */
   findTarget(
-    near: Neighbours,
+    asker: AnyActorRef,
     inherited: LinkTarget | null,
     done: (found: Verdict<LinkTarget, AppFailure>) => void,
   ): Cancel {
+    const near = relayStateOf(asker.system);
     let cancel: Cancel = () => {};
     const cancelReach = this.#reach(inherited === null ? this.#places(near) : [inherited], true, (place) => {
       if (place === null) {
@@ -59,7 +57,7 @@ export class LinkProbes {
         inherited?.needsInbound ?? this.#open(near).some(({ direction }) => direction === 'inbound');
       const value = { fingerprint: place.fingerprint, address: place.address, needsInbound };
       if (!needsInbound) return done({ ok: true, value });
-      cancel = this.#ask(near, (isReached) => {
+      cancel = this.#ask(asker, (isReached) => {
         const why =
           '`link` cannot be used: members link to this node, and none can make a new connection to it';
         done(isReached ? { ok: true, value } : { ok: false, reason: failure('inbound', why) });
@@ -72,13 +70,13 @@ export class LinkProbes {
   }
 
   /** During a probation. Null: it passes. */
-  probe(near: Neighbours, target: LinkTarget, done: (problem: AppFailure | null) => void): Cancel {
+  probe(asker: AnyActorRef, target: LinkTarget, done: (problem: AppFailure | null) => void): Cancel {
     let cancel: Cancel = () => {};
     const cancelReach = this.#reach([target], false, (place) => {
       if (place === null) done(this.unanswered(target));
       else if (!target.needsInbound) done(null);
       else
-        cancel = this.#ask(near, (isReached) =>
+        cancel = this.#ask(asker, (isReached) =>
           done(isReached ? null : failure('inbound', 'no member could make a new connection to this node')),
         );
     });
@@ -90,13 +88,15 @@ export class LinkProbes {
 
   /** After an undo any member will do: the target may still be cut off by the same change. */
   probeAny(
-    near: Neighbours,
+    asker: AnyActorRef,
     target: LinkTarget,
     direction: ProbeDirection,
     done: (passes: boolean) => void,
   ): Cancel {
-    if (direction === 'inbound') return this.#ask(near, done);
-    const others = this.#places(near).filter(({ address }) => address !== target.address);
+    if (direction === 'inbound') return this.#ask(asker, done);
+    const others = this.#places(relayStateOf(asker.system)).filter(
+      ({ address }) => address !== target.address,
+    );
     return this.#reach([target, ...others], false, (place) => done(place !== null));
   }
 
@@ -104,24 +104,14 @@ export class LinkProbes {
     return failure('outbound', `no new connection to ${address} could be made`);
   }
 
-  // g[impl message.probe]
-  /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
-  heard(link: Link, { id, reached }: ProbeMessage): void {
-    if (reached !== undefined) {
-      this.#asked.get(id)?.(link.id, reached);
-      return;
-    }
-    const owed = this.#owed.get(link.id);
-    this.#owed.set(link.id, [...(owed ?? []), id].slice(-peersAskedMax));
-    if (owed !== undefined) return;
-    const release = this.#favours.take(() =>
-      this.#reach([link], false, (place) => {
-        for (const one of this.#owed.get(link.id) ?? [])
-          this.#links.get(link.id)?.send(encodeProbe({ type: 'probe', id: one, reached: place !== null }));
-        this.#owed.delete(link.id);
-        release();
-      }),
-    );
+  /** A peer's answer to a request of this node. */
+  answered(linkId: string, id: number, isReached: boolean): void {
+    this.#asked.get(id)?.(linkId, isReached);
+  }
+
+  /** One new connection, for a peer that asked for it. */
+  dial(place: Place, done: (isReached: boolean) => void): void {
+    this.#reach([place], false, (reached) => done(reached !== null));
   }
 
   /** The leader and the linked members nearer to it, best first. On the leader: its linked members. */
@@ -179,7 +169,8 @@ export class LinkProbes {
   }
 
   /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
-  #ask(near: Neighbours, done: (isReached: boolean) => void): Cancel {
+  #ask(asker: AnyActorRef, done: (isReached: boolean) => void): Cancel {
+    const near = relayStateOf(asker.system);
     const { clock } = this.#ports;
     const weightOf = ({ fingerprint, direction }: Link) =>
       fingerprint === near?.standing?.leaderFingerprint ? 2 : Number(direction === 'inbound');
@@ -201,7 +192,8 @@ export class LinkProbes {
     this.#asked.set(id, (linkId, isReached) => {
       if (waiting.delete(linkId) && (isReached || waiting.size === 0)) end(isReached);
     });
-    for (const link of peers) link.send(encodeProbe({ type: 'probe', id }));
+    for (const link of peers)
+      sendFrom<ProbeMessage>(asker, wireOfLink(asker.system, link.id), { type: 'probe', id });
     return cancel;
   }
 }

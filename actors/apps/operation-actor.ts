@@ -18,7 +18,6 @@ import type {
   RunningTask,
 } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
@@ -48,60 +47,58 @@ export function prepareOperationActor({
   pace,
   probes,
 }: Needs<'outcomes' | 'pace' | 'probes', 'store'>) {
-  return fromCallback<OperationCancel, RunInput>(
-    ({ input: { app, operation }, sendBack, receive, system }) => {
-      const row = storedApp(ports, app);
-      const { definition, safety } = row;
-      let isOver = false;
-      let cancelProbe = () => {};
-      const end = (outcome: OperationOutcome | null) => {
-        if (isOver) return;
-        isOver = true;
-        if (outcome !== null) outcomes.set(operation.id, outcome);
-        const done: PrepareDone =
-          outcome === null ? { type: 'operation.prepared' } : { type: 'operation.ended', succeeded: false };
-        sendBack(done);
-      };
-      const begin = (link: LinkTarget | null) =>
-        whenStoreFails(
-          () => {
-            const notes = pace.of(app);
-            ports.store.apps.changeSafety(app, {
-              safety: beginTrial(safety, row, link, notes.unknowns ?? 0),
-            });
-            notes.unknowns = 0;
-            end(null);
-          },
-          (message) => end(notRun({ step: 'render', message, exitCode: null })),
-        );
-      pace.takeTurn(definition, () => {
-        const { trial } = safety;
-        if (isOver) return;
-        if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
-        else if (!definition.confirm.link) begin(null);
-        // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
-        else if (trial?.phase === 'changing' && trial.link !== null && isAbout(trial, row)) begin(trial.link);
-        else {
-          // g[impl change.link-before]
-          cancelProbe = probes.findTarget(relayStateOf(system), trial?.link ?? null, (found) => {
-            if (found.ok) begin(found.value);
-            else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
+  return fromCallback<OperationCancel, RunInput>(({ input: { app, operation }, sendBack, receive, self }) => {
+    const row = storedApp(ports, app);
+    const { definition, safety } = row;
+    let isOver = false;
+    let cancelProbe = () => {};
+    const end = (outcome: OperationOutcome | null) => {
+      if (isOver) return;
+      isOver = true;
+      if (outcome !== null) outcomes.set(operation.id, outcome);
+      const done: PrepareDone =
+        outcome === null ? { type: 'operation.prepared' } : { type: 'operation.ended', succeeded: false };
+      sendBack(done);
+    };
+    const begin = (link: LinkTarget | null) =>
+      whenStoreFails(
+        () => {
+          const notes = pace.of(app);
+          ports.store.apps.changeSafety(app, {
+            safety: beginTrial(safety, row, link, notes.unknowns ?? 0),
           });
-        }
-      });
-      receive(() => end(cancelled(operation)));
-      return () => {
-        isOver = true;
-        cancelProbe();
-      };
-    },
-  );
+          notes.unknowns = 0;
+          end(null);
+        },
+        (message) => end(notRun({ step: 'render', message, exitCode: null })),
+      );
+    pace.takeTurn(definition, () => {
+      const { trial } = safety;
+      if (isOver) return;
+      if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
+      else if (!definition.confirm.link) begin(null);
+      // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
+      else if (trial?.phase === 'changing' && trial.link !== null && isAbout(trial, row)) begin(trial.link);
+      else {
+        // g[impl change.link-before]
+        cancelProbe = probes.findTarget(self, trial?.link ?? null, (found) => {
+          if (found.ok) begin(found.value);
+          else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
+        });
+      }
+    });
+    receive(() => end(cancelled(operation)));
+    return () => {
+      isOver = true;
+      cancelProbe();
+    };
+  });
 }
 
 // g[impl actuation.bounded]
 export function runOperationActor(needs: RunNeeds) {
   const slots = new Slots(operationsAtOnceMax);
-  return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive, system }) => {
+  return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive, self }) => {
     let task: RunningTask | null = null;
     let release = () => {};
     let cancelProbe = () => {};
@@ -115,7 +112,7 @@ export function runOperationActor(needs: RunNeeds) {
         trial?.phase === 'undoing' && input.operation.isUndo ? trial.cause.direction : undefined;
       if (outcome.failure !== null || direction === undefined || trial?.link == null) return end(outcome);
       // g[impl change.unknown]
-      cancelProbe = needs.probes.probeAny(relayStateOf(system), trial.link, direction, (passes) =>
+      cancelProbe = needs.probes.probeAny(self, trial.link, direction, (passes) =>
         end({ ...outcome, isLinkDown: !passes }),
       );
     };

@@ -11,7 +11,6 @@ import type {
 import { type AppFailure, beginUndo, durationText, effectiveValues } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import { relayStateOf } from '../gossip/reports-actor.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { courseOf, readApp, storedApp } from './app-values.ts';
@@ -32,7 +31,7 @@ export function probeChangeActor({
   probes,
 }: Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>) {
   const { clock } = ports;
-  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, system }) => {
+  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
     const row = storedApp(ports, app);
     const { definition } = row;
     const { for_ms: forMs = 0, within_ms: withinMs = 0, link: probesLink = false } = definition.confirm ?? {};
@@ -68,7 +67,7 @@ export function probeChangeActor({
             else {
               // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
               probation.failure ??= probes.unanswered(link);
-              cancelLink = probes.probe(relayStateOf(system), link, probed);
+              cancelLink = probes.probe(self, link, probed);
             }
           },
         },
@@ -137,13 +136,13 @@ function lateCause({ definition }: AppRow): AppFailure {
 
 // g[impl change.unknown]
 export function awaitLinkActor({ ports, pace, probes }: Needs<'pace' | 'probes', 'store' | 'clock'>) {
-  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, system }) => {
+  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
     const { undone } = storedApp(ports, app).safety;
     assert(undone?.link != null, 'an unknown verdict is about a link');
     const { link, cause } = undone;
     let cancel = () => {};
     const look = () => {
-      cancel = probes.probeAny(relayStateOf(system), link, cause.direction ?? 'outbound', (passes) => {
+      cancel = probes.probeAny(self, link, cause.direction ?? 'outbound', (passes) => {
         if (passes) {
           pace.of(app).isLinkBack = true;
           sendBack({ type: 'link.back' } satisfies LinkBack);

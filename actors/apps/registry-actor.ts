@@ -12,7 +12,7 @@ import type {
   WaitingParam,
 } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { appDelays } from '../../machines/index.ts';
+import { appDelays, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { afterStart, appsMax } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
@@ -42,7 +42,7 @@ type RegistryNeeds = Needs<
 const wokenAtOnceMax = 8;
 
 export function registryActor(parts: RegistryNeeds) {
-  return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack }) => {
+  return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self }) => {
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;
     let timer: unknown = null;
@@ -65,7 +65,10 @@ export function registryActor(parts: RegistryNeeds) {
           const { apps, events } = readRegistry(parts);
           if (events.length > 0) tell({ type: 'app.happened', events });
           tell({ type: 'registry.read', apps });
-          parts.files.begin((app) => tell({ type: 'pending.found', apps: [{ app, params: [] }] }));
+          parts.files.begin(
+            (app) => tell({ type: 'pending.found', apps: [{ app, params: [] }] }),
+            () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' }),
+          );
           return null;
         },
         (detail) => detail,

@@ -57,6 +57,11 @@ export class Reporter {
     return clock.now() - clock.monotonicMs();
   }
 
+  /** A monotonic time as the wall clock would show it without a step since the start. */
+  steadyNow(atMs: number): number {
+    return this.#startedWallMs + atMs - this.startedMs;
+  }
+
   /** The time of a stored date. It lies before the start, also when the clock was behind then. */
   readonly beforeStart = (date: string): number =>
     this.startedMs - Math.max(1, this.#startedWallMs - (parseTimestamp(date) ?? 0));

@@ -4,12 +4,13 @@
  */
 import { fromCallback } from 'xstate';
 import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
-import { replacedName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { PeerToWire, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
+import { probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
+import type { PeerToWire, ProbeHeard, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import {
   closeCodes,
   type EnrolmentMessage,
+  encodeProbe,
   formatTimestamp,
   type LostLink,
   leavingReason,
@@ -28,7 +29,7 @@ import type { PayloadWork } from '../payloads/payload-work.ts';
 import { SendSlots } from './send-slots.ts';
 
 type WireNeeds = Needs<
-  'links' | 'enrolments' | 'shelf' | 'work' | 'counters' | 'patches' | 'probes' | 'metered',
+  'links' | 'enrolments' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered',
   'clock'
 >;
 
@@ -101,7 +102,12 @@ export function wireActor(needs: WireNeeds) {
         const event = eventOf(bytes, needs, now);
         if (event === null) return;
         if (event.type === 'version') tell(withLeaderKey(event, link));
-        else if (event.type === 'probe') needs.probes.heard(link, event);
+        else if (event.type === 'probe')
+          sendFrom<ProbeHeard>(self, system.get(probesName), {
+            type: 'probe.heard',
+            linkId: link.id,
+            message: event,
+          });
         else if (event.type === 'enrolment') needs.enrolments.heard(link.id, event);
         else if (event.type === 'replaced' || event.type === 'set-aside') {
           const heard = { type: 'replaced.heard', linkId: link.id, message: event };
@@ -136,6 +142,8 @@ export function wireActor(needs: WireNeeds) {
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {
         sendOrHold(event, event.base);
+      } else if (event.type === 'probe') {
+        link.send(encodeProbe(event));
       } else {
         link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
       }

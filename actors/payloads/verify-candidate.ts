@@ -19,7 +19,8 @@ export function verifyCandidate({
   work,
   shelf,
   patches,
-}: Needs<'work' | 'shelf' | 'patches', 'signer' | 'store' | 'clock'>) {
+  reporter,
+}: Needs<'work' | 'shelf' | 'patches' | 'reporter', 'signer' | 'store' | 'clock'>) {
   const { signer, store, clock } = ports;
   const isProven = termsVerifier(signer.verify);
   return ({ message, leaderKey, pins, previous }: VerifyInput): CandidateVerified => {
@@ -41,6 +42,7 @@ export function verifyCandidate({
       patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
       signatureValid,
       now: clock.now(),
+      steadyNow: reporter.steadyNow(clock.monotonicMs()),
       floorSeq: floor?.seqMax ?? 0,
       ...(floor?.line === undefined ? {} : { floorLine: floor.line }),
     };

@@ -39,6 +39,8 @@ export interface CandidateVerified {
   readonly signatureValid: boolean;
   /** Wall clock, milliseconds since the epoch. */
   readonly now: number;
+  /** The wall clock of the node's start plus the time since, which no step of the clock changes. Default: `now`. */
+  readonly steadyNow?: number;
   /** The highest seq this node held in that grove before it left; 0 when it never did. */
   readonly floorSeq: number;
   /** The terms that it belongs to. */

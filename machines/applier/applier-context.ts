@@ -45,7 +45,7 @@ export interface ApplierContext {
   lineBytes: number;
   patch: Offer['patch'];
   verdict: VerifiedVerdict | null;
-  /** When the candidate was verified, milliseconds since the epoch. */
+  /** When the candidate was verified, by `steadyNow`. */
   now: number;
   /** Payloads the leader signed and we refused. */
   refused: readonly RefusedHash[];
@@ -152,7 +152,7 @@ export function judge(context: ApplierContext, verified: CandidateVerified): Par
       acceptJump: candidateOf(context).acceptedBy !== undefined,
     },
   );
-  return { hash, lineBytes, patch, now, verdict };
+  return { hash, lineBytes, patch, now: verified.steadyNow ?? now, verdict };
 }
 
 /** What the tree hears of a genuine payload. */
@@ -221,8 +221,11 @@ export function parkedKey(why: string, hash: string): string {
 }
 
 /** The leader signed this payload, and it was refused before. */
-export function isKnownRefusal({ refused }: ApplierContext, { hash, now }: CandidateVerified): boolean {
-  return refused.some((known) => known.hash === hash && known.untilMs > now);
+export function isKnownRefusal(
+  { refused }: ApplierContext,
+  { hash, now, steadyNow = now }: CandidateVerified,
+): boolean {
+  return refused.some((known) => known.hash === hash && known.untilMs > steadyNow);
 }
 
 /** The refused hashes with one more. Each is remembered for an hour, as in the store. */

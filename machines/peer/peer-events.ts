@@ -12,6 +12,7 @@ import type {
   Version,
   VersionMessage,
 } from '../../src/protocol/types.ts';
+import type { ProbeMessage } from '../../src/protocol/wire/probe-message.ts';
 
 export type CandidateOutcome =
   | { readonly kind: 'duplicate' | 'stale'; readonly seq: number }
@@ -69,9 +70,18 @@ export type PeerToWire =
   | ReportsMessage
   | ReplacedMessage
   | SetAsideMessage
+  | ProbeMessage
   | PeersMessage
   | AbortMessage
   | WireClose;
+
+// Wire → probes.
+/** A peer asks for a new connection to itself, or answers such a request. */
+export type ProbeHeard = {
+  readonly type: 'probe.heard';
+  readonly linkId: string;
+  readonly message: ProbeMessage;
+};
 
 // Peer → supervisor.
 /** Both nodes have sent their hello, and the link was accepted. */

@@ -171,6 +171,7 @@ export type ServiceName =
   | 'tree'
   | 'reports'
   | 'replaced'
+  | 'probes'
   | 'dialLoop'
   | 'bookkeeper'
   | 'publisher'

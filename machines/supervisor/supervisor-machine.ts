@@ -9,6 +9,7 @@ import {
   actuatorName,
   applierName,
   peerName,
+  probesName,
   replacedName,
   reportsName,
   treeName,
@@ -21,6 +22,7 @@ import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
 import type { LinkReject, TrustSet } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
+import type { ProbeHeard } from '../peer/peer-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
 import type { ToReplaced } from '../replaced-events.ts';
@@ -54,6 +56,7 @@ export const base = setup({
     endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
     bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
     replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
+    probes: unprovidedActor<Record<never, never>, ProbeHeard>('probes'),
     departGrove: unprovidedActor<{ readonly keepsRows?: true }>('departGrove'),
     applier: applierMachine,
     tree: unprovidedLogic<TreeInput, SupervisorToTree>('tree'),
@@ -640,6 +643,9 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
               break;
             case 'replaced':
               enqueue.spawnChild('replaced', { ...named(replacedName), input: {} });
+              break;
+            case 'probes':
+              enqueue.spawnChild('probes', { ...named(probesName), input: {} });
               break;
             case 'paramActuator':
               enqueue.spawnChild('paramActuator', { ...named(actuatorName), input: {} });

@@ -31,6 +31,7 @@ const services: readonly ServiceName[] = [
   'tree',
   'reports',
   'replaced',
+  'probes',
   'dialLoop',
   'paramActuator',
 ];

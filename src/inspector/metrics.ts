@@ -4,7 +4,7 @@
  */
 
 import type { Registry } from 'prom-client';
-import type { GroveStatus, Rollout } from '../operator/index.ts';
+import type { GroveStatus, RolloutCounts } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { MetricsParts } from './registry.ts';
 
@@ -39,11 +39,11 @@ export function createMetrics(parts: MetricsParts): Metrics {
   let lagSeconds = 0;
   const { control } = parts.node;
   let status: GroveStatus | null = null;
-  let rollout: Rollout | null = null;
+  let rollout: RolloutCounts | null = null;
   const values = {
     counts,
     status: () => (status ??= control.status()),
-    rollout: () => (rollout ??= control.rollout()),
+    rollout: () => (rollout ??= control.rolloutCounts()),
     lag: () => lagSeconds,
     busyShare: () => busy.share,
     startedSeconds,

@@ -3,7 +3,7 @@
  * size of the grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { GroveState, GroveStatus, MemberStanding, Rollout } from '../operator/index.ts';
+import type { GroveState, GroveStatus, MemberStanding, RolloutCounts } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { PublishTimes } from './publish-times.ts';
@@ -20,7 +20,7 @@ export interface MetricValues {
   readonly counts: ReadonlyMap<string, number>;
   /** Status and rollout are read once for each scrape. */
   readonly status: () => GroveStatus;
-  readonly rollout: () => Rollout;
+  readonly rollout: () => RolloutCounts | null;
   readonly lag: () => number;
   readonly busyShare: () => number;
   /** Since the Unix epoch. */
@@ -149,20 +149,18 @@ function addProblems(registry: Registry, { status }: MetricValues): void {
 // w[impl monitoring.rollout]
 /** On the leader only: other members know a part. No label names a member, so a grove of any size has as many series. */
 function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): void {
-  const count = (fits: (member: MemberStanding) => boolean) => () =>
-    rollout().is_complete ? rollout().members.filter(fits).length : 0;
   gauge(
     'grove_rollout_lost_members',
     'Members that vanished before they confirmed the newest version; 0 on other nodes than the leader.',
-    count(({ lost }) => lost === true),
+    () => rollout()?.lost ?? 0,
   );
   gauge(
     'grove_rollout_older_members',
     'Members that run an older program; 0 on other nodes than the leader.',
-    count(({ is_older }) => is_older === true),
+    () => rollout()?.older ?? 0,
   );
   gauge('grove_rollout_through', 'Whether this node leads and the newest version is through.', () =>
-    rollout().is_complete && rollout().is_through ? 1 : 0,
+    rollout()?.isThrough === true ? 1 : 0,
   );
   new Gauge({
     name: 'grove_rollout_members',
@@ -171,10 +169,10 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
     registers: [registry],
     collect() {
       this.reset();
-      const { is_complete, members } = rollout();
-      if (!is_complete) return;
+      const counts = rollout();
+      if (counts === null) return;
       for (const state of Object.keys(standings)) this.set({ state }, 0);
-      for (const { state } of members) this.inc({ state });
+      for (const [state, count] of counts.states) this.set({ state }, count);
     },
   });
 }

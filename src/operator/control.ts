@@ -272,6 +272,14 @@ export interface Rollout {
   readonly members: readonly MemberStanding[];
 }
 
+/** The figures of a rollout, without any words. */
+export interface RolloutCounts {
+  readonly states: ReadonlyMap<MemberStanding['state'], number>;
+  readonly lost: number;
+  readonly older: number;
+  readonly isThrough: boolean;
+}
+
 export interface HistoryEntry {
   readonly seq: number;
   readonly created_at: string;
@@ -342,6 +350,10 @@ export interface NodeControl {
   peers(): Verdict<readonly PeerStatus[], Refusal>;
   /** Answers outside a grove too. Times in its words are of the zone (an IANA name; default: the node's own). */
   rollout(timeZone?: string): Rollout;
+  /** The members of `rollout` that have these fingerprints. */
+  standings(fingerprints: ReadonlySet<string>): readonly MemberStanding[];
+  /** Null on a node that does not lead. */
+  rolloutCounts(): RolloutCounts | null;
   history(options: {
     readonly limit?: number;
     readonly beforeSeq?: number;

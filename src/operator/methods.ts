@@ -10,6 +10,7 @@ import { revokeMethod } from './handlers/revoke.ts';
 import { serverMethods } from './handlers/server.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
+import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
 
@@ -23,7 +24,7 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...successionMethods,
     ...tokenMethods,
     ...appsMethods,
-  ].map((method) => [method.name, withPages(method)]),
+  ].map((method) => [method.name, withStanding(withPages(method))]),
 );
 
 export const methodNames: readonly string[] = [...methods.keys()];

@@ -110,6 +110,12 @@ export interface SetAsideVersion extends StoredVersion {
   readonly untilSeq: number;
 }
 
+export interface SetAsideHead {
+  readonly seq: number;
+  readonly hash: string;
+  readonly untilSeq: number;
+}
+
 export interface ParamRow extends Param {
   /** The seq at which this param last changed. */
   readonly version_seq: number;
@@ -235,6 +241,8 @@ export interface GroveStore extends ReplacedStore {
   payloadAt(seq: number): StoredVersion | null;
   /** Newest first. */
   setAside(): readonly SetAsideVersion[];
+  /** As `setAside`, without reading the payloads. */
+  setAsideHeads(): readonly SetAsideHead[];
   /** By number, the newest one; or by the beginning of its hash. */
   setAsideAt(name: number | string): SetAsideVersion | null;
 

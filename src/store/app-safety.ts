@@ -7,12 +7,23 @@ import { parseJson } from './encoding.ts';
 interface SafetyColumns {
   readonly app: string;
   readonly safety_json: string | null;
-  /** `[restart, rest_ms, spread_ms, confirm]` of the definition. */
+  /** `[restart, rest_ms, spread_ms, confirm, check]` of the definition. */
   readonly times_json: string;
   readonly isPending: number;
 }
 
-type Times = [AppDefinition['restart'], number | null, number | null, AppDefinition['confirm'] | null];
+type Times = [
+  AppDefinition['restart'],
+  number | null,
+  number | null,
+  AppDefinition['confirm'] | null,
+  AppDefinition['check'] | null,
+];
+
+/** How long a good change of this app keeps the apps waiting that change one at a time; null when it is none of them. */
+function turnMsOf([, , , confirm, check]: Times): number | null {
+  return check === null && confirm?.link !== true ? null : (confirm?.for_ms ?? 0);
+}
 
 export function safetyTable({
   durable,
@@ -22,9 +33,9 @@ export function safetyTable({
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
   const rows = durable.prepare<SafetyColumns>(
     `SELECT name AS app, safety_json,
-       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm') AS times_json,
+       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check') AS times_json,
        EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
-     FROM apps WHERE safety_json IS NOT NULL OR times_json != '[null,null,null,null]' ORDER BY name`,
+     FROM apps WHERE safety_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,
   );
   const untold = durable.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings AS mapping
@@ -33,10 +44,21 @@ export function safetyTable({
      WHERE mapping.app_name = ? AND app_params.generation > told_generation ORDER BY 1`,
   );
 
-  function toRow({ app, safety_json, times_json, isPending }: SafetyColumns): AppSafetyRow {
+  function readAll(): AppSafetyRow[] {
+    const found = rows.all().map((row) => ({ row, times: parseJson<Times>(row.times_json, durable.path) }));
+    const turnsMs = found.reduce((sum, { times }) => sum + (turnMsOf(times) ?? 0), 0);
+    return found.map(({ row, times }) => toRow(row, times, turnsMs - (turnMsOf(times) ?? turnsMs)));
+  }
+
+  /** `queuedMs`: the turns of other apps that it may have to wait for. */
+  function toRow(
+    { app, safety_json, isPending }: SafetyColumns,
+    times: Times,
+    queuedMs: number,
+  ): AppSafetyRow {
     const { trial, undone, hold } =
       safety_json === null ? noSafety : parseJson<AppSafety>(safety_json, durable.path);
-    const [restart, rest, spread, confirm] = parseJson<Times>(times_json, durable.path);
+    const [restart, rest, spread, confirm] = times;
     const cause = isPending === 1 ? undefined : undone?.cause;
     return {
       app,
@@ -46,13 +68,13 @@ export function safetyTable({
           : { step: cause.step, reason: cause.message, params: untold.all(app).map(({ name }) => name) },
       isHeldByOperator: hold !== null,
       isOnProbation: trial?.phase === 'probation',
-      takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + (confirm?.within_ms ?? 0),
+      takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + queuedMs + (confirm?.within_ms ?? 0),
     };
   }
 
   return {
     changeSafety: (app, change) => durable.write(() => write(app, change)),
-    safety: () => rows.all().map(toRow),
+    safety: readAll,
     noteInherited: (app, differences) => {
       inherit.run(differences?.join('\n') ?? null, app);
     },

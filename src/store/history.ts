@@ -3,6 +3,7 @@ import type { HandedPayload } from '../ports/replaced-store.ts';
 import type {
   GroveStore,
   PayloadCommit,
+  SetAsideHead,
   SetAsideVersion,
   StoredVersion,
   VersionHead,
@@ -27,7 +28,10 @@ const dayMs = 24 * 60 * 60_000;
 const setAsideBytesMax = 8 * 1024 * 1024;
 
 export interface HistoryTable
-  extends Pick<GroveStore, 'history' | 'historyHeads' | 'payloadAt' | 'setAside' | 'setAsideAt'> {
+  extends Pick<
+    GroveStore,
+    'history' | 'historyHeads' | 'payloadAt' | 'setAside' | 'setAsideHeads' | 'setAsideAt'
+  > {
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
@@ -110,6 +114,7 @@ export function historyTable(
 
   return {
     setAside: aside.read,
+    setAsideHeads: aside.heads,
     setAsideAt: aside.find,
     putAside: (seq, { canonical, signature, leaderKey }, received_at, untilSeq) => {
       const { cell: payload, hash } = reading.cells.put(canonical);
@@ -230,6 +235,9 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
       `SELECT seq, payload, signature, received_at, leader_key, until_seq FROM grove_set_aside ${condition}`,
     );
   const select = selectWhere('ORDER BY sequence DESC');
+  const selectHeads = connection.prepare<SetAsideHead>(
+    'SELECT seq, hash, until_seq AS untilSeq FROM grove_set_aside ORDER BY sequence DESC',
+  );
   const selectBySeq = selectWhere('WHERE seq = ? ORDER BY sequence DESC LIMIT 1');
   // Every hash that begins with these hex digits sorts before the same digits and a `g`.
   const selectByHash = selectWhere("WHERE hash >= @hash AND hash < @hash || 'g' ORDER BY hash LIMIT 1");
@@ -263,6 +271,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
 
   return {
     read: () => readable(select.all()),
+    heads: () => selectHeads.all(),
     find: (name: number | string) =>
       readable(typeof name === 'number' ? selectBySeq.all(name) : selectByHash.all({ hash: name }))[0] ??
       null,

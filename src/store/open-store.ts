@@ -217,6 +217,7 @@ function assemble(
     historyHeads: tables.history.historyHeads,
     payloadAt: tables.history.payloadAt,
     setAside: tables.history.setAside,
+    setAsideHeads: tables.history.setAsideHeads,
     setAsideAt: tables.history.setAsideAt,
     replacedPayloads: tables.replaced.replacedPayloads,
     isReplacedClosed: tables.replaced.isReplacedClosed,

@@ -41,6 +41,7 @@ describe('a source that was not provided', () => {
       'paramActuator/app/stopLeftovers',
       'paramActuator/registry',
       'peer/wire',
+      'probes',
       'replaced',
       'reports',
       'tree',

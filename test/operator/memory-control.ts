@@ -131,6 +131,14 @@ export class MemoryControl implements NodeControl {
     return this.#read(() => this.linked);
   }
 
+  standings(fingerprints: ReadonlySet<string>): Rollout['members'] {
+    return this.rollout().members.filter(({ fingerprint }) => fingerprints.has(fingerprint));
+  }
+
+  rolloutCounts(): null {
+    return null;
+  }
+
   rollout(): Rollout {
     const payload = this.#versions.at(-1)?.payload;
     return {

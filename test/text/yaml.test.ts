@@ -119,6 +119,12 @@ describe('a long file', () => {
     expect(problems(text)).toBe(`a.yaml:1: file has more than ${limit}`);
   });
 
+  it('with a mistake in every word keeps no stack for them, and leaves other errors theirs', () => {
+    const errors = new YamlFile(`[${'"a" '.repeat(100)}]`, 2 ** 20).document?.errors ?? [];
+    expect([errors.length, errors.filter(({ stack }) => stack?.includes('\n')).length]).toEqual([99, 0]);
+    expect(new Error('other').stack).toContain('\n');
+  });
+
   it('within the limit is searched for a name that it has twice, at any depth', () => {
     expect(problems(`a:\n- {${fields(9_000).join(', ')},\n   k7: w}`)).toBe(
       'a.yaml:3:4: file has `k7` twice: keep one',

@@ -3,14 +3,14 @@
  * and an open page asks about a hundred of them every five seconds.
  */
 import type { HistoryEntry } from '../../operator/index.ts';
-import type { GroveStore, StoredVersion, VersionHead } from '../../ports/index.ts';
+import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../../ports/index.ts';
 import { parseTimestamp } from '../../protocol/index.ts';
 import type { Member } from '../../protocol/types.ts';
 
 type Entry = Omit<HistoryEntry, 'actor'>;
 
 /** More than a store has versions. */
-const cachedMax = 256;
+const cachedMax = 512;
 /** Larger entries are made anew each time, so that the cache stays within a few MiB. */
 const entryCharactersMax = 16_384;
 
@@ -64,6 +64,26 @@ export function entryReader(
       entries.set(store, keyOf(heads), entry);
     return entry;
   };
+}
+
+/** The entry of a set-aside version; null when it is damaged. `next` is the version that was set aside before it. */
+export function setAsideEntry(
+  store: GroveStore,
+  { seq, hash, untilSeq }: SetAsideHead,
+  next: SetAsideHead | undefined,
+  entryOf: (version: StoredVersion, previous: StoredVersion | null) => Entry,
+): Entry | null {
+  const isOfBranch = next?.untilSeq === untilSeq && next.seq < seq;
+  const page = { limit: 1, beforeSeq: seq };
+  const key = `${hash} ${isOfBranch ? next.hash : keyOf(store.historyHeads(page))}`;
+  const cached = entries.get(store, key);
+  if (cached !== undefined) return cached;
+  const version = store.setAsideAt(hash);
+  if (version === null) return null;
+  const previous = isOfBranch ? store.setAsideAt(next.hash) : (store.history(page)[0] ?? null);
+  const entry = entryOf(version, sharingMembers(previous, version));
+  if (JSON.stringify(entry).length <= entryCharactersMax) entries.set(store, key, entry);
+  return entry;
 }
 
 /** Most versions keep the members. With one list for both versions, the list is validated once and not compared again. */

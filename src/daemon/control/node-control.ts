@@ -38,7 +38,7 @@ import {
 } from './grove-view.ts';
 import { leadingKeys, wasHeard } from './next-leaders.ts';
 import { readHistory } from './read-history.ts';
-import { rolloutOf } from './rollout.ts';
+import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 
 const notMember: { readonly ok: false; readonly reason: Refusal } = {
   ok: false,
@@ -65,6 +65,8 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     params: () => inGrove((payload) => withFollowers(parts, paramsOf(payload, store))),
     peers: () => inGrove((payload) => peersOf(parts, payload)),
     rollout: (timeZone) => rolloutOf(parts, timeZone),
+    standings: (fingerprints) => standingsOf(parts, fingerprints),
+    rolloutCounts: () => rolloutCountsOf(parts),
     history: async (options) => {
       if (currentPayload(parts) === null) return notMember;
       // The newest event may still wait to be written with others.

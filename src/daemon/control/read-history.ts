@@ -6,7 +6,7 @@ import type { HistoryEntry } from '../../operator/index.ts';
 import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
 import { diffPayloads, listChanges, payloadView } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
-import { entryReader } from './history-cache.ts';
+import { entryReader, setAsideEntry } from './history-cache.ts';
 
 const limitDefault = 20;
 const limitMax = 200;
@@ -28,40 +28,40 @@ export async function readHistory(
   const entries: Omit<HistoryEntry, 'actor'>[] = [];
   const entryBefore = entryReader(store, entryOf);
   let turnBeganMs = clock.monotonicMs();
+  const isTurnOver = () => clock.monotonicMs() - turnBeganMs >= turnMsMax;
+  const pause = async () => {
+    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), 0));
+    turnBeganMs = clock.monotonicMs();
+  };
   while (entries.length < most) {
     const entry = entryBefore(entries.at(-1)?.seq ?? beforeSeq);
     if (entry === null) break;
     entries.push(entry);
-    if (clock.monotonicMs() - turnBeganMs < turnMsMax) continue;
-    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), 0));
-    turnBeganMs = clock.monotonicMs();
+    if (isTurnOver()) await pause();
+  }
+  const aside: HistoryEntry[] = [];
+  const heads = store.setAsideHeads();
+  for (const [index, head] of heads.entries()) {
+    const { hash, untilSeq } = head;
+    const isOnPage =
+      untilSeq >= (entries.at(-1)?.seq ?? 0) && untilSeq < (beforeSeq ?? Number.POSITIVE_INFINITY);
+    const entry = isOnPage ? setAsideEntry(store, head, heads[index + 1], entryOf) : null;
+    if (entry !== null) aside.push({ ...entry, actor: null, set_aside_by: untilSeq, hash });
+    if (isTurnOver()) await pause();
   }
   // One query for all publishers, because each query reads the whole event log.
   const publishers = store.publishers(entries.at(-1)?.seq ?? 0, entries[0]?.seq ?? 0);
   const listed = entries.map((entry) => ({ ...entry, actor: publishers.get(entry.seq) ?? null }));
-  return withSetAside(store, listed, beforeSeq);
+  return withSetAside(listed, aside);
 }
 
 // g[impl terms.set-aside]
 /** Inserts versions that a new leader's history left out below the version that replaced them. */
 function withSetAside(
-  store: GroveStore,
   entries: readonly HistoryEntry[],
-  beforeSeq = Number.POSITIVE_INFINITY,
+  entriesAside: readonly HistoryEntry[],
 ): readonly HistoryEntry[] {
-  const aside = store.setAside();
-  if (aside.length === 0) return entries;
-  const oldest = entries.at(-1)?.seq ?? 0;
   const [newest] = entries;
-  const entriesAside = aside.flatMap((version, index): HistoryEntry[] => {
-    const isOnPage = version.untilSeq >= oldest && version.untilSeq < beforeSeq;
-    if (!isOnPage) return [];
-    const next = aside[index + 1];
-    const { seq, hash } = version.version;
-    const isOfBranch = next?.untilSeq === version.untilSeq && next.version.seq < seq;
-    const before = isOfBranch ? next : versionBefore(store, seq);
-    return [{ ...entryOf(version, before), actor: null, set_aside_by: version.untilSeq, hash }];
-  });
   if (newest === undefined) return entriesAside;
   // The replacing version may have been pruned or never received. Then the next newer stored version is used.
   const placeOf = ({ set_aside_by = 0 }: HistoryEntry) =>
@@ -70,11 +70,6 @@ function withSetAside(
     entry,
     ...entriesAside.filter((version) => placeOf(version) === entry.seq),
   ]);
-}
-
-function versionBefore(store: GroveStore, beforeSeq: number | undefined): StoredVersion | null {
-  const [version] = store.history(beforeSeq === undefined ? { limit: 1 } : { limit: 1, beforeSeq });
-  return version ?? null;
 }
 
 function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<HistoryEntry, 'actor'> {

@@ -3,13 +3,13 @@
  * and the metrics. It adds words and dates, and judges nobody.
  */
 import { verdictsOf } from '../../../actors/index.ts';
-import type { MemberStanding, Rollout } from '../../operator/index.ts';
+import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
   detailsOf,
   formatTimestamp,
+  type GroveVerdicts,
   type JudgedMember,
   linkedWithinMs,
-  type Wanted,
 } from '../../protocol/index.ts';
 import { momentText } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -32,33 +32,79 @@ const likelyCauseMs = 15 * 60_000;
 
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
-  readonly wanted: Wanted;
+  readonly verdicts: GroveVerdicts;
   readonly nowMs: number;
+  readonly offsetMs: number;
   readonly dateOf: (atMs: number) => string;
+}
+
+/** Null outside a grove. */
+function sceneOf(parts: ControlSources, timeZone?: string): Scene | null {
+  const { system, clock } = parts;
+  const { standing } = system.supervisor.getSnapshot().context;
+  const verdicts = verdictsOf(system, clock);
+  if (standing === null || verdicts === null) return null;
+  const nowMs = clock.monotonicMs();
+  const offsetMs = system.reporter.wallOffsetMs;
+  return {
+    parts,
+    standing,
+    verdicts,
+    nowMs,
+    offsetMs,
+    say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
+    dateOf: (atMs) => formatTimestamp(atMs + offsetMs),
+  };
+}
+
+/** Why a node that does not lead may judge by another payload than the leader's. */
+function doubtOf(scene: Scene): RolloutSentence | null {
+  return scene.standing.role === 'leader' ? null : (removalSentence(scene) ?? doubtSentence(scene));
+}
+
+function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: boolean): MemberStanding[] {
+  const leads = scene.standing.role === 'leader';
+  return members.map((member) =>
+    leads ? standingOf(scene, member) : asMemberSees(scene, member, isInDoubt),
+  );
+}
+
+/** Only these members are put into words, which costs more than judging all. */
+export function standingsOf(
+  parts: ControlSources,
+  fingerprints: ReadonlySet<string>,
+): readonly MemberStanding[] {
+  const scene = sceneOf(parts);
+  if (scene === null) return [];
+  const asked = scene.verdicts.members.filter(({ fp }) => fingerprints.has(fp));
+  const revoked = revokedMembers(scene).filter(({ fingerprint }) => fingerprints.has(fingerprint));
+  return [...inWords(scene, asked, doubtOf(scene) !== null), ...revoked];
+}
+
+export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
+  if (parts.system.supervisor.getSnapshot().context.standing?.role !== 'leader') return null;
+  const scene = sceneOf(parts);
+  if (scene === null) return null;
+  const { members, wanted, isThrough } = scene.verdicts;
+  const states = new Map<MemberStanding['state'], number>([['revoked', revokedMembers(scene).length]]);
+  for (const { verdict } of members) states.set(verdict.state, (states.get(verdict.state) ?? 0) + 1);
+  const lost = members.filter(({ verdict }) => verdict.lostAfter?.seq === wanted.newest.seq).length;
+  return { states, lost, older: members.filter(runsOlderProgram).length, isThrough };
+}
+
+function runsOlderProgram({ evidence: { heard, link } }: JudgedMember): boolean {
+  return heard === null ? link?.sendsReports === false : detailsOf(heard.report).features === null;
 }
 
 // g[impl report.rollout]
 export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
-  const { system, clock } = parts;
-  const { standing } = system.supervisor.getSnapshot().context;
-  const verdicts = verdictsOf(system, clock);
-  if (standing === null || verdicts === null) return outside;
-  const nowMs = clock.monotonicMs();
-  const offsetMs = system.reporter.wallOffsetMs;
-  const scene: Scene = {
-    parts,
-    standing,
-    wanted: verdicts.wanted,
-    nowMs,
-    say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
-    dateOf: (atMs) => formatTimestamp(atMs + offsetMs),
-  };
+  const scene = sceneOf(parts, timeZone);
+  if (scene === null) return outside;
+  const { standing, verdicts } = scene;
   const leads = standing.role === 'leader';
-  const doubt = leads ? null : (removalSentence(scene) ?? doubtSentence(scene));
-  const current = verdicts.members.map((member) =>
-    leads ? standingOf(scene, member) : asMemberSees(scene, member, doubt !== null),
-  );
-  const members = [...current, ...revokedMembers(scene, offsetMs)];
+  const doubt = doubtOf(scene);
+  const current = inWords(scene, verdicts.members, doubt !== null);
+  const members = [...current, ...revokedMembers(scene)];
   const own = current.find(({ is_self }) => is_self);
   const ofItself = doubt !== null ? [doubt] : own === undefined ? [] : [ownSentence(scene, own)];
   const leaderSaid = knownReports(parts).known.get(standing.leaderFingerprint)?.report.seq ?? 0;
@@ -96,9 +142,9 @@ function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
   const { fp: fingerprint, label, evidence, verdict } = member;
   const { heard, link } = evidence;
   const { state, cause, sinceMs, lostAfter } = verdict;
-  const { newest, versions } = scene.wanted;
+  const { newest, versions } = scene.verdicts.wanted;
   const details = heard === null ? null : detailsOf(heard.report);
-  const isOlder = details === null ? link?.sendsReports === false : details.features === null;
+  const isOlder = runsOlderProgram(member);
   const problems = heard?.report.problems ?? [];
   const troubles = details?.troubles ?? [];
   const held = [heard?.report, link?.holds].filter((version) => version !== undefined);
@@ -159,7 +205,7 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
   const { state, seq, is_self } = member;
   const isKnown = state === 'up-to-date' ? !isInDoubt : is_self || !uncertain.includes(state);
   if (isKnown) return member;
-  const holds = seq === scene.wanted.newest.seq && state !== 'off' && state !== 'silent';
+  const holds = seq === scene.verdicts.wanted.newest.seq && state !== 'off' && state !== 'silent';
   const offMs = state === 'off' ? judged.verdict.sinceMs : null;
   return {
     ...member,
@@ -174,7 +220,7 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
 }
 
 /** Members removed within the last day, so that the operator sees that they are out. */
-function revokedMembers({ parts: { store }, nowMs, say }: Scene, offsetMs: number): MemberStanding[] {
+function revokedMembers({ parts: { store }, nowMs, offsetMs, say }: Scene): MemberStanding[] {
   const newest = [...store.formerMembers()].sort((left, right) => right.removedAtSeq - left.removedAtSeq);
   const revoked: MemberStanding[] = [];
   for (const { fingerprint, removedAtSeq } of newest.slice(0, revokedShownMax)) {

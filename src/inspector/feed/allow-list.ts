@@ -54,7 +54,7 @@ const peerEntry = fields({
 });
 /** Any message of the wire. A `version` that is sent is named by number and hash. */
 const message = fields({
-  ...plain('type', 'leader_key', 'seq', 'hash', 'base', 'step', 'left_out'),
+  ...plain('type', 'leader_key', 'seq', 'hash', 'base', 'step', 'left_out', 'id', 'reached'),
   ...hello,
   payload,
   entries: each(peerEntry),
@@ -304,6 +304,7 @@ export const eventShape: Fields = {
     'on',
   ),
   ...plain('actorId', 'error', 'listensOnLoopback', 'now', 'canonicalBytes', 'lineBytes', 'signatureValid'),
+  ...plain('id', 'reached', 'steadyNow'),
   ...plain('floorSeq', 'isKnown', 'keptId', 'isSameProcess', 'base', 'leader_key'),
   ...hello,
   hello: fields(hello),

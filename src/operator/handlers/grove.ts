@@ -301,9 +301,9 @@ export const groveMethods: readonly Method[] = [
     ok: true,
     value: call.control.status() as unknown as Json,
   })),
-  defineMethod('/grove/members', noParams, (call) => withStanding(call, call.control.members())),
+  defineMethod('/grove/members', noParams, (call) => asJson(call.control.members())),
   defineMethod('/grove/params', noParams, (call) => asJson(call.control.params())),
-  defineMethod('/grove/peers', noParams, (call) => withStanding(call, call.control.peers())),
+  defineMethod('/grove/peers', noParams, (call) => asJson(call.control.peers())),
   defineMethod(
     '/grove/peers/add',
     () => z.strictObject({ fingerprint: nameSchema, address: peerAddressSchema }),
@@ -438,23 +438,6 @@ function refuseSecret(name: string): MethodOutcome {
     `${name} would be a secret, and every member of a grove can read params of this kind: use the kind password`,
     { name },
   );
-}
-
-// i[impl grove.standing]
-/** Each member with the last version it is known to hold, and how it stands. */
-function withStanding(
-  { control }: MethodCall,
-  listed: Verdict<readonly { readonly fingerprint: string }[], Refusal>,
-): MethodOutcome {
-  if (!listed.ok) return listed;
-  const standing = new Map(control.rollout().members.map((member) => [member.fingerprint, member]));
-  const members = listed.value.map((row) => {
-    const known = standing.get(row.fingerprint);
-    if (known === undefined) return row;
-    const { state, since, text, seq: last_seq, lost, program, is_older } = known;
-    return { ...row, last_seq, state, since, text, lost, program, is_older };
-  });
-  return asJson({ ok: true, value: members });
 }
 
 /** The snapshots of `NodeControl` are plain JSON, which their types do not express. */

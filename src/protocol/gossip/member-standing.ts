@@ -190,7 +190,9 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
   // A program without reports confirmed over its link, which is gone: only a loss soon after the publish is suspicious.
   const isLost =
     last !== null &&
-    (heard === null ? loss.knownMs - last.publishedMs < linkedWithinMs : !confirms(heard.report, last));
+    (heard === null
+      ? loss.knownMs - last.publishedMs < linkedWithinMs
+      : !confirms(heard.report, last, wanted));
   const holds = heard?.report.hash === wanted.newest.hash && !loss.hasLeft && !member.hasConflict;
   return {
     state: 'off',
@@ -201,16 +203,19 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
   };
 }
 
-function confirms(report: Said, { seq, hash }: PublishedVersion): boolean {
-  return (report.hash === hash || report.seq > seq) && stateOfApps(report) === 'up-to-date';
+/** A higher number alone confirms nothing: it may be that of a losing line. */
+function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted): boolean {
+  const isOfLine = versions.some((version) => version.seq >= seq && version.hash === report.hash);
+  return isOfLine && stateOfApps(report) === 'up-to-date';
 }
 
 /** Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that publish. */
 function firstUnconfirmed(
   { report, heardMs }: NonNullable<MemberEvidence['heard']>,
-  { versions }: Wanted,
+  wanted: Wanted,
 ): PublishedVersion | null {
-  const first = versions.find((version) => version.seq >= report.seq && !confirms(report, version));
+  const isOpen = ({ seq, publishedMs }: PublishedVersion) => seq >= report.seq || publishedMs >= heardMs;
+  const first = wanted.versions.find((version) => isOpen(version) && !confirms(report, version, wanted));
   return first !== undefined && first.publishedMs - heardMs <= reportFreshMs ? first : null;
 }
 

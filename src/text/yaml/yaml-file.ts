@@ -83,13 +83,15 @@ export class YamlFile {
       this.#problems.push(tooMuch);
       return null;
     }
-    const parsed = parseAllDocuments(this.#text, {
-      lineCounter: this.#lines,
-      schema: 'core',
-      // Both take quadratic time: the library compares each key with all before it, and copies the line of each error.
-      uniqueKeys: false,
-      prettyErrors: false,
-    });
+    const parsed = withoutStacks(() =>
+      parseAllDocuments(this.#text, {
+        lineCounter: this.#lines,
+        schema: 'core',
+        // Both take quadratic time: the library compares each key with all before it, and copies the line of each error.
+        uniqueKeys: false,
+        prettyErrors: false,
+      }),
+    );
     const documents: readonly Document.Parsed[] = Array.isArray(parsed) ? parsed : [];
     this.#reportNoBreakSpaces();
     this.#reportUsualSuspect(documents.some(({ errors }) => errors.length > 0));
@@ -274,6 +276,17 @@ export class YamlFile {
       line += lexeme.split('\n').length - 1;
     }
     return null;
+  }
+}
+
+/** The library makes an `Error` of every mistake, and a file may have one in each word. Their stacks would cost more than all else. */
+function withoutStacks<Result>(parse: () => Result): Result {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return parse();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 

@@ -1,9 +1,10 @@
 /** Whole nodes whose apps are checked, put on probation, undone, paced and held. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { withSender } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, spreadShareMs } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
-import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
+import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
 const target = '/etc/web.conf';
@@ -257,6 +258,19 @@ describe('a change with a link probe', () => {
     expect(received()).toEqual(['good', 'cut', 'good', 'better']);
   });
 
+  // g[verify message.probe]
+  it('shows the sender and the receiver of each message of its probe', async () => {
+    const nameOf = (actor: object | undefined) => (actor as { id: string } | undefined)?.id;
+    const passed: string[] = [];
+    member.system.supervisor.system.inspect((inspected) => {
+      const seen = withSender(inspected);
+      if (seen.type === '@xstate.event' && seen.event.type.startsWith('probe'))
+        passed.push(`${seen.event.type}: ${nameOf(seen.sourceRef)} to ${nameOf(seen.actorRef)}`);
+    });
+    await begin({ confirm: linked }, leader);
+    expect(passed.slice(0, 2)).toEqual(['probe.heard: wire to probes', 'probe: probes to wire']);
+  });
+
   // g[verify change.link-before]
   it('waits and says why while the probe fails before it', async () => {
     await begin({ confirm: linked });
@@ -407,4 +421,15 @@ it('a file that differed at the upgrade is reported and stays, until somebody ch
   }
   editFile('again');
   expect(standing()[0]).toBe('good');
+});
+
+// g[verify report.apps]
+it('the leader hears at once of a file that was changed by hand and stays so, and of its mending', async () => {
+  await begin({ on_drift: 'report' });
+  const seenAfter = (text: string) => {
+    editFile(text);
+    grove.advance(30_000);
+    return rollout(leader).members.find(({ is_self }) => !is_self)?.state;
+  };
+  expect([seenAfter('by hand'), seenAfter('good')]).toEqual(['failing', 'up-to-date']);
 });

@@ -1,6 +1,7 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import { rolloutCountsOf, standingsOf } from '../../../src/daemon/control/rollout.ts';
 import { withFollowers } from '../../../src/daemon/problems/reported-problems.ts';
 import { appOf, create, map, paramOf } from '../apps/app-fixture.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
@@ -45,6 +46,14 @@ it('a member that vanishes before it confirms is lost after that version, and on
     next: expect.stringContaining(`grove revert ${seq - 1}`),
   });
   expect(rollout(leader).is_through).toBe(false);
+  const partsOf = (node: TestNode) => ({ ...node, ownFingerprint: node.fingerprint, loopbackOnly: false });
+  expect(rolloutCountsOf(partsOf(leader))).toEqual({
+    states: new Map(Object.entries({ 'up-to-date': 2, off: 1, revoked: 0 })),
+    ...{ lost: 1, older: 0, isThrough: false },
+  });
+  expect(standingsOf(partsOf(leader), new Set([member.fingerprint]))).toMatchObject([
+    { state: 'off', lost: true },
+  ]);
   await leader.set('greeting', 'hello');
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
@@ -278,4 +287,20 @@ it('a member without a link to the leader is not lost when it stopped half a sec
   await leader.set('greeting', 'kia ora');
   grove.advance(5_000);
   expect(seen(leader, far)).toMatchObject({ state: 'off', lost: false });
+});
+
+// g[verify report.apps]
+it('the time that a member asks for covers apps that are on probation one after the other', async () => {
+  const confirm = { command: null, link: true, for_ms: 100_000, within_ms: 120_000 };
+  const [leader, member] = await withShop(2, { confirm });
+  for (const app of ['till', 'door']) {
+    await create(member, appOf(app, { confirm }));
+    await map(member, app, 'greeting', 'greeting');
+  }
+  grove.advance(600_000);
+  await leader.set('greeting', 'kia ora');
+  grove.advance(250_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'applying', takes_seconds: 320 });
+  grove.advance(70_000);
+  expect(seen(leader, member)?.state).toBe('up-to-date');
 });

@@ -124,6 +124,29 @@ describe('the history', () => {
     expect((await cached())[0]?.changes).toMatchObject([{ new_value: 'other' }]);
   });
 
+  // i[verify grove.history-cached]
+  it('reads a set-aside payload once, and only for the page that shows it', async () => {
+    store.commitPayload(
+      payloadCommit(30, { params: [text('greeting', 'other')] }, { replacesSameSeq: true }),
+    );
+    let reads = 0;
+    const counted = <Read>(read: Read): Read => {
+      reads += 1;
+      return read;
+    };
+    const counting: GroveStore = {
+      ...store,
+      setAside: () => counted(store.setAside()),
+      setAsideAt: (name) => counted(store.setAsideAt(name)),
+    };
+    const parts = { store: counting, clock: slowly().parts.clock };
+    await readHistory(parts, { beforeSeq: 20 });
+    expect(reads).toBe(0);
+    const first = await readHistory(parts, {});
+    expect(first[1]).toMatchObject({ set_aside_by: 30, changes: [{ new_value: 'kia ora 30' }] });
+    expect([await readHistory(parts, {}), reads]).toEqual([first, 1]);
+  });
+
   // i[verify grove.history]
   it('lists changes of standbys, a hand-over, and the first version with a recovery key', async () => {
     const grove = new TestGrove();

@@ -72,6 +72,14 @@ it('a member is lost after a minute of silence, also when nobody is left to repo
   ]);
 });
 
+// g[verify report.lost-after]
+it('the higher number of a losing line does not confirm the version after which a member vanished', () => {
+  const before = heard({ seq: 9, hash: 'nine' }, minuteMs);
+  const sinceMs = newest.publishedMs + 1_000;
+  expect(judged({ ...before, loss: { sinceMs, knownMs: sinceMs, hasLeft: false } })).toEqual(['off', 7]);
+  expect(judged(before, 2 * minuteMs)).toEqual(['silent', 7]);
+});
+
 // g[verify report.lost]
 it('a member’s word that it lost this node does not outweigh the loss of the link that brought that word', () => {
   const at = '2026-05-07T12:00:00Z';

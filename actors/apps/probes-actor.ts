@@ -1,0 +1,40 @@
+/** Takes the `probe` messages of all links: it makes the connections that peers ask for, and hands answers to the app that waits. */
+import { fromCallback } from 'xstate';
+import { sendFrom, wireOfLink } from '../../machines/index.ts';
+import type { ProbeHeard } from '../../machines/peer/peer-events.ts';
+import type { Link } from '../../src/ports/index.ts';
+import type { ProbeMessage } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { peersAskedMax } from './link-probes.ts';
+import { Slots } from './slots.ts';
+
+/** Connections that this node makes for its peers at once. Each link has at most one request here. */
+const favoursAtOnceMax = 16;
+
+// g[impl message.probe]
+export function probesActor({ probes, links }: Needs<'probes' | 'links', never>) {
+  return fromCallback<ProbeHeard, Record<never, never>>(({ receive, self, system }) => {
+    const favours = new Slots(favoursAtOnceMax);
+    /** By link: the ids of its requests that the connection under way answers. */
+    const owed = new Map<string, number[]>();
+    /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
+    const dialBack = (link: Link) => {
+      const release = favours.take(() =>
+        probes.dial(link, (reached) => {
+          for (const id of owed.get(link.id) ?? [])
+            sendFrom<ProbeMessage>(self, wireOfLink(system, link.id), { type: 'probe', id, reached });
+          owed.delete(link.id);
+          release();
+        }),
+      );
+    };
+    receive(({ linkId, message: { id, reached } }) => {
+      if (reached !== undefined) return probes.answered(linkId, id, reached);
+      const link = links.get(linkId);
+      if (link === null) return;
+      const earlier = owed.get(linkId);
+      owed.set(linkId, [...(earlier ?? []), id].slice(-peersAskedMax));
+      if (earlier === undefined) dialBack(link);
+    });
+  });
+}

@@ -1,0 +1,30 @@
+/** Adds to the lists of members and of peers how each one stands. */
+import type { Json } from '../protocol/types.ts';
+import type { Method } from './method.ts';
+
+const lists: readonly string[] = ['/grove/members', '/grove/peers'];
+
+type Row = { readonly fingerprint: string; readonly [key: string]: Json };
+
+// i[impl grove.standing]
+/** Goes around `withPages`, so that only the rows of the answer are put into words. Other methods are returned as they are. */
+export function withStanding(method: Method): Method {
+  if (!lists.includes(method.name)) return method;
+  return {
+    name: method.name,
+    run: async (call, params) => {
+      const listed = await method.run(call, params);
+      if (!listed.ok) return listed;
+      const rows = listed.value as readonly Row[];
+      const standings = call.control.standings(new Set(rows.map(({ fingerprint }) => fingerprint)));
+      const known = new Map(standings.map((member) => [member.fingerprint, member]));
+      const members = rows.map((row) => {
+        const standing = known.get(row.fingerprint);
+        if (standing === undefined) return row;
+        const { state, since, text, seq: last_seq, lost, program, is_older } = standing;
+        return { ...row, last_seq, state, since, text, lost, program, is_older };
+      });
+      return { ok: true, value: members as unknown as Json };
+    },
+  };
+}
