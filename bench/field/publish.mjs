@@ -18,7 +18,7 @@ for (let index = 0; index < count; index += 1) {
   await sleep(gapMs);
   const param = { name: `param-${index}`, kind: 'text', value: randomBytes(characters / 2).toString('hex') };
   const atMs = Date.now();
-  const answer = await client.request('/grove/param/set', param);
+  const answer = await client.request('/grove/params/set', param);
   if (!answer.ok) throw new Error(answer.reason.message);
   changes.push({ seq: answer.value.seq, atMs });
 }
