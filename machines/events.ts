@@ -97,7 +97,7 @@ export type ForkDetected = {
   readonly hashes: readonly string[];
   readonly fingerprint: string;
 };
-/** A payload was refused or set aside, and by which peer it came. */
+/** A payload was refused or parked, and by which peer it came. */
 export type PayloadRejected = {
   readonly type: 'payload.rejected';
   readonly fingerprint: string;

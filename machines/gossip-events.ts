@@ -18,7 +18,7 @@ export interface TreeInput {
   readonly wasInterrupted?: boolean | undefined;
 }
 
-/** A payload was refused for good or set aside; null: set aside, and so never asked for. */
+/** A payload was refused for good or parked; null: parked, and so never asked for. */
 export type PayloadRefused = {
   readonly type: 'payload.refused';
   readonly hash: string;

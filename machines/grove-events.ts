@@ -9,7 +9,7 @@ interface GroveEventShapes {
   'grove.payload-received': { peer_fp: string; seq: number };
   /** A payload is stored and in force. */
   'grove.payload-applied': { seq: number; params_changed: readonly string[]; members_changed: boolean };
-  /** A payload that came over a link was refused or set aside. */
+  /** A payload that came over a link was refused or parked. */
   'grove.payload-rejected': { peer_fp: string; reason: string };
   /** A change an operator asked for was refused. */
   'grove.publish-rejected': { reason: string; current_bytes?: number; cap_bytes?: number };

@@ -58,7 +58,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
       const payload = shelf.get(input.version);
       if (payload === null) return;
       const { leader_key } = payload.signed;
-      assert(leader_key !== null, 'what is set aside was verified with a key');
+      assert(leader_key !== null, 'what is parked was verified with a key');
       const signed = { ...payload.signed, leader_key };
       const parkedAt = formatTimestamp(now);
       store.park({

@@ -49,7 +49,7 @@ export interface ApplierContext {
   now: number;
   /** Payloads the leader signed and we refused. */
   refused: readonly RefusedHash[];
-  /** Payloads set aside and why (`parkedKey`), so that a sender is told once. */
+  /** Payloads parked and why (`parkedKey`), so that a sender is told once. */
   parked: readonly string[];
   /** The operator's wish to take a parked payload, until that is read back. */
   accepting: { readonly requestId: string; readonly seq: number } | null;
@@ -201,7 +201,7 @@ export function evidenceInput(context: ApplierContext): KeepInput {
 
 export function parkInput(context: ApplierContext): KeepInput {
   const verdict = judgedOf(context);
-  if (verdict.kind !== 'park') throw new Error('only a parked payload is set aside');
+  if (verdict.kind !== 'park') throw new Error('only a payload with this verdict is parked');
   return {
     kind: 'park',
     version: verdict.version,

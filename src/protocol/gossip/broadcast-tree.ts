@@ -97,7 +97,7 @@ export interface TreeState {
   /** The eager link that is expected to deliver the next payload; null when no open link delivered the newest one. */
   readonly source: string | null;
   readonly search: Search | null;
-  /** Hashes of payloads that were refused or set aside: they are not asked for. */
+  /** Hashes of payloads that were refused or parked: they are not asked for. */
   readonly refused: readonly string[];
   /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
   readonly quietRounds: number;
@@ -140,7 +140,7 @@ export type TreeEvent =
       /** The peer was removed before the link came up: it is sent its removal unless it holds a later payload. */
       readonly isFormer?: boolean;
     }
-  /** `linkId` and `boot` are null for our own payload and for one that had been set aside. */
+  /** `linkId` and `boot` are null for our own payload and for one that had been parked. */
   | {
       readonly type: 'payload.verified';
       readonly linkId: string | null;
@@ -983,7 +983,7 @@ function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: Paylo
 
 /**
  * Whether the peer delivered the payload, over this link or another one. The boot number has to match, because a
- * restarted process may have lost the payload. For a payload that was set aside only the key is known.
+ * restarted process may have lost the payload. For a payload that was parked only the key is known.
  */
 function isBringer(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);
