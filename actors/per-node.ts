@@ -14,7 +14,7 @@ type Make<Made> = (resources: NodeResources) => Made;
 const resourcesOfSystems = new WeakMap<AnySystem, NodeResources>();
 
 /** Sets the resources that the actors of this system find. Call it before the system starts. */
-export function bindParts(system: AnySystem, resources: NodeResources): void {
+export function bindResources(system: AnySystem, resources: NodeResources): void {
   resourcesOfSystems.set(system, resources);
 }
 
@@ -33,7 +33,7 @@ export function oncePerNode<Made extends object>(make: Make<Made>): (system: Any
 }
 
 /** An action that does one synchronous step with the node's ports and answers the machine with an event. */
-export function answerWithParts<Params, Answer extends EventObject>(make: Make<(params: Params) => Answer>) {
+export function answeringAction<Params, Answer extends EventObject>(make: Make<(params: Params) => Answer>) {
   const stepOf = oncePerNode(make);
   return (
     { self, system }: { readonly self: AnyActorRef; readonly system: AnySystem },
@@ -42,7 +42,7 @@ export function answerWithParts<Params, Answer extends EventObject>(make: Make<(
 }
 
 /** The logic of a callback actor, made for each node from its resources. */
-export function actorWithParts<Event extends EventObject, Input extends NonReducibleUnknown>(
+export function actorOfEachNode<Event extends EventObject, Input extends NonReducibleUnknown>(
   make: Make<CallbackActorLogic<Event, Input>>,
 ): CallbackActorLogic<Event, Input> {
   const logicOf = oncePerNode(make);

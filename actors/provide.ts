@@ -32,53 +32,53 @@ import {
   storePayload,
 } from './payloads/store-actor.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
-import { actorWithParts, answerWithParts } from './per-node.ts';
+import { actorOfEachNode, answeringAction } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
 
-/** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindParts`. */
+/** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindResources`. */
 export const providedSupervisor = provideSupervisor();
 
 function provideSupervisor() {
-  const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorWithParts(dialerActor) } });
+  const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorOfEachNode(dialerActor) } });
   const dialLoop = dialMachine.provide({ actors: { dialAttempt } });
-  const peer = peerMachine.provide({ actors: { wire: actorWithParts(wireActor) } });
+  const peer = peerMachine.provide({ actors: { wire: actorOfEachNode(wireActor) } });
   const applier = applierMachine.provide({
     actions: {
-      verifyCandidate: answerWithParts(verifyCandidate),
-      storePayload: answerWithParts(storePayload),
+      verifyCandidate: answeringAction(verifyCandidate),
+      storePayload: answeringAction(storePayload),
     },
     actors: {
-      keepAside: actorWithParts(keepAsideActor),
-      readParked: actorWithParts(readParkedActor),
+      keepAside: actorOfEachNode(keepAsideActor),
+      readParked: actorOfEachNode(readParkedActor),
     },
   });
-  const publisher = publisherMachine.provide({ actions: { publishChange: answerWithParts(publishChange) } });
+  const publisher = publisherMachine.provide({ actions: { publishChange: answeringAction(publishChange) } });
   const paramActuator = actuatorMachine.provide({
     actors: {
-      registry: actorWithParts(registryActor),
+      registry: actorOfEachNode(registryActor),
       app: appMachine.provide({
         actors: {
-          stopLeftovers: actorWithParts(stopLeftoversActor),
-          changeApp: actorWithParts(changeAppActor),
-          prepareOperation: actorWithParts(prepareOperationActor),
-          runOperation: actorWithParts(runOperationActor),
-          probeChange: actorWithParts(probeChangeActor),
-          recordVerdict: actorWithParts(recordVerdictActor),
-          awaitLink: actorWithParts(awaitLinkActor),
-          recordOperation: actorWithParts(recordOperationActor),
-          removeApp: actorWithParts(removeAppActor),
+          stopLeftovers: actorOfEachNode(stopLeftoversActor),
+          changeApp: actorOfEachNode(changeAppActor),
+          prepareOperation: actorOfEachNode(prepareOperationActor),
+          runOperation: actorOfEachNode(runOperationActor),
+          probeChange: actorOfEachNode(probeChangeActor),
+          recordVerdict: actorOfEachNode(recordVerdictActor),
+          awaitLink: actorOfEachNode(awaitLinkActor),
+          recordOperation: actorOfEachNode(recordOperationActor),
+          removeApp: actorOfEachNode(removeAppActor),
         },
       }),
     },
   });
   return supervisorMachine.provide({
     actors: {
-      endpoint: actorWithParts(listenerActor),
-      bookkeeper: actorWithParts(bookkeeperActor),
-      replaced: actorWithParts(replacedActor),
-      probes: actorWithParts(probesActor),
-      departGrove: actorWithParts(departGroveActor),
-      join: joinMachine.provide({ actors: { dialAttempt, arrival: actorWithParts(arrivalActor) } }),
+      endpoint: actorOfEachNode(listenerActor),
+      bookkeeper: actorOfEachNode(bookkeeperActor),
+      replaced: actorOfEachNode(replacedActor),
+      probes: actorOfEachNode(probesActor),
+      departGrove: actorOfEachNode(departGroveActor),
+      join: joinMachine.provide({ actors: { dialAttempt, arrival: actorOfEachNode(arrivalActor) } }),
       dialLoop,
       peer,
       applier,

@@ -33,7 +33,7 @@ import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
 import { prepareKeys } from './payloads/prepare-keys.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
-import { bindParts } from './per-node.ts';
+import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
 import { concernsReplaced } from './replaced/replaced-actor.ts';
 
@@ -138,7 +138,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const input = supervisorInput(options, { shelf, work, reporter });
   reporter.beginWith(input.standing);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
-  const parts: NodeResources = {
+  const resources: NodeResources = {
     ports,
     work,
     links,
@@ -170,7 +170,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
   supervisor.subscribe({ error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`) });
-  bindParts(supervisor.system, parts);
+  bindResources(supervisor.system, resources);
   supervisor.start();
 
   const ask = (event: OperatorRequest | AppRequest, answer: (verdict: SettledRequest) => void) => {
@@ -215,10 +215,10 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     secretValue: (payload, name) => secretValue(ports, payload, name),
-    carryGrove: (from, leader) => carryGrove(parts, from, leader),
+    carryGrove: (from, leader) => carryGrove(resources, from, leader),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;
-      const { standing, revoked, companions = [], book, reports } = supervisorInput(options, parts);
+      const { standing, revoked, companions = [], book, reports } = supervisorInput(options, resources);
       supervisor.send({ type: 'grove.resume', actor, standing, revoked, companions, book, reports });
     },
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),

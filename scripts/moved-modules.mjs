@@ -170,6 +170,13 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'actors/node-parts': {
+    'actors/per-node': [
+      'actorOfEachNode as actorWithParts',
+      'answeringAction as answerWithParts',
+      'bindResources as bindParts',
+    ],
+  },
   'machines/supervisor-requests': {
     'machines/supervisor/supervisor-take-over': ['isNext', 'takeHandedOver', 'takeOver'],
   },

@@ -35,8 +35,8 @@ const lookEveryMs = (members: number) => Math.max(200, 4 * members);
 export function verdictIsTrue(judge: Judge = ownJudge): Check {
   /** By the signature of a report. */
   const truths = new Map<string, Truth>();
-  /** By member: the hash in its last report that was made while its apps followed. */
-  const followed = new Map<string, string | undefined>();
+  /** `fingerprint hash` of each report that was made while the apps followed. A member may be restored after its report. */
+  const followed = new Set<string>();
   let publish: Publish | null = null;
   let nextLookAt = 0;
   /** A wrong verdict stays for many looks, and would crowd out the findings of other checks. */
@@ -47,7 +47,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
     if (signature === undefined || truths.has(signature)) return;
     const truth = truthOf(node);
     truths.set(signature, truth);
-    if (truth.wrong === null) followed.set(node.fingerprint, truth.hash);
+    if (truth.wrong === null) followed.add(`${node.fingerprint} ${truth.hash}`);
   }
 
   function look(world: World, leader: SimulatedNode): string | null {
@@ -72,7 +72,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
         if (truth?.hash !== hash)
           return `calls ${name} up to date, which did not report ${seq} while it held it`;
         if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
-      } else if (verdicts.isThrough && publish.heard.has(fp) && followed.get(fp) !== hash) {
+      } else if (verdicts.isThrough && publish.heard.has(fp) && !followed.has(`${fp} ${hash}`)) {
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
     }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { treeActor } from '../../../actors/gossip/tree-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
-import { bindParts } from '../../../actors/per-node.ts';
+import { bindResources } from '../../../actors/per-node.ts';
 import { peerName, treeName } from '../../../machines/actor-of-node.ts';
 import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
 import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
@@ -59,7 +59,7 @@ function startTree() {
       clock.advance(1_000);
     }
   };
-  bindParts(actor.system, {
+  bindResources(actor.system, {
     links: { get: (id: string) => links.get(id) ?? null },
     ports: { clock },
   } as unknown as NodeResources);
