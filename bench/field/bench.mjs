@@ -97,6 +97,7 @@ function notesOf({ failures }, { windowMs, busyMs }) {
   return [
     'Each site has a NAT whose mappings expire after 20 s. Half of the NATs choose random ports, and half of the sites have no QUIC.',
     `Idle: IP bytes in and out, the mean of the members over ${figure((windowMs - busyMs) / 60_000)} minutes, scaled to a day.`,
+    'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes.',
     'A link that times out counts as lost from the start of its silence. Copies: all IP bytes received, over the bytes of the payload.',
     'The hub of the last row leads its grove, whose members share two processes and one NAT.',
     'A thousand members behind two hubs are simulated: see docs/simulation.md.',
