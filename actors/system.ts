@@ -169,7 +169,10 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     const trigger = reportNews(event, context, options.inboundLinksMax !== undefined);
     if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
-  supervisor.subscribe({ error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`) });
+  supervisor.subscribe({
+    next: ({ context }) => reporter.noteConflicts(context.conflicts),
+    error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),
+  });
   bindResources(supervisor.system, resources);
   supervisor.start();
 

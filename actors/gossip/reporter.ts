@@ -44,6 +44,9 @@ export class Reporter {
   readonly #sources: ReporterSources;
   readonly #startedWallMs: number;
   #standing: Standing | null = null;
+  #conflictDates: SupervisorContext['conflicts'] = {};
+  /** When the two processes of each conflict last met. */
+  #conflictMs: ReadonlyMap<string, number> = new Map();
 
   constructor(sources: ReporterSources) {
     this.#sources = sources;
@@ -94,10 +97,18 @@ export class Reporter {
 
   /** Members whose key this node saw in two processes lately; its own fingerprint too. */
   conflicts(): readonly string[] {
-    const now = this.#sources.ports.clock.now();
-    return Object.entries(this.#sources.supervisor().conflicts)
-      .filter(([, at]) => Math.abs(now - (parseTimestamp(at) ?? 0)) < identityConflictMs)
-      .map(([fingerprint]) => fingerprint);
+    this.noteConflicts(this.#sources.supervisor().conflicts);
+    const now = this.#sources.ports.clock.monotonicMs();
+    return [...this.#conflictMs].flatMap(([fp, metMs]) => (now - metMs < identityConflictMs ? [fp] : []));
+  }
+
+  /** Called after each step of the supervisor: a conflict with a new date was seen just now. */
+  noteConflicts(dates: SupervisorContext['conflicts']): void {
+    if (dates === this.#conflictDates) return;
+    const now = this.#sources.ports.clock.monotonicMs();
+    const metMs = (fp: string) => (dates[fp] === this.#conflictDates[fp] ? this.#conflictMs.get(fp) : now);
+    this.#conflictMs = new Map(Object.keys(dates).map((fp) => [fp, metMs(fp) ?? now]));
+    this.#conflictDates = dates;
   }
 
   // g[impl dial.hub-full]

@@ -73,10 +73,12 @@ function openJournal(directory: string, secrets: SecretBox): AppJournal {
       try {
         if (entry !== null) {
           const text = encode(entry);
-          const hasSecret = params.some(({ secret }) => secret);
-          const sealed = hasSecret ? secrets.seal(text, placeOf(name)) : ({ ok: true, value: text } as const);
-          if (!sealed.ok) return failed('file', `${path} cannot be written: ${sealed.reason.message}`);
-          writePrivately(path, sealed.value);
+          // Every entry is sealed: an earlier file may hold a secret that the definition no longer has.
+          const sealed = secrets.seal(text, placeOf(name));
+          // A key that cannot be used stops only the apps that have a secret.
+          if (!sealed.ok && params.some(({ secret }) => secret))
+            return failed('file', `${path} cannot be written: ${sealed.reason.message}`);
+          writePrivately(path, sealed.ok ? sealed.value : text);
         } else if (existsSync(path)) {
           rmSync(path);
           syncDirectory(directory);

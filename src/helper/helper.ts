@@ -86,9 +86,19 @@ export class Helper {
     const { app } = request;
     const definition = apps.find((one) => one.definition.name === app)?.definition;
     try {
+      const [doubt] = problems;
+      // i[impl helper.forget]
+      if (request.method === 'forget') {
+        if (definition !== undefined)
+          return this.#refuse(
+            hear,
+            `${app} is still installed: as root, run \`seedling-ctl apps remove ${app}\``,
+          );
+        if (doubt !== undefined)
+          return this.#refuse(hear, `${app} may still be installed (${doubt.path}: ${doubt.problem})`);
+        return this.#forgetRemoved(request, hear);
+      }
       if (definition === undefined) {
-        const [doubt] = problems;
-        if (request.method === 'forget') return this.#forgetRemoved(request, doubt === undefined, hear);
         const why = doubt === undefined ? '' : ` (${doubt.path}: ${doubt.problem})`;
         const next = `as root on this machine, run \`seedling-ctl apps apply FILE\` or \`seedling-ctl apps remove ${app}\``;
         const message = `${this.#installed.directory} has no system app ${app}: ${next}${why}`;
@@ -142,13 +152,9 @@ export class Helper {
     const record = this.#readRecord(app);
     const isInstalled = record?.isInstalled ?? false;
     if (record?.user !== user) this.#writeRecord(app, { user, isInstalled });
-    let isInstalling = installs;
-    const release = () => {
-      if (isInstalling) this.#installing.delete(app);
-      isInstalling = false;
-    };
+    let isCancelled = false;
     const ended = (answer: Answer): Answer => {
-      release();
+      if (installs) this.#installing.delete(app);
       if (answer.type !== 'ended' || answer.outcome.failure !== null) return answer;
       const remark = isInstalled
         ? installs && 'install ran before, and was left out'
@@ -158,14 +164,17 @@ export class Helper {
     };
     if (installs) this.#installing.add(app);
     const definition = isInstalled ? { ...request.definition, install: null } : request.definition;
-    const task = this.#users.perform({ method: 'change', request: { ...request, definition } }, (answer) =>
-      hear(answer.type === 'begins' ? answer : ended(answer)),
-    );
+    const task = this.#users.perform({ method: 'change', request: { ...request, definition } }, (answer) => {
+      const told = answer.type === 'begins' ? answer : ended(answer);
+      return isCancelled ? null : hear(told);
+    });
     return {
       stop: () => task.stop(),
       cancel: () => {
-        release();
-        task.cancel();
+        isCancelled = true;
+        // A cancelled task does not say when its command has ended, and no other installation may begin before that.
+        if (installs) task.stop();
+        else task.cancel();
       },
     };
   }
@@ -180,10 +189,10 @@ export class Helper {
     }
   }
 
-  /** Only root can have taken the definition away. A file with a mistake may be this app's, so then the record stays. */
-  #forgetRemoved({ id, app }: AppRequest, isCertain: boolean, hear: Hear): RunningTask {
+  /** Only root can have taken the definition away. */
+  #forgetRemoved({ id, app }: AppRequest, hear: Hear): RunningTask {
     const user = this.#readRecord(app)?.user ?? String(process.getuid?.());
-    if (isCertain) rmSync(this.#recordPath(app), { force: true });
+    rmSync(this.#recordPath(app), { force: true });
     const definition = { ...appDefinitionSchema.parse({ app }), user };
     return this.#users.perform({ method: 'forget', request: { id, definition } }, hear);
   }

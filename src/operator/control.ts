@@ -340,8 +340,8 @@ export interface NodeControl {
   leadingKeys(): readonly LeadingKey[];
   /** Notes on this node that the machine with a removed key is destroyed. */
   markDestroyed(fingerprint: string): void;
-  /** Whether the member has had a link to any node, as far as this node knows. */
-  wasHeard(fingerprint: string): boolean;
+  /** Whether the member ever had a link to any node. Waits a few seconds for its first one. */
+  isHeardSoon(fingerprint: string): Promise<boolean>;
   readonly apps: AppsControl;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */

@@ -12,6 +12,8 @@ export interface ChangesHarness {
   readonly work: string;
   /** Makes a definition known to the implementation, and returns it as the node would hold it. */
   define(definition: AppDefinition): AppDefinition;
+  /** Takes it away again, where the implementation holds definitions of its own. */
+  uninstall?(app: string): void;
   /** Another process with the same directory, as after a crash. The first one is not told. */
   reopen(): AppChanges;
 }
@@ -160,7 +162,9 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
     it('forgets the earlier files of a removed app', async () => {
       define({ confirm: true });
       await change('1');
+      harness.uninstall?.(task().definition.name);
       await ended((handler) => harness.changes.forget(task(), handler));
+      define({ confirm: true });
       await undo(null);
       expect(files()).toEqual(['1', '1']);
     });

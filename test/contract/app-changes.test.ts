@@ -56,6 +56,15 @@ it('the journal of an app with a secret is encrypted', async () => {
   expect(readFileSync(join(directory, 'journal', 'web.json'), 'utf8')).toMatch(/^s1\.[\w.-]+$/);
 });
 
+// i[verify app.journal]
+it('the journal is encrypted when a new definition has dropped the secret of the earlier file', async () => {
+  const directory = temporaryDirectory();
+  const render = [{ target: join(directory, 'a'), template: '{{key}}' }];
+  await change(directory, { render }, 'hunter2');
+  await change(directory, { render, confirm: true, params: [{ name: 'key' }] }, 'public');
+  expect(readFileSync(join(directory, 'journal', 'web.json'), 'utf8')).toMatch(/^s1\.[\w.-]+$/);
+});
+
 // i[verify app.umask]
 it("commands of an app with a user have the umask 022, and others the node's", async () => {
   const before = process.umask(0o077);

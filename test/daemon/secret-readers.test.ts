@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { temporaryDirectory } from '../apps/fixture.ts';
-import { groveOf, type OperatedNode } from './secret-nodes.ts';
+import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
 
@@ -94,6 +94,31 @@ it('found-again --keep-leader lists the lost leader, and gives it no key', async
   const founded = await next.json('grove', 'found-again', '--keep-leader', '--force');
   expect(founded).toMatchObject({ members_count: 2, left_out: [], secrets_to_set: [] });
   expect(await readers()).toEqual([next.fingerprint]);
+});
+
+// g[verify membership.found-again]
+it('found-again advises a new value for each secret that the lost leader could read', async () => {
+  const [leader, next] = (await groveOf('clinic-1')) as Three;
+  await leader.run('grove', 'param', 'set', 'greeting', 'hello');
+  await setToken(leader, 'one');
+  const secrets = async () => JSON.stringify(await next.json('grove', 'params'));
+  await expect.poll(secrets, { timeout: 30_000 }).toContain(next.fingerprint);
+  const printed = await next.run('grove', 'found-again', '--force');
+  expect(printed).toMatch(
+    /the lost leader could read .*\n {2}seedling-ctl grove param set db-token --kind password/,
+  );
+  expect(printed).not.toContain('param set greeting');
+});
+
+// g[verify terms.heard]
+it('standby add waits for a member whose first link is a moment away', async () => {
+  const [leader] = (await groveOf()) as Three;
+  const member = await operatedNode();
+  const { invite } = await leader.json('grove', 'invite', member.fingerprint, 'clinic-1');
+  const added = leader.attempt('grove', 'standby', 'add', 'clinic-1');
+  await leader.run('grove', 'members');
+  await member.run('grove', 'join', invite);
+  expect(await added).toMatchObject({ exitCode: 0 });
 });
 
 // g[verify payload.room] i[verify ctl.secret-warning]

@@ -31,6 +31,7 @@ appChangesContract('changes through the helper', () => {
       place.install(definitionToJson({ ...definition, user: ownUser }));
       return { ...definition, user: ownUser };
     },
+    uninstall: (app) => rmSync(join(place.apps, `${app}.json`)),
     reopen: open,
   };
 });
@@ -160,6 +161,35 @@ describe('a caller of the helper', () => {
     install(fields);
     await ask(again);
     expect(readFileSync(path('ran'), 'utf8')).toBe('installed\ninstalled\n');
+  });
+
+  // i[verify helper.install-once]
+  it('gets no second install while the command of a cancelled one still runs', async () => {
+    const awaitsGo = 'for i in $(seq 200); do test -e go && break; sleep 0.05; done';
+    install({ install: shell(`trap '' TERM; echo began >> ran; ${awaitsGo}`) });
+    const again = { ...change, operation: 'install' };
+    const stream = connect(socket).resume();
+    stream.write(`${JSON.stringify({ type: 'call', task: 1, call: again })}\n`);
+    await expect.poll(() => readdirSync(place.work)).toContain('ran');
+    stream.end(`${JSON.stringify({ type: 'cancel', task: 1 })}\n`);
+    await once(stream, 'close');
+    expect(await ask(again)).toEqual(refused('being installed'));
+    writeFileSync(path('go'), '');
+    await expect.poll(() => ask(again)).toMatchObject(succeeded);
+    expect(readFileSync(path('ran'), 'utf8')).toBe('began\n');
+  });
+
+  // i[verify helper.forget]
+  it('cannot drop the last good files while the definition is installed or has a mistake', async () => {
+    await ask(change);
+    install({ confirm: true });
+    await ask({ ...change, values: { size: '2' } });
+    expect(await ask({ method: 'forget', ...task })).toEqual(refused('is still installed'));
+    install({ confirn: true });
+    expect(await ask({ method: 'forget', ...task })).toEqual(refused('web.json'));
+    install({ confirm: true });
+    await ask({ method: 'undo', ...task, reason: 'undo', groveSeq: null, changes: [], values: null });
+    expect(readFileSync(path('web.conf'), 'utf8')).toBe('1');
   });
 
   // i[verify helper.install-once]

@@ -56,7 +56,7 @@ export class MemoryControl implements NodeControl {
   readonly apps = new MemoryApps();
   readonly leadingKeys = () => [];
   readonly markDestroyed = () => undefined;
-  readonly wasHeard = () => true;
+  readonly isHeardSoon = () => Promise.resolve(true);
   readonly recorded: Recorded[] = [];
   readonly executed: { readonly command: GroveCommand; readonly actor: RequestActor }[] = [];
   linked: PeerStatus[] = [];

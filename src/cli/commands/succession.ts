@@ -7,6 +7,7 @@ import {
   groveStatusAnswer,
   historyAnswer,
   joinedAnswer,
+  paramsAnswer,
   peersAnswer,
   read,
 } from '../answers.ts';
@@ -182,6 +183,18 @@ async function foundAgain(
     output.line('on each of the others run:');
     output.line(`  seedling-ctl grove join --instead ${safe(invite, 16_384)}`);
   }
+  const secrets = read(paramsAnswer, await request('/grove/params')).filter(
+    ({ readers }) => readers !== undefined,
+  );
+  showCommands(
+    output,
+    'the lost leader could read these secrets. Unless its disk is safe, give each a new value once all have joined:',
+    secrets.map(({ name, kind }) =>
+      commandToSet(
+        secrets_to_set.find((secret) => secret.name === name) ?? { name, kind, for: null, is_carried: true },
+      ),
+    ),
+  );
   const [missing, partial] = [false, true].map((isCarried) =>
     secrets_to_set.filter(({ is_carried }) => is_carried === isCarried).map(commandToSet),
   ) as [string[], string[]];

@@ -48,3 +48,16 @@ export function wasHeard(parts: ControlSources, fingerprint: string): boolean {
     row.addresses.some(({ source }: { readonly source: string }) => source !== 'configured')
   );
 }
+
+const firstLinkWithinMs = 3_000;
+const lookEveryMs = 50;
+
+// g[impl terms.heard]
+/** `grove join` can answer on the member before its first link is made. */
+export async function isHeardSoon(parts: ControlSources, fingerprint: string): Promise<boolean> {
+  for (let waitedMs = 0; !wasHeard(parts, fingerprint); waitedMs += lookEveryMs) {
+    if (waitedMs >= firstLinkWithinMs) return false;
+    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
+  }
+  return true;
+}

@@ -36,7 +36,7 @@ import {
   spokenOver,
   stateOf,
 } from './grove-view.ts';
-import { leadingKeys, wasHeard } from './next-leaders.ts';
+import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { readHistory } from './read-history.ts';
 import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 
@@ -59,7 +59,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     apps: createAppsControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),
-    wasHeard: (fingerprint) => wasHeard(parts, fingerprint),
+    isHeardSoon: (fingerprint) => isHeardSoon(parts, fingerprint),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
     params: () => inGrove((payload) => withFollowers(parts, paramsOf(payload, store))),

@@ -70,34 +70,35 @@ export const standbyMethods: readonly Method[] = [
 
 type Options = Parameters<typeof change>[2];
 
-function aboutMember(
+async function aboutMember(
   call: MethodCall,
   member: string,
   options: Options,
   wanted: (fingerprint: string) => Change,
-): MethodOutcome | Promise<MethodOutcome> {
+): Promise<MethodOutcome> {
   const found = findMember(call.control, member);
   if (!found.ok) return found;
   const isForced = options.force === true;
   const asked = wanted(found.value.fingerprint);
   const refusal =
     outdatedMembers(call, isForced, 'follow another leader') ??
-    (isForced ? null : refuseUnheard(call, asked, found.value));
+    (isForced ? null : await refuseUnheard(call, asked, found.value));
   return refusal ?? change(call, asked, options, numbered);
 }
 
 // g[impl terms.heard]
 /** A member that never had a link cannot get its grant: the operator may have named the wrong machine. */
-function refuseUnheard(
+async function refuseUnheard(
   { control }: MethodCall,
   asked: Change,
   { fingerprint, label }: Named,
-): MethodOutcome | null {
+): Promise<MethodOutcome | null> {
   const grants = asked.kind === 'hand-over' || (asked.kind === 'standby' && asked.add);
-  if (!grants || control.wasHeard(fingerprint)) return null;
+  if (!grants) return null;
   // Other nodes, and the leader that names itself, have refusals that say more.
   const status = control.status();
   if (!status.is_member || status.role !== 'leader' || fingerprint === status.own_fp) return null;
+  if (await control.isHeardSoon(fingerprint)) return null;
   return refuse(
     'requirements_invalid',
     `${label} has never had a link to a member, so it could not lead: let it join first, or use --force`,

@@ -1,5 +1,5 @@
 /** How links between whole nodes open and close. Only the network and the clock are simulated. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
 
@@ -134,6 +134,30 @@ describe('a second process with the key of a node', () => {
     grove.advance(11 * minute);
     expect(problemsOf(leader)).toEqual([]);
     expect(linkOf(leader, member)).toMatchObject({ boot: member.context.input.boot });
+  });
+
+  // g[verify report.conflicts]
+  it('a conflict lasts ten minutes from the last meeting, whatever the wall clock does', async () => {
+    const [leader] = (await grove.formed(2)) as [TestNode];
+    const { clock } = leader;
+    const meet = () => {
+      const clone = new HandMadePeer(grove, 1, 99);
+      clone.dial(leader);
+      clone.hello(leader);
+    };
+    meet();
+    const metAt = clock.now();
+    const wall = vi.spyOn(clock, 'now').mockReturnValue(metAt + 60 * minute);
+    expect(leader.system.reporter.conflicts()).toEqual([leader.fingerprint]);
+    wall.mockRestore();
+    grove.advance(5 * minute);
+    meet();
+    grove.advance(9 * minute);
+    expect(leader.system.reporter.conflicts()).toEqual([leader.fingerprint]);
+    grove.advance(2 * minute);
+    const setBack = vi.spyOn(clock, 'now').mockReturnValue(metAt + 5 * minute);
+    expect(leader.system.reporter.conflicts()).toEqual([]);
+    setBack.mockRestore();
   });
 
   // g[verify gossip.clone]
