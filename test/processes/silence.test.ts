@@ -167,21 +167,23 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   });
 });
 
-/** A reader that the node serves: beside our own question there is one more connection. */
+/** A reader that has subscribed: it prints the stored events. */
 async function followEvents(
   node: Daemon,
   { expect, onTestFinished }: Pick<TestContext, 'expect' | 'onTestFinished'>,
 ): Promise<Child> {
-  const child = startChild(ctlProgram, ['--data-dir', node.dataDir, '--json', 'events', '--follow']);
+  const words = ['--json', 'events', '--follow', '--since', ''];
+  const child = startChild(ctlProgram, ['--data-dir', node.dataDir, ...words]);
   onTestFinished(() => void child.process.kill('SIGKILL'));
-  await expect.poll(async () => ((await node.ask('status')) as { connections: number }).connections).toBe(2);
+  expect(await child.firstLine()).toBeDefined();
   return child;
 }
 
+/** The versions after the one that founded the grove. */
 const seqsIn = (lines: readonly string[]) =>
   lines
     .map((line) => JSON.parse(line) as EventLine)
-    .flatMap(({ type, seq }) => (type === 'grove.payload-applied' ? [seq] : []));
+    .flatMap(({ type, seq }) => (type === 'grove.payload-applied' && seq !== 1 ? [seq] : []));
 
 // i[verify ctl.events-resume]
 it.concurrent('events --follow prints every event once, over a stop and a crash of the node', async ({
@@ -193,7 +195,6 @@ it.concurrent('events --follow prints every event once, over a stop and a crash 
   await node.ask('grove', 'init', '--label', 'office');
   const reader = await followEvents(node, { expect, onTestFinished });
   const publish = (value: string) => node.ask('grove', 'param', 'set', 'greeting', value, '--force');
-  // It has printed nothing yet when the node stops.
   await node.stop();
   node = await place.start('node');
   await publish('one');
