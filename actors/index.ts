@@ -2,9 +2,8 @@
 
 export { reportedApps } from './apps/app-summary.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';
+export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
-export { relayStateOf } from './gossip/reports-actor.ts';
-export { treeStateOf } from './gossip/tree-actor.ts';
 export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';

@@ -21,6 +21,7 @@ import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
 import { arrivalActor } from './links/arrival-watch.ts';
 import { dialerActor } from './links/dialer-actor.ts';
+import { enrolmentsActor } from './links/enrolment-lines.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
 import { publishChange } from './payloads/publish-change.ts';
@@ -76,6 +77,7 @@ function provideSupervisor() {
       endpoint: actorOfEachNode(listenerActor),
       bookkeeper: actorOfEachNode(bookkeeperActor),
       replaced: actorOfEachNode(replacedActor),
+      enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
       departGrove: actorOfEachNode(departGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt, arrival: actorOfEachNode(arrivalActor) } }),

@@ -8,6 +8,7 @@ export const treeName = 'tree';
 export const applierName = 'applier';
 export const reportsName = 'reports';
 export const replacedName = 'replaced';
+export const enrolmentsName = 'enrolments';
 export const probesName = 'probes';
 export const actuatorName = 'paramActuator';
 

@@ -8,7 +8,7 @@ import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rule
 import type { Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
-import { relayStateOf } from '../gossip/reports-actor.ts';
+import { relayStateOf } from '../gossip/gossip-states.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
 

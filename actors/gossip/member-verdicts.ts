@@ -12,8 +12,7 @@ import {
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { GroveSystem } from '../system.ts';
-import { relayStateOf } from './reports-actor.ts';
-import { treeStateOf } from './tree-actor.ts';
+import { relayStateOf, treeStateOf } from './gossip-states.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;
 

@@ -2,7 +2,6 @@
  * The reports of members as an actor: it makes this node's own, keeps the newest of each member, and forwards them towards
  * the leader. `src/protocol/gossip/report-relay.ts` decides; this file connects the decisions to timers, keys, links and the store.
  */
-import type { AnyActorRef } from 'xstate';
 import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
 import { reportsName, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
@@ -14,9 +13,9 @@ import {
   type RelayState,
 } from '../../src/protocol/index.ts';
 import { oncePerNode } from '../per-node.ts';
+import { treeStateOf } from './gossip-states.ts';
 import { reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
-import { treeStateOf } from './tree-actor.ts';
 
 const verify = oncePerNode(verifyReports);
 const make = oncePerNode(makeReport);
@@ -58,8 +57,3 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
     }
   },
 });
-
-/** The state of a node's reports; undefined while their actor is being replaced. */
-export function relayStateOf(system: AnyActorRef['system']): RelayState | undefined {
-  return system.get(reportsName)?.getSnapshot().context;
-}

@@ -2,7 +2,6 @@
  * The broadcast tree as an actor. It alone knows which links are eager, which peers announced a payload, and what
  * each peer holds. `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and links.
  */
-import type { AnyActorRef } from 'xstate';
 import type { PayloadRefused, ToTree, TreeInput } from '../../machines/gossip-events.ts';
 import { peerName, sendFrom, treeName, wireOfLink } from '../../machines/index.ts';
 import type { TreeToPeer, TreeToWire } from '../../machines/peer/peer-events.ts';
@@ -34,11 +33,6 @@ const patienceOf = oncePerNode(({ links, ports }) => ({ search, source }: TreeSt
 });
 
 export const treeActor = reducerActor({ id: treeName, begin, step, carryOut });
-
-/** The state of a node's tree; undefined while the tree is being replaced. */
-export function treeStateOf(system: AnyActorRef['system']): TreeState | undefined {
-  return system.get(treeName)?.getSnapshot().context;
-}
 
 function begin(input: TreeInput): ReducerStep<TreeState, Output> {
   const { ownFingerprint: fingerprint, boot, standing, announceFirstBytes, wasInterrupted } = input;

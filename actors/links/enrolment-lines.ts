@@ -1,7 +1,16 @@
 /** Hands the `enrolment` messages of the wires to the enrolment desk, which lives outside the actor system. */
+import { fromCallback } from 'xstate';
+import type { EnrolmentHeard } from '../../machines/peer/peer-events.ts';
 import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src/ports/enrolment-lines.ts';
 import type { Link } from '../../src/ports/index.ts';
-import { type EnrolmentMessage, utf8Bytes } from '../../src/protocol/index.ts';
+import type { EnrolmentMessage } from '../../src/protocol/index.ts';
+
+/** Stands for the desk among the actors, so that its messages have a sender and a receiver like all others. */
+export function enrolmentsActor({ enrolments }: { readonly enrolments: WiredEnrolmentLines }) {
+  return fromCallback<EnrolmentHeard, Record<never, never>>(({ receive }) =>
+    receive(({ linkId, message }) => enrolments.heard(linkId, message)),
+  );
+}
 
 export class WiredEnrolmentLines implements EnrolmentLines {
   readonly grove: EnrolmentLines['grove'];
@@ -22,13 +31,8 @@ export class WiredEnrolmentLines implements EnrolmentLines {
     return () => this.#listeners.delete(listener);
   }
 
-  greeted(link: Link): void {
-    const peer: EnrolmentPeer = {
-      fingerprint: link.fingerprint,
-      send: (message) => {
-        if (this.#peers.has(link.id)) link.send(utf8Bytes(JSON.stringify(message)));
-      },
-    };
+  greeted(link: Link, send: EnrolmentPeer['send']): void {
+    const peer: EnrolmentPeer = { fingerprint: link.fingerprint, send };
     this.#peers.set(link.id, peer);
     for (const listener of this.#listeners) listener.greeted(peer);
   }

@@ -4,8 +4,14 @@
  */
 import { fromCallback } from 'xstate';
 import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
-import { probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { PeerToWire, ProbeHeard, VersionEvent, WireToPeer } from '../../machines/peer/peer-events.ts';
+import { enrolmentsName, probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
+import type {
+  EnrolmentHeard,
+  PeerToWire,
+  ProbeHeard,
+  VersionEvent,
+  WireToPeer,
+} from '../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import {
   closeCodes,
@@ -15,6 +21,7 @@ import {
   type LostLink,
   leavingReason,
   type ProbeMessage,
+  utf8Bytes,
 } from '../../src/protocol/index.ts';
 import type {
   HelloMessage,
@@ -94,7 +101,9 @@ export function wireActor(needs: WireNeeds) {
       hasGreeted = true;
       const { id: linkId, fingerprint } = link;
       toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
-      needs.enrolments.greeted(link);
+      needs.enrolments.greeted(link, (message) =>
+        sendFrom(system.get(enrolmentsName) ?? self, self, message),
+      );
     };
 
     link.open({
@@ -108,7 +117,12 @@ export function wireActor(needs: WireNeeds) {
             linkId: link.id,
             message: event,
           });
-        else if (event.type === 'enrolment') needs.enrolments.heard(link.id, event);
+        else if (event.type === 'enrolment')
+          sendFrom<EnrolmentHeard>(self, system.get(enrolmentsName), {
+            type: 'enrolment.heard',
+            linkId: link.id,
+            message: event,
+          });
         else if (event.type === 'replaced' || event.type === 'set-aside') {
           const heard = { type: 'replaced.heard', linkId: link.id, message: event };
           if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
@@ -142,6 +156,8 @@ export function wireActor(needs: WireNeeds) {
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {
         sendOrHold(event, event.base);
+      } else if (event.type === 'enrolment') {
+        link.send(utf8Bytes(JSON.stringify(event)));
       } else if (event.type === 'probe') {
         link.send(encodeProbe(event));
       } else {

@@ -1,5 +1,6 @@
 /** The events around a link: between its wire, its peer actor, the tree, the applier and the supervisor. */
 import type { TreeEvent } from '../../src/protocol/gossip/broadcast-tree.ts';
+import type { EnrolmentMessage } from '../../src/protocol/joining/passed-enrolment.ts';
 import type {
   AbortMessage,
   AbortReason,
@@ -71,9 +72,18 @@ export type PeerToWire =
   | ReplacedMessage
   | SetAsideMessage
   | ProbeMessage
+  | EnrolmentMessage
   | PeersMessage
   | AbortMessage
   | WireClose;
+
+// Wire → enrolments.
+/** A peer passes on a new machine's request, or the leader's answer. */
+export type EnrolmentHeard = {
+  readonly type: 'enrolment.heard';
+  readonly linkId: string;
+  readonly message: EnrolmentMessage;
+};
 
 // Wire → probes.
 /** A peer asks for a new connection to itself, or answers such a request. */

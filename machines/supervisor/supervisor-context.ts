@@ -172,6 +172,7 @@ export type ServiceName =
   | 'reports'
   | 'replaced'
   | 'probes'
+  | 'enrolments'
   | 'dialLoop'
   | 'bookkeeper'
   | 'publisher'

@@ -8,6 +8,7 @@ import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import {
   actuatorName,
   applierName,
+  enrolmentsName,
   peerName,
   probesName,
   replacedName,
@@ -22,7 +23,7 @@ import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
 import type { LinkReject, TrustSet } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
-import type { ProbeHeard } from '../peer/peer-events.ts';
+import type { EnrolmentHeard, ProbeHeard } from '../peer/peer-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
 import type { ToReplaced } from '../replaced-events.ts';
@@ -56,6 +57,7 @@ export const base = setup({
     endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
     bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
     replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
+    enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard>('enrolments'),
     probes: unprovidedActor<Record<never, never>, ProbeHeard>('probes'),
     departGrove: unprovidedActor<{ readonly keepsRows?: true }>('departGrove'),
     applier: applierMachine,
@@ -643,6 +645,9 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
               break;
             case 'replaced':
               enqueue.spawnChild('replaced', { ...named(replacedName), input: {} });
+              break;
+            case 'enrolments':
+              enqueue.spawnChild('enrolments', { ...named(enrolmentsName), input: {} });
               break;
             case 'probes':
               enqueue.spawnChild('probes', { ...named(probesName), input: {} });

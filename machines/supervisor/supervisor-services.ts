@@ -32,6 +32,7 @@ const services: readonly ServiceName[] = [
   'reports',
   'replaced',
   'probes',
+  'enrolments',
   'dialLoop',
   'paramActuator',
 ];

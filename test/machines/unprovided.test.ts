@@ -28,6 +28,7 @@ describe('a source that was not provided', () => {
       'departGrove',
       'dialLoop/dialAttempt/dialAddress',
       'endpoint',
+      'enrolments',
       'join/arrival',
       'join/dialAttempt/dialAddress',
       'paramActuator/app/awaitLink',

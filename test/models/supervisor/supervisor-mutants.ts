@@ -9,7 +9,7 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
 const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
-const others = ['reports', 'replaced', 'probes', 'endpoint', 'bookkeeper', 'departGrove'];
+const others = ['reports', 'replaced', 'probes', 'enrolments', 'endpoint', 'bookkeeper', 'departGrove'];
 /** The supervisor with children that do nothing. */
 export const machine = supervisorMachine.provide({
   actors: Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never,

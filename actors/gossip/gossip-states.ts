@@ -1,0 +1,12 @@
+/** Reads the states of a node's tree and reports. Each is undefined while its actor is being replaced. */
+import type { AnyActorRef } from 'xstate';
+import { reportsName, treeName } from '../../machines/index.ts';
+import type { RelayState, TreeState } from '../../src/protocol/index.ts';
+
+export function treeStateOf(system: AnyActorRef['system']): TreeState | undefined {
+  return system.get(treeName)?.getSnapshot().context;
+}
+
+export function relayStateOf(system: AnyActorRef['system']): RelayState | undefined {
+  return system.get(reportsName)?.getSnapshot().context;
+}
