@@ -232,3 +232,14 @@ describe('a member that passes an enrolment on', () => {
     expect(read({ step: 'later' })).toMatchObject({ value: { type: 'unknown' } });
   });
 });
+
+it('an invite names a member that has just joined, so that the two meet if the leader dies', async () => {
+  const [office, first, second] = await Promise.all([start({ quic: true }), start({ quic: true }), start()]);
+  await office.run('grove', 'init', '--label', 'office');
+  await first.run('grove', 'join', (await office.json('grove', 'invite', first.fingerprint, 'first')).invite);
+  const { invite } = await office.json('grove', 'invite', second.fingerprint, 'second');
+  expect(must(decodeInvite(invite)).inviters).toContainEqual({
+    address: first.address,
+    fingerprint: first.fingerprint,
+  });
+});

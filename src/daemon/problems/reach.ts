@@ -31,7 +31,9 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
   const reached =
     numbers.find(({ reach }) => reach === 'dialled') ?? numbers.find(({ reach }) => reach === 'marked');
   if (reached !== undefined) return { reached_at: reached.address };
-  return isBehindNat(row) ? { behind_nat: true } : {};
+  // A member that has just joined names its own addresses only after a moment.
+  const isUntold = row !== undefined && row.direction !== null && row.links === null;
+  return isBehindNat(row) && !isUntold ? { behind_nat: true } : {};
 }
 
 function isBehindNat(row: BookRow | undefined): boolean {
