@@ -29,8 +29,11 @@ export function wireOfLink(system: System, linkId: string): AnyActorRef | undefi
   return system.get(peerName(linkId))?.getSnapshot().children.wire;
 }
 
-/** XState knows the sender of an event only when a statechart sends it with `sendTo`. */
-const senders = new WeakMap<EventObject, AnyActorRef>();
+/**
+ * XState knows the sender of an event only when a statechart sends it with `sendTo`. It calls inspectors first thing in
+ * `send`, so only the last sender has to be remembered.
+ */
+let sending: { readonly sender: AnyActorRef; readonly event: EventObject } | null = null;
 
 /** Sends an event now. A receiver that has stopped or is being replaced gets nothing. */
 export function sendFrom<Event extends EventObject>(
@@ -39,12 +42,13 @@ export function sendFrom<Event extends EventObject>(
   event: Event,
 ): void {
   if (receiver?.getSnapshot().status !== 'active') return;
-  senders.set(event, sender);
+  sending = { sender, event };
   receiver.send(event);
+  sending = null;
 }
 
-/** Adds the sender to the inspection of an event that `sendFrom` sent. */
+/** Adds the sender to the inspection of an event that `sendFrom` is sending. Call it from within the inspector. */
 export function withSender(inspected: InspectionEvent): InspectionEvent {
-  if (inspected.type !== '@xstate.event' || inspected.sourceRef !== undefined) return inspected;
-  return { ...inspected, sourceRef: senders.get(inspected.event) };
+  if (inspected.type !== '@xstate.event' || inspected.event !== sending?.event) return inspected;
+  return inspected.sourceRef === undefined ? { ...inspected, sourceRef: sending.sender } : inspected;
 }
