@@ -52,7 +52,9 @@ async function startHelper(env = {}) {
     STATE_DIRECTORY: place.directory('state'),
   };
   const argv = [socket, process.execPath, helperProgram];
-  const { child } = await python(activation, argv, { LISTEN_FDS: '1', ...directories, ...env });
+  // npm adds the folders above the project to the PATH, and the helper refuses one that other users could write.
+  const PATH = '/usr/local/bin:/usr/bin:/bin';
+  const { child } = await python(activation, argv, { LISTEN_FDS: '1', PATH, ...directories, ...env });
   return { socket, child };
 }
 
