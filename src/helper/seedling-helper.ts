@@ -1,6 +1,6 @@
 /**
  * The program `seedling-helper`. systemd starts it as root when the node opens its socket, and it ends when it has been
- * idle for a while. It has no other way in.
+ * idle for a while. The socket is its only input.
  */
 import { createServer, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
