@@ -23,7 +23,7 @@ const silenceMs = 30_000;
 export class FieldNode {
   /** When each version was applied, by `Date.now()`. */
   applied = new Map();
-  /** Spans without a link, `{ fromMs, toMs }`. The last one is open while there is none. */
+  /** Spans without a link, `{ fromMs, toMs }`. The last span stays open while the node has no link. */
   gaps = [];
   links = 0;
   lastLinkedMs = 0;

@@ -46,7 +46,7 @@ export class Site {
   }
 
   /**
-   * A new root directory. With `base`, it begins as that one is now.
+   * A new root directory. With `base`, it starts with the current files of `base`.
    *
    * @param {string} name
    * @param {string} [base]

@@ -14,7 +14,7 @@ export interface ChangesHarness {
   define(definition: AppDefinition): AppDefinition;
   /** Takes it away again, where the implementation holds definitions of its own. */
   uninstall?(app: string): void;
-  /** Another process with the same directory, as after a crash. The first one is not told. */
+  /** Another process with the same directory, as after a crash. The earlier process gets no notice. */
   reopen(): AppChanges;
 }
 
