@@ -100,7 +100,14 @@ export const debugAnswer = () =>
   });
 
 export const keysAnswer = () =>
-  z.array(z.object({ fingerprint: z.string(), label: z.string(), source: z.string() }));
+  z.array(
+    z.object({
+      fingerprint: z.string(),
+      label: z.string(),
+      role: z.string().default('admin'),
+      source: z.string(),
+    }),
+  );
 /** How a member stands towards the newest version. Nodes of earlier versions do not say. */
 const standing = { last_seq: z.number().nullable().optional(), text: z.string().optional() };
 export const membersAnswer = () =>

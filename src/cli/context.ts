@@ -44,8 +44,15 @@ export async function requestOrFail(
   const answer = await underWay.request(client, method, withoutUndefined(params));
   if (answer.ok) return answer.value;
   const { code, message, details } = answer.reason;
-  throw new CtlError(exitCodes.refused, code, message, { details });
+  // i[impl ctl.older-node]
+  const isUnknown = code === 'unknown_method' || message.includes(': no such field in ');
+  throw new CtlError(exitCodes.refused, code, isUnknown ? `${message}. ${upgradeAdvice}` : message, {
+    details,
+  });
 }
+
+const upgradeAdvice =
+  'The node runs an older Grove than this seedling-ctl, and changed nothing: upgrade seedlingd there';
 
 function withoutUndefined(params: { readonly [key: string]: Json | undefined }): {
   readonly [key: string]: Json;

@@ -1,31 +1,15 @@
 /** Which methods of the operator interface change nothing: the only ones that are answered read-only. */
-import { methodNames } from '../operator/index.ts';
-
-// w[impl page.read-only]
-/** A method that is not listed counts as one that changes something. */
-const readingMethods: ReadonlySet<string> = new Set([
-  '/server/ping',
-  '/server/status',
-  '/server/debug',
-  '/server/audit',
-  '/keys/list',
-  '/grove/status',
-  '/grove/members',
-  '/grove/params',
-  '/grove/peers',
-  '/grove/rollout',
-  '/grove/history',
-  '/grove/payload',
-  '/grove/undone',
-  '/grove/mappings',
-  '/grove/standby/list',
-  '/apps/list',
-  '/apps/show',
-]);
+import { methodNames, roleNeededFor } from '../operator/index.ts';
 
 /** Events come over the feed. */
 const notHere: ReadonlySet<string> = new Set(['/events/subscribe']);
 
+// w[impl page.read-only]
 export function methodsHere(readOnly: boolean): readonly string[] {
-  return methodNames.filter((name) => !notHere.has(name) && (!readOnly || readingMethods.has(name)));
+  return methodNames.filter((name) => !notHere.has(name) && (!readOnly || isReading(name)));
+}
+
+/** The page shows the machines anyway, so it may also collect a debug report of them. */
+function isReading(method: string): boolean {
+  return roleNeededFor(method) === 'read' || method === '/server/debug';
 }

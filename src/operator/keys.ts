@@ -1,7 +1,7 @@
 /**
  * The keys that may use the operator interface: those in the database, those in `$data_dir/authorized_keys` (read
  * again after each change of the file), and the key of this machine's command line. A key is authorised while one of
- * them contains it.
+ * them contains it. Only the database has roles, and it counts before the file.
  */
 import { join } from 'node:path';
 import type { Refusal, Verdict } from '../protocol/types.ts';
@@ -9,14 +9,21 @@ import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
 import { KeysWatch } from './keys-watch.ts';
 import { operatorKeysMax } from './limits.ts';
+import type { Role } from './roles.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
 export const keysFileName = 'authorized_keys';
 
+/** A key without a role is `admin`. */
+export interface StoredKey extends KeyLine {
+  readonly role?: Role;
+}
+
 /** Where keys authorised through the interface are kept. Each call is durable when it returns; throws when it failed. */
 export interface OperatorKeyStore {
-  list(): readonly KeyLine[];
-  authorise(key: KeyLine): void;
+  list(): readonly StoredKey[];
+  /** Adds a key, or replaces a known one. */
+  authorise(key: StoredKey): void;
   /** Returns false when the key was unknown. */
   revoke(fingerprint: string): boolean;
   /** Fingerprints of the keys that a restore brought back. Absent in a store that is never restored. */
@@ -25,6 +32,7 @@ export interface OperatorKeyStore {
 }
 
 export interface AuthorisedKey extends KeyLine {
+  readonly role: Role;
   /** `local` is this machine's own command line. */
   readonly source: 'database' | 'file' | 'local';
 }
@@ -33,7 +41,8 @@ export interface AuthorisedKeys {
   /** Ascending by fingerprint. */
   list(): readonly AuthorisedKey[];
   find(fingerprint: string): AuthorisedKey | null;
-  authorise(key: KeyLine): Verdict<null, Refusal>;
+  /** With a role, a known key gets that role and label, and moves from the file to the database. */
+  authorise(key: StoredKey): Verdict<null, Refusal>;
   /** Removes the key from the database and from the file. */
   revoke(fingerprint: string): Verdict<KeyLine, Refusal>;
   /** The authorised keys that came back with a restore, and that no operator has confirmed since. */
@@ -76,7 +85,7 @@ class KeyRing implements AuthorisedKeys {
   readonly #listeners: (() => void)[] = [];
   #inFile: ReadonlyMap<string, KeyLine> = new Map();
   #problems: readonly string[] = [];
-  #inDatabase: ReadonlyMap<string, KeyLine>;
+  #inDatabase: ReadonlyMap<string, StoredKey>;
   #unconfirmed: readonly string[];
 
   constructor(options: AuthorisedKeysOptions) {
@@ -107,20 +116,22 @@ class KeyRing implements AuthorisedKeys {
 
   find(fingerprint: string): AuthorisedKey | null {
     if (fingerprint === this.#options.localFingerprint)
-      return { fingerprint, label: 'local', source: 'local' };
+      return { fingerprint, label: 'local', role: 'admin', source: 'local' };
     const database = this.#inDatabase.get(fingerprint);
-    if (database !== undefined) return { ...database, source: 'database' };
+    if (database !== undefined) return { ...database, role: database.role ?? 'admin', source: 'database' };
     this.#loadIfNew();
     const file = this.#inFile.get(fingerprint);
-    return file === undefined ? null : { ...file, source: 'file' };
+    return file === undefined ? null : { ...file, role: 'admin', source: 'file' };
   }
 
-  authorise(key: KeyLine): Verdict<null, Refusal> {
+  // i[impl roles.change]
+  authorise(key: StoredKey): Verdict<null, Refusal> {
     const present = this.find(key.fingerprint);
-    if (present !== null) {
+    if (present !== null && key.role === undefined) {
       return refuse('already_installed', `this key is authorised already, as ${present.label}`);
     }
-    if (this.#inDatabase.size >= operatorKeysMax) {
+    if (present?.source === 'local') return refuse('requirements_invalid', localKeyIsAdmin);
+    if (present?.source !== 'database' && this.#inDatabase.size >= operatorKeysMax) {
       return refuse(
         'requirements_invalid',
         `a node authorises at most ${operatorKeysMax} keys: revoke one first`,
@@ -128,6 +139,8 @@ class KeyRing implements AuthorisedKeys {
     }
     this.#options.store.authorise(key);
     this.#inDatabase = byFingerprint([...this.#inDatabase.values(), key]);
+    // A line left in the file would look like an admin's, and deleting it would revoke nothing.
+    this.#removeFromFile(key.fingerprint);
     return { ok: true, value: null };
   }
 
@@ -138,10 +151,7 @@ class KeyRing implements AuthorisedKeys {
       return refuse('not_found', 'no key with this fingerprint is authorised: see keys list');
     if (present.source === 'local') return refuse('requirements_invalid', localKeyStays);
     // The file is changed first. If that fails, the key stays authorised and the operator sees the error.
-    if (this.#inFile.has(fingerprint)) {
-      replaceKeysFile(this.#path, withoutKey(readKeysFile(this.#path) ?? new Uint8Array(), fingerprint));
-      this.#inFile = new Map([...this.#inFile].filter(([listed]) => listed !== fingerprint));
-    }
+    this.#removeFromFile(fingerprint);
     this.#options.store.revoke(fingerprint);
     this.#inDatabase = new Map([...this.#inDatabase].filter(([listed]) => listed !== fingerprint));
     return { ok: true, value: { fingerprint, label: present.label } };
@@ -173,6 +183,12 @@ class KeyRing implements AuthorisedKeys {
     this.#watcher.close();
   }
 
+  #removeFromFile(fingerprint: string): void {
+    if (!this.#inFile.has(fingerprint)) return;
+    replaceKeysFile(this.#path, withoutKey(readKeysFile(this.#path) ?? new Uint8Array(), fingerprint));
+    this.#inFile = new Map([...this.#inFile].filter(([listed]) => listed !== fingerprint));
+  }
+
   /** A new file only adds keys, so no connection has to be checked again. */
   #loadIfNew(): void {
     if (this.#watcher.hasAppeared()) this.#load();
@@ -200,6 +216,10 @@ const localKeyStays =
   'this is the key of the command line on the node itself, and whoever can read the data directory has it: ' +
   'to replace it, stop the node, delete local.key and start the node';
 
-function byFingerprint(keys: readonly KeyLine[]): ReadonlyMap<string, KeyLine> {
-  return new Map(keys.map(({ fingerprint, label }) => [fingerprint, { fingerprint, label }]));
+const localKeyIsAdmin = 'this is the key of the command line on the node itself, which is always admin';
+
+function byFingerprint(keys: readonly StoredKey[]): ReadonlyMap<string, StoredKey> {
+  return new Map(
+    keys.map(({ fingerprint, label, role = 'admin' }) => [fingerprint, { fingerprint, label, role }]),
+  );
 }

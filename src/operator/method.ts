@@ -7,6 +7,7 @@ import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
+import type { Role } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { refuseShape } from './schemas.ts';
 
@@ -39,6 +40,8 @@ export interface MethodNode {
 /** One call. */
 export interface MethodCall extends MethodNode {
   readonly actor: RequestActor;
+  /** The role of the caller's key. It suffices for the method; see `refuseBelow` for parts that need more. */
+  readonly role: Role;
   /** Starts the event stream of this connection once the answer is out. False: it has one already. */
   streamEvents(wanted: EventsWanted): boolean;
   /** Closes the connections of keys that are no longer authorised, once the answer is out. */

@@ -13,6 +13,7 @@ import { tokenMethods } from './handlers/tokens.ts';
 import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
+import { refuseBelow, roleNeededFor } from './roles.ts';
 
 const methods: ReadonlyMap<string, Method> = new Map(
   [
@@ -39,5 +40,5 @@ export async function runMethod(
   // i[impl request.unknown-method]
   if (method === undefined)
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
-  return await method.run(call, params);
+  return refuseBelow(roleNeededFor(name), call.role, name) ?? (await method.run(call, params));
 }

@@ -196,6 +196,8 @@ async function answerElsewhere(
     const call = {
       ...nodeOf(session),
       actor,
+      // The page's token lies in the data directory beside the local key, and no method shows it.
+      role: 'admin' as const,
       streamEvents: () => false,
       recheckTrust: () => void afterAnswer.push(session.recheck),
     };
@@ -231,9 +233,12 @@ async function respond(
   const key = session.options.keys.find(client.connection.fingerprint);
   // The key may have been revoked after the request was sent.
   if (key === null) return refuse('unauthorized', 'this key is not authorised any more');
+  // i[impl roles.actor]
+  const named = key.role === 'admin' ? request.value.actor : null;
   const call = {
     ...nodeOf(session),
-    actor: request.value.actor ?? actorOf(key, request.value.user),
+    actor: named ?? actorOf(key, request.value.user),
+    role: key.role,
     streamEvents: (wanted: EventsWanted) => startEvents(session, client, wanted, afterAnswer),
     recheckTrust: () => void afterAnswer.push(session.recheck),
   };

@@ -5,6 +5,7 @@ import { operatorKeysMax } from './limits.ts';
 export interface OperatorKey {
   readonly fingerprint: string;
   readonly label: string;
+  readonly role: 'read' | 'publish' | 'admin';
   /** RFC 3339 UTC; null for keys added without a time. */
   readonly addedAt: string | null;
 }
@@ -13,10 +14,15 @@ export interface OperatorKeyStore {
   /** Ascending by fingerprint. */
   list(): readonly OperatorKey[];
   /**
-   * Adds a key, or changes the label of a known one. Durable when it returns. Throws a `RangeError` beyond 1,024
-   * keys.
+   * Adds a key, or changes the label of a known one. Without `role` a new key is `admin`, and a known key keeps its
+   * role. Durable when it returns. Throws a `RangeError` beyond 1,024 keys.
    */
-  authorise(key: { readonly fingerprint: string; readonly label: string; readonly addedAt?: string }): void;
+  authorise(key: {
+    readonly fingerprint: string;
+    readonly label: string;
+    readonly role?: OperatorKey['role'];
+    readonly addedAt?: string;
+  }): void;
   /** Durable when it returns; false when the key was not authorised. */
   revoke(fingerprint: string): boolean;
   /** Fingerprints of the keys that a restore brought back, also those of `authorized_keys`. */
@@ -28,13 +34,14 @@ export interface OperatorKeyStore {
 // g[impl store.operator-keys]
 export function operatorKeysTable(connection: Connection): OperatorKeyStore {
   const select = connection.prepare<OperatorKey>(
-    'SELECT fingerprint, label, added_at AS addedAt FROM operator_keys ORDER BY fingerprint',
+    'SELECT fingerprint, label, role, added_at AS addedAt FROM operator_keys ORDER BY fingerprint',
   );
   const count = connection.prepare<{ readonly keys: number }>('SELECT count(*) AS keys FROM operator_keys');
   const upsert = connection.prepare(
     `INSERT INTO operator_keys (fingerprint, label, added_at) VALUES (?, ?, ?)
      ON CONFLICT (fingerprint) DO UPDATE SET label = excluded.label`,
   );
+  const setRole = connection.prepare('UPDATE operator_keys SET role = ? WHERE fingerprint = ?');
   const remove = connection.prepare('DELETE FROM operator_keys WHERE fingerprint = ?');
   const selectUnconfirmed = connection.prepare<Pick<OperatorKey, 'fingerprint'>>(
     'SELECT fingerprint FROM unconfirmed_keys',
@@ -44,9 +51,10 @@ export function operatorKeysTable(connection: Connection): OperatorKeyStore {
 
   return {
     list: () => select.all(),
-    authorise: ({ fingerprint, label, addedAt }) => {
+    authorise: ({ fingerprint, label, role, addedAt }) => {
       connection.write(() => {
         upsert.run(fingerprint, label, addedAt ?? null);
+        if (role !== undefined) setRole.run(role, fingerprint);
         // Dropping the oldest, as elsewhere, would lock somebody out.
         if ((count.get()?.keys ?? 0) > operatorKeysMax) {
           throw new RangeError(

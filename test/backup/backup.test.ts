@@ -18,7 +18,7 @@ import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';
 
-const operator = { fingerprint: 'ab'.repeat(32), label: 'Ana' };
+const operator = { role: 'read' as const, fingerprint: 'ab'.repeat(32), label: 'Ana' };
 const secretPlace = { app: 'web', param: 'password' };
 
 let place: ReturnType<typeof temporaryDirectory>;

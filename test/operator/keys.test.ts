@@ -51,11 +51,12 @@ describe('an operator key', () => {
     expect(await refusal(server)).toBe(null);
     expect(server.store.list()).toEqual([wanted]);
     const expected = [
-      { fingerprint: ana.fingerprint, label: 'Ana', source: 'database' },
-      { fingerprint: ben.fingerprint, label: 'Ben', source: 'file' },
+      { fingerprint: ana.fingerprint, label: 'Ana', role: 'admin', source: 'database' },
+      { fingerprint: ben.fingerprint, label: 'Ben', role: 'admin', source: 'file' },
       {
         fingerprint: server.keys.list().find(({ source }) => source === 'local')?.fingerprint,
         label: 'local',
+        role: 'admin',
         source: 'local',
       },
     ].sort((one, other) => (String(one.fingerprint) < String(other.fingerprint) ? -1 : 1));

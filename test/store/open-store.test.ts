@@ -385,11 +385,12 @@ describe('enrolment tokens', () => {
 
 describe('operator keys', () => {
   // g[verify store.operator-keys]
-  it('operator keys keep their labels until they are revoked', () => {
+  it('operator keys keep their labels and roles until they are revoked', () => {
     const store = openStore({ directory: directory.path });
     store.operatorKeys.authorise({
       fingerprint: fingerprint(2),
       label: 'kim',
+      role: 'publish',
       addedAt: '2026-05-07T12:35:00Z',
     });
     store.operatorKeys.authorise({ fingerprint: fingerprint(1), label: 'ana' });
@@ -401,8 +402,8 @@ describe('operator keys', () => {
     store.close();
     const again = openStore({ directory: directory.path });
     expect(again.operatorKeys.list()).toEqual([
-      { fingerprint: fingerprint(1), label: 'ana', addedAt: null },
-      { fingerprint: fingerprint(2), label: 'kim at work', addedAt: '2026-05-07T12:35:00Z' },
+      { fingerprint: fingerprint(1), label: 'ana', role: 'admin', addedAt: null },
+      { fingerprint: fingerprint(2), label: 'kim at work', role: 'publish', addedAt: '2026-05-07T12:35:00Z' },
     ]);
     expect(again.operatorKeys.revoke(fingerprint(1))).toBe(true);
     expect(again.operatorKeys.revoke(fingerprint(1))).toBe(false);

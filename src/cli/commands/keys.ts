@@ -1,9 +1,11 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import * as z from 'zod';
+import { findNamed, roles } from '../../operator/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import { keysAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { named, safe, short, table } from '../output.ts';
 
@@ -11,21 +13,34 @@ export function addKeysCommands(program: Command, run: Run): void {
   const keys = program.command('keys').description('who may operate the node');
   keys
     .command('list')
-    .description('every authorised key')
+    .description('every authorised key, with its role')
     .addHelpText('after', example('seedling-ctl keys list'))
     .action(run(list));
   keys
     .command('authorise')
     .description(
-      'let a key operate the node; its owner learns the fingerprint with: seedling-ctl fingerprint --own',
+      'let a key operate the node, or change its role; its owner learns the fingerprint with: seedling-ctl fingerprint --own',
     )
-    .argument('<fingerprint>', '64 hex digits')
-    .argument('<label>', 'whose key it is')
-    .addHelpText('after', example('seedling-ctl keys authorise 3fa2…e9 "Ana, laptop"'))
+    .argument('<fingerprint>', '64 hex digits; to change a role, also the label of the key')
+    .argument('[label]', 'whose key it is; needed for a new key')
+    .addOption(
+      new Option(
+        '--role <role>',
+        'read changes nothing, publish changes params and trials, admin (the default) everything',
+      ).choices(roles),
+    )
+    .addHelpText(
+      'after',
+      example(
+        'seedling-ctl keys authorise 3fa2…e9 "Ana, laptop"',
+        'seedling-ctl keys authorise 8c01…4d ci --role publish',
+        'seedling-ctl keys authorise ci --role read',
+      ),
+    )
     .action(run(authorise));
   keys
     .command('revoke')
-    .description('take a key back; its connections are closed at once')
+    .description('revoke a key; its connections are closed at once')
     .argument('<key>', "the key's label, its fingerprint, or the beginning of that")
     .addHelpText('after', example('seedling-ctl keys revoke Ana'))
     .action(run(revoke));
@@ -40,17 +55,41 @@ async function list({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/keys/list');
   output.result(answer);
   if (output.json) return;
-  const rows = read(keysAnswer, answer).map(({ fingerprint, label, source }) => [fingerprint, source, label]);
-  output.line(table(output.style, ['FINGERPRINT', 'FROM', 'LABEL'], rows));
+  const keys = read(keysAnswer, answer);
+  const ifRoles = (cell: string) => (keys.some(({ role }) => role !== 'admin') ? [cell] : []);
+  const rows = keys.map(({ fingerprint, label, role, source }) => [
+    fingerprint,
+    source,
+    ...ifRoles(role),
+    label,
+  ]);
+  output.line(table(output.style, ['FINGERPRINT', 'FROM', ...ifRoles('ROLE'), 'LABEL'], rows));
 }
 
 async function authorise(
   { request, output }: CommandContext,
-  fingerprint: string,
-  label: string,
+  name: string,
+  given: string | undefined,
+  { role }: { readonly role?: string },
 ): Promise<void> {
-  output.result(await request('/keys/authorise', { fingerprint, label }));
-  output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)})`);
+  if (given === undefined && role === undefined)
+    throw usageError('give a label for a new key, or --role to change the role of a known key');
+  const { fingerprint, label } =
+    given === undefined ? await knownKey(request, name) : { fingerprint: name, label: given };
+  output.result(await request('/keys/authorise', { fingerprint, label, role }));
+  const withRole = role === undefined ? '' : ` with the role ${role}`;
+  output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)})${withRole}`);
+}
+
+async function knownKey(request: CommandContext['request'], name: string) {
+  const found = findNamed(name, read(keysAnswer, await request('/keys/list')), '`keys list`');
+  if (found.ok) return found.value;
+  const { code, message } = found.reason;
+  throw new CtlError(
+    exitCodes.refused,
+    code,
+    code === 'not_found' ? `${message}. A new key needs a label` : message,
+  );
 }
 
 async function revoke({ request, output }: CommandContext, fingerprint: string): Promise<void> {

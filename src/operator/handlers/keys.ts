@@ -1,15 +1,17 @@
 /** The methods `/keys/…`: the keys of operators. */
 import * as z from 'zod';
 import { defineMethod, type Method } from '../method.ts';
+import { roles } from '../roles.ts';
 import { findNamed, fingerprintSchema, labelSchema, nameSchema, noParams } from '../schemas.ts';
 
 export const keysMethods: readonly Method[] = [
   // i[impl keys.list]
   defineMethod('/keys/list', noParams, ({ keys }) => {
     const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
-    const value = keys.list().map(({ fingerprint, label, source }) => ({
+    const value = keys.list().map(({ fingerprint, label, role, source }) => ({
       fingerprint,
       label,
+      role,
       source,
       ...(unconfirmed.has(fingerprint) ? { unconfirmed: true } : {}),
     }));
@@ -30,17 +32,25 @@ export const keysMethods: readonly Method[] = [
   // i[impl keys.authorise]
   defineMethod(
     '/keys/authorise',
-    () => z.strictObject({ fingerprint: fingerprintSchema, label: labelSchema }),
-    (call, { fingerprint, label }) => {
-      const authorised = call.keys.authorise({ fingerprint, label });
+    () =>
+      z.strictObject({
+        fingerprint: fingerprintSchema,
+        label: labelSchema,
+        role: z.enum(roles, { error: `must be one of ${roles.join(', ')}` }).optional(),
+      }),
+    (call, { fingerprint, label, role }) => {
+      const before = call.keys.find(fingerprint);
+      if (before !== null && before.role === role && before.label === label)
+        return { ok: true, value: { role, role_before: role } };
+      const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
       if (!authorised.ok) return authorised;
       // i[impl keys.audit]
       call.control.record({
         method: '/keys/authorise',
-        summary: `authorised ${label} (${fingerprint})`,
+        summary: `authorised ${label} (${fingerprint})${role === undefined ? '' : ` with the role ${role}`}`,
         actor: call.actor,
       });
-      return { ok: true, value: {} };
+      return { ok: true, value: role === undefined ? {} : { role, role_before: before?.role ?? null } };
     },
   ),
 

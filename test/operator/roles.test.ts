@@ -1,0 +1,119 @@
+/** What keys with the roles `read`, `publish` and `admin` may do, over real connections. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { methodNames, methodRoles, type Role } from '../../src/operator/index.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { ctl } from '../cli/ctl.ts';
+import { type OperatorNode, rawConnection, sendRaw, startNode } from './fixture.ts';
+
+const ci = createEphemeralIdentity();
+const inFile = createEphemeralIdentity();
+const greeting = { name: 'greeting', kind: 'text', value: 'kia ora' };
+let node: OperatorNode;
+
+beforeEach(async () => {
+  node = await startNode({ authorizedKeys: `# ours\n${inFile.fingerprint} Ben\n` });
+  await run('grove', 'init', '--label', 'hub');
+});
+afterEach(() => node.stop());
+
+function run(...argv: readonly string[]) {
+  return ctl(['--data-dir', node.directory, ...argv]);
+}
+
+async function connectAs(role: Role) {
+  expect((await run('keys', 'authorise', ci.fingerprint, 'ci', '--role', role)).exitCode).toBe(0);
+  return node.connect(ci);
+}
+
+describe('the roles of keys', () => {
+  // i[verify roles.table]
+  it('every method has a row in the table of roles, and every row a method', () => {
+    expect(Object.keys(methodRoles).sort()).toEqual([...methodNames].sort());
+  });
+
+  // i[verify roles.table]
+  it('only methods of params and trials are open to publish, and no method that changes keys or apps to read', () => {
+    const needing = (role: Role) => methodNames.filter((name) => methodRoles[name] === role);
+    const ofParamsOrTrials = /^\/grove\/(params|trial|apply|revert|withdraw)\b/;
+    expect(needing('publish').filter((name) => !ofParamsOrTrials.test(name))).toEqual([]);
+    expect(needing('read').filter((name) => /^\/(keys|apps)\/(?!list$|show$)/.test(name))).toEqual([]);
+  });
+
+  // i[verify roles.refusal]
+  it.each([
+    ['read', ['publish', 'admin']],
+    ['publish', ['admin']],
+    ['admin', []],
+  ] as const)(
+    'a key with the role %s is refused exactly the methods of higher roles',
+    async (role, higher) => {
+      const client = await connectAs(role);
+      const refused: { [method: string]: unknown } = {};
+      for (const method of methodNames) {
+        // The unknown field keeps an allowed method from running.
+        const answer = await client.request(method, { unknown_field: true });
+        if (!answer.ok && answer.reason.code === 'unauthorized') refused[method] = answer.reason.details;
+      }
+      const expected = Object.entries(methodRoles)
+        .filter(([, needed]) => (higher as readonly Role[]).includes(needed))
+        .map(([method, needed]) => [method, { role, role_needed: needed }]);
+      expect(refused).toEqual(Object.fromEntries(expected));
+    },
+  );
+
+  // i[verify roles.change] i[verify roles.refusal]
+  it('a changed role counts on an open connection, and a key cannot raise its own', async () => {
+    const client = await connectAs('publish');
+    expect(await client.request('/grove/params/set', greeting)).toMatchObject({ ok: true });
+    const raised = { fingerprint: ci.fingerprint, label: 'ci', role: 'admin' };
+    expect(await client.request('/keys/authorise', raised)).toMatchObject({
+      reason: { code: 'unauthorized' },
+    });
+    expect((await run('keys', 'authorise', 'ci', '--role', 'read')).stdout).toMatch(
+      /^authorised ci .* role read\n$/,
+    );
+    expect(await client.request('/grove/params/set', { ...greeting, value: 'hello' })).toMatchObject({
+      reason: { message: expect.stringContaining('needs the role publish, and this key has the role read') },
+    });
+    expect(await client.request('/grove/params')).toMatchObject({ value: [greeting] });
+    expect((await run('keys', 'list')).stdout).toContain(`${ci.fingerprint}  database  read   ci\n`);
+    await run('keys', 'authorise', 'ci', '--role', 'read');
+    expect(node.control.recorded.map(({ summary }) => summary.split(' ').at(-1))).toEqual([
+      'publish',
+      'read',
+    ]);
+  });
+
+  // i[verify roles.change]
+  it('a key of the file moves to the database with its role, which also counts when the line comes back', async () => {
+    const path = join(node.directory, 'authorized_keys');
+    expect((await run('keys', 'authorise', 'Ben', '--role', 'read')).exitCode).toBe(0);
+    expect(readFileSync(path, 'utf8')).toBe('# ours\n');
+    writeFileSync(path, `${inFile.fingerprint} Ben\n`);
+    node.keys.reload();
+    expect(node.keys.find(inFile.fingerprint)).toMatchObject({ role: 'read', source: 'database' });
+  });
+
+  // i[verify roles.change]
+  it('the local key stays admin, and authorising a key again without a role does not raise it', async () => {
+    expect((await run('keys', 'authorise', 'local', '--role', 'read')).stderr).toContain('always admin');
+    await connectAs('read');
+    expect((await run('keys', 'authorise', ci.fingerprint, 'ci')).exitCode).toBe(1);
+    expect(node.keys.find(ci.fingerprint)?.role).toBe('read');
+  });
+
+  // i[verify roles.actor]
+  it('a publish key cannot record its change under another name', async () => {
+    await connectAs('publish');
+    const { connection, close } = await rawConnection(node, ci);
+    const actor = { kind: 'ctl', id: 'ana', display: 'Ana' };
+    await sendRaw(
+      connection,
+      Buffer.from(JSON.stringify({ method: '/grove/params/set', actor, params: greeting })),
+    );
+    await close();
+    expect(node.control.executed.at(-1)?.actor).toEqual({ kind: 'ctl', id: ci.fingerprint, display: 'ci' });
+  });
+});
