@@ -205,6 +205,8 @@ export type PayloadPublished = {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  /** Number of payloads that a recovery leaves out. */
+  readonly setAside?: number;
 };
 /** A change was not published; nothing was numbered or signed. */
 export type PublishRefused = {

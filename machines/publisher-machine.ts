@@ -42,6 +42,7 @@ export interface PublishStored {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  readonly setAside?: number;
 }
 
 /** How one change went. */
@@ -250,7 +251,7 @@ export const publisherMachine = setup({
 /** What the supervisor hears of a published change. */
 export function publishedOf(
   { requestId, actor }: Pick<PublishRequest, 'requestId' | 'actor'>,
-  { standing, patch, membersAdded, membersRemoved, paramsChanged }: PublishStored,
+  { standing, patch, membersAdded, membersRemoved, paramsChanged, setAside }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
@@ -261,6 +262,7 @@ export function publishedOf(
     membersAdded,
     membersRemoved,
     paramsChanged,
+    ...(setAside === undefined ? {} : { setAside }),
   };
 }
 

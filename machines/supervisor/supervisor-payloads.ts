@@ -169,8 +169,7 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 // g[impl removal.sent-nothing-else]
 /** After a missed version, a payload without a member may be younger than its removal, and have later values. */
 function followsDirectly({ standing }: SupervisorContext, event: PayloadApplied | PayloadPublished): boolean {
-  const isBranch = 'setAside' in event && event.setAside !== undefined;
-  return !isBranch && standing?.version.seq === event.standing.version.seq - 1;
+  return event.setAside === undefined && standing?.version.seq === event.standing.version.seq - 1;
 }
 
 // g[impl membership.return]
@@ -217,7 +216,7 @@ function reportReplaced(
   const { leaderFingerprint: leader_fp, version } = event.standing;
   if (before === null || before.leaderFingerprint === leader_fp) return [];
   const replaced = { leader_fp, old_leader_fp: before.leaderFingerprint, seq: version.seq };
-  const set_aside = 'setAside' in event ? (event.setAside ?? 0) : 0;
+  const set_aside = event.setAside ?? 0;
   return [{ do: 'emit', event: { type: 'grove.leader-replaced', ...replaced, set_aside } }];
 }
 

@@ -1,12 +1,23 @@
-/** The check `held-change-stays`: quiet in the three ways in which a change is lost, and loud with a planted mistake. */
+/** The check `held-change-stays`: quiet in each way in which a change is lost, and loud with a planted mistake. */
 import { describe, expect, it } from 'vitest';
 import type { GroveStore } from '../../src/ports/index.ts';
+import type { Check } from '../../src/simulation/checks/index.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
 
 const lostChanges = (from: number) =>
   at(from, { do: 'revoke', node: 4 }, { do: 'publish', name: 'motd', value: 'lost' });
 const later = publishes(4 * minute, 1, second);
+
+/** The recovery goes on from the version before the node's removal, and its answer names the node as a member again. */
+const recoveryOfRemoved = (...meanwhile: Plan): Plan => [
+  ...at(0, { do: 'recovery-key' }),
+  ...at(2 * second, { do: 'revoke', node: 2 }),
+  ...meanwhile,
+  ...at(10 * second, { do: 'take-over', node: 2, recovery: true }),
+  ...at(30 * second, { do: 'hand-over', node: 3 }),
+  ...later,
+];
 
 const plans: { readonly [title: string]: Plan } = {
   'a standby that was behind takes over': [
@@ -34,6 +45,9 @@ const plans: { readonly [title: string]: Plan } = {
     ...at(minute, { do: 'mend' }),
     ...later,
   ],
+  'a removed member recovers the grove without later changes, and hands it over': recoveryOfRemoved(
+    ...lostChanges(5 * second),
+  ),
 };
 
 function failedChecks(plan: Plan, mistake: (store: GroveStore) => GroveStore): readonly string[] {
@@ -65,5 +79,24 @@ describe.each(Object.entries(plans))('when %s', (_title, plan) => {
 
   it('the check finds members that keep quiet', () => {
     expect(failedChecks(plan, forgetful)).toEqual(['held-change-stays']);
+  });
+});
+
+describe('versions that the operator leaves out in a recovery', () => {
+  it('need not be named by the next leader', () => {
+    expect(failedChecks(recoveryOfRemoved(), (store) => store)).toEqual([]);
+  });
+
+  // g[verify terms.replaced]
+  it('are counted in the event of the node that recovers, as on the members', () => {
+    const setAside: number[] = [];
+    const counting: Check = {
+      name: 'counting',
+      heard: (_world, _node, event) => {
+        if (event.type === 'grove.leader-replaced' && event.seq === 4) setAside.push(event.set_aside);
+      },
+    };
+    play({ seed: 3, nodes: 5, plan: recoveryOfRemoved(), checks: [counting] }).world.close();
+    expect(setAside).toEqual([1, 1, 1, 1, 1]);
   });
 });

@@ -48,7 +48,16 @@ export function heldChangeStays(): Check {
     return learnt;
   }
 
+  /** The operator chose where the recovery goes on from, on a node that held these versions. No leader names them again. */
+  function leaveOut(lost: Published, recovery: Published): void {
+    for (let step: Published | null = lost; step !== null && !buildsOn(recovery, step); step = step.parent) {
+      judged.add(step);
+      losses.delete(step);
+    }
+  }
+
   function look(world: World, loss: Loss): void {
+    if (judged.has(loss.lost)) return;
     const { leader } = world;
     const isLinked = areLinked(world, loss);
     const isSame = loss.linked?.leader === leader && loss.linked.starts === leader.starts;
@@ -83,6 +92,7 @@ export function heldChangeStays(): Check {
       }
     },
     stored: (world, node, version) => {
+      const isSigner = !published.has(version.hash);
       const next = learn(node, version);
       const before = held.get(node);
       if (next === null) return;
@@ -90,6 +100,10 @@ export function heldChangeStays(): Check {
       if (before?.restores !== node.restores) return;
       const lost = before.published;
       if (lost.payload.grove_id !== next.payload.grove_id || judged.has(lost) || buildsOn(next, lost)) return;
+      if (isSigner && isRecovery(next.payload, lost.payload)) {
+        leaveOut(lost, next);
+        return;
+      }
       const loss = losses.get(lost) ?? lossOf(lost, next);
       if (loss.holders.size === 0) world.later(lookEveryMs, () => look(world, loss));
       losses.set(lost, loss);
@@ -102,6 +116,10 @@ function buildsOn(later: Published, earlier: Published): boolean {
   for (let step: Published | null = later; step !== null; step = step.parent)
     if (step === earlier) return true;
   return false;
+}
+
+function isRecovery(next: Payload, before: Payload): boolean {
+  return next.terms?.[0].grant !== before.terms?.[0].grant;
 }
 
 function lossOf(lost: Published, next: Published): Loss {
@@ -160,9 +178,11 @@ function unnamed(
   if (buildsOn(current, lost)) return [];
   forgetRedone(loss, current.payload);
   const rows = store.replacedPayloads();
-  const hasRow = rows.some((row) => row.hash === hash) || store.isReplacedClosed(hash);
-  // The leader has set it aside itself: in a recovery, or below a later payload of the same side.
-  if (!hasRow && store.setAsideAt(hash) !== null) return [];
+  const hasRow = ({ version }: Published) =>
+    rows.some((row) => row.hash === version.hash) || store.isReplacedClosed(version.hash);
+  // The leader has set it aside below a later payload of the same side, which may have taken its changes back.
+  const isBelowRow = [...published.values()].some((later) => buildsOn(later, lost) && hasRow(later));
+  if (isBelowRow && !hasRow(lost) && store.setAsideAt(hash) !== null) return [];
   // Within one term, a leader that skipped the number or held the payload itself has nothing to compare it with.
   const atNumber = store.payloadAt(seq)?.version.hash ?? hash;
   const isOwn = lost.payload.leader_fp === current.payload.leader_fp && line === current.version.line;
