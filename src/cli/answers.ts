@@ -8,6 +8,17 @@ import type { Json } from '../protocol/types.ts';
 import { CtlError, exitCodes } from './exit.ts';
 
 const nullableText = z.string().nullable();
+const namedMember = () => z.object({ fingerprint: z.string(), label: z.string() });
+
+/** The level of a value. Without `group` and `member` it is the grove. */
+const sourceAnswer = () =>
+  z.object({
+    source: z.string().optional(),
+    group: z.string().optional(),
+    member: namedMember().optional(),
+    tried: z.boolean().optional(),
+  });
+export type SourceAnswer = z.infer<ReturnType<typeof sourceAnswer>>;
 
 export const seqAnswer = () => z.object({ seq: z.number() });
 export const countedAnswer = () => z.object({ seq: z.number(), members_count: z.number() });
@@ -118,6 +129,7 @@ export const membersAnswer = () =>
       ...standing,
       program: nullableText.optional(),
       is_older: z.boolean().optional(),
+      groups: z.array(z.string()).optional(),
     }),
   );
 export const rolloutAnswer = () =>
@@ -156,11 +168,26 @@ export const paramsAnswer = () =>
       kind: z.string(),
       value: z.string(),
       version_seq: z.number(),
+      ...sourceAnswer().shape,
       followers: z.number().optional(),
       followers_unknown: z.number().optional(),
     }),
   );
 export type ParamAnswer = z.infer<ReturnType<typeof paramsAnswer>>[number];
+
+export const valuesAnswer = () =>
+  z.array(
+    readersAnswer().extend({
+      name: z.string(),
+      kind: z.string(),
+      value: z.string(),
+      ...sourceAnswer().shape,
+      secret: z.boolean().optional(),
+      unset: z.boolean().optional(),
+      members_count: z.number().optional(),
+    }),
+  );
+export type ValueAnswer = z.infer<ReturnType<typeof valuesAnswer>>[number];
 
 export const peersAnswer = () =>
   z.array(
@@ -180,7 +207,51 @@ export const peersAnswer = () =>
     }),
   );
 
-const namedMember = () => z.object({ fingerprint: z.string(), label: z.string() });
+export const changesAnswer = () =>
+  z.array(
+    sourceAnswer().extend({
+      change: z.string(),
+      fingerprint: z.string().optional(),
+      label: z.string().optional(),
+      name: z.string().optional(),
+      old_value: nullableText.optional(),
+      new_value: nullableText.optional(),
+      trial: z.number().optional(),
+      members: z.array(namedMember()).optional(),
+    }),
+  );
+export type ChangeAnswer = z.infer<ReturnType<typeof changesAnswer>>[number];
+
+/** A released node answers with `seq` only. */
+export const publishedAnswer = () =>
+  z.object({
+    seq: z.number(),
+    changes: changesAnswer().default([]),
+    /** The trial that this version begins. */
+    trial: z.number().optional(),
+    notes: z.array(z.string()).default([]),
+  });
+
+export const trialAnswer = () =>
+  z.object({
+    trial: z
+      .object({
+        id: z.number(),
+        state: z.string(),
+        text: z.string(),
+        reason: nullableText,
+        next: nullableText,
+        bake_secs: z.number(),
+        bake_left_secs: z.number().nullable(),
+        promotes: z.boolean(),
+        ended_seq: z.number().nullable(),
+        changes: changesAnswer(),
+        members: z.array(z.object({ label: z.string(), state: z.string(), text: z.string() })),
+      })
+      .nullable(),
+  });
+export type TrialAnswer = NonNullable<z.infer<ReturnType<typeof trialAnswer>>['trial']>;
+
 export const historyAnswer = () =>
   z.array(
     z.object({
@@ -196,16 +267,8 @@ export const historyAnswer = () =>
       next_leader: namedMember().optional(),
       names_recovery_key: z.literal(true).optional(),
       is_first_stored: z.literal(true).optional(),
-      changes: z.array(
-        z.object({
-          change: z.string(),
-          fingerprint: z.string().optional(),
-          label: z.string().optional(),
-          name: z.string().optional(),
-          old_value: nullableText.optional(),
-          new_value: nullableText.optional(),
-        }),
-      ),
+      message: z.string().optional(),
+      changes: changesAnswer(),
     }),
   );
 

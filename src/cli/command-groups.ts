@@ -57,6 +57,16 @@ export const commandGroups: readonly CommandGroup[] = [
   },
   {
     below: 'grove',
+    names: ['trial'],
+    load: async () => (await import('./commands/trial.ts')).addTrialCommands,
+  },
+  {
+    below: 'grove',
+    names: ['group'],
+    load: async () => (await import('./commands/groups.ts')).addGroupCommands,
+  },
+  {
+    below: 'grove',
     names: ['token'],
     load: async () => (await import('./commands/tokens.ts')).addTokenCommands,
   },

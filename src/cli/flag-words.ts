@@ -10,8 +10,10 @@ export function withFlagName(error: unknown, { options }: Pick<Command, 'options
   if (typeof field !== 'string' || !error.message.startsWith(`${field}: `)) return error;
   // The field of a list element has its index: `for.0`.
   const [name = ''] = field.split('.');
-  // Some fields end with what they count: `before_seq`, `expires_secs`.
-  const names = [name, name.replace(/_[a-z]+$/, '')].map((text) => text.replaceAll('_', '-'));
+  // Some fields end with what they count: `before_seq`, `expires_secs`. Lists are plurals: `groups`.
+  const names = [name, name.replace(/_[a-z]+$/, ''), name.replace(/s$/, '')].map((text) =>
+    text.replaceAll('_', '-'),
+  );
   const flag = names.flatMap((long) => options.find((option) => option.long === `--${long}`) ?? [])[0]?.long;
   if (flag === undefined || flag === null) return error;
   const message = `${flag}${error.message.slice(field.length)}`;

@@ -31,6 +31,8 @@ export interface Style {
 
 const valueCharactersMax = 120;
 const messageCharactersMax = 2_000;
+/** For a sentence of the node. */
+export const sentenceCharactersMax = messageCharactersMax;
 
 // i[impl ctl.json]
 export function createOutput(options: {
@@ -115,6 +117,20 @@ export function short(fingerprint: string): string {
 /** A member or a key as it was named: a whole fingerprint is cut short. */
 export function named(text: string): string {
   return fingerprintProblem(text) === null ? short(text) : safe(text);
+}
+
+/** `clinic-2` comes before `clinic-10`, in every language. */
+export function naturalOrder(): (left: string, right: string) => number {
+  return new Intl.Collator('en', { numeric: true }).compare;
+}
+
+/** Labels in natural order, made safe: `a, b and 3 more`. */
+export function labelList(labels: readonly string[], shownMax = 20): string {
+  const shown = labels
+    .toSorted(naturalOrder())
+    .slice(0, shownMax)
+    .map((label) => safe(label));
+  return `${shown.join(', ')}${labels.length > shownMax ? ` and ${labels.length - shownMax} more` : ''}`;
 }
 
 /** Rows under a heading, columns as wide as their widest cell. Cells are made safe. */

@@ -14,12 +14,18 @@ const linesMax = 40;
 const leadCharacters = 30;
 
 // i[impl ctl.changed-lines]
-/** Null stands for a param that is not there. The first line has the name. */
-export function valueChange(name: string, from: string | null, to: string | null): readonly string[] {
-  if (to === null) return [`- ${safe(name)}`];
+/** Null stands for a param that is not there. The first line has the name, and `remark` after it. */
+export function valueChange(
+  name: string,
+  from: string | null,
+  to: string | null,
+  remark = '',
+): readonly string[] {
+  const named = `${safe(name)}${remark}`;
+  if (to === null) return [`- ${named}`];
   const isBrief = [from ?? '', to].every((value) => value.length <= shortCharactersMax);
   if (isBrief && (from === null || !`${from}${to}`.includes('\n'))) {
-    return [from === null ? `+ ${safe(name)} = ${safe(to)}` : `~ ${safe(name)}: ${safe(from)} → ${safe(to)}`];
+    return [from === null ? `+ ${named} = ${safe(to)}` : `~ ${named}: ${safe(from)} → ${safe(to)}`];
   }
   // That a value ends without a line end is worth a remark when that changed.
   const end = [from ?? '', to].some((value) => value.endsWith('\n')) ? '' : '\n';
@@ -27,7 +33,7 @@ export function valueChange(name: string, from: string | null, to: string | null
   const shown = lines.slice(0, linesMax).map((line) => `    ${shownLine(line)}`);
   const more = lines.length - shown.length;
   const rest = more > 0 ? [`    … ${count(more, 'more line')}: grove param get ${safe(name)}`] : [];
-  return [`${from === null ? '+' : '~'} ${safe(name)}:`, ...shown, ...rest];
+  return [`${from === null ? '+' : '~'} ${named}:`, ...shown, ...rest];
 }
 
 /** Two versions of one long line are shown from shortly before the place where they part. */

@@ -20,7 +20,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, fields, named, safe, short, table } from '../output.ts';
+import { count, fields, named, naturalOrder, safe, short, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
@@ -28,20 +28,39 @@ import { groveSummary, showProblems } from './grove-text.ts';
 export interface ChangeOptions {
   readonly expectSeq?: number;
   readonly force?: true;
+  readonly message?: string;
 }
 
 export function addChangeOptions(command: Command): Command {
   return command
+    .option('--message <text>', "why: it is kept with the version in the leader's history")
     .addOption(new Option('--expect-seq <n>', 'refuse if another change came first').argParser(wholeNumber))
-    .option('--force', 'publish now, without waiting after a start to hear what members hold');
+    .option(
+      '--force',
+      'publish without waiting for the members after a start, and although some run an older Grove',
+    );
 }
 
-export function changeParams({ expectSeq, force }: ChangeOptions): {
+export function changeParams({ expectSeq, force, message }: ChangeOptions): {
+  message: string | undefined;
   expect_seq: number | undefined;
   force: true | undefined;
   request_id: string;
 } {
-  return { expect_seq: expectSeq, force, request_id: requestId() };
+  return { expect_seq: expectSeq, force, message: messageLine(message), request_id: requestId() };
+}
+
+/** Scripts pass the messages of commits, so the first line counts and an empty text is no message. */
+function messageLine(text = ''): string | undefined {
+  const [line = ''] = text.trim().split(/[\r\n]/, 1);
+  return line === '' ? undefined : line.trim();
+}
+
+/** `--group` of `invite` and `token create`. */
+export function groupOption(description: string): Option {
+  return new Option('--group <group>', `${description}; may be given again`).argParser(
+    (text, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map((name) => name.trim())],
+  );
 }
 
 export function wholeNumber(text: string): number {
@@ -104,11 +123,13 @@ function addMembershipCommands(grove: Command, run: Run): void {
     )
     .argument('[label]', 'what members will call a new node')
     .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
+    .addOption(groupOption('put the new member into this group'))
     .option('--replace', 'revoke the member that has this label now, in the same publish')
     .addHelpText(
       'after',
       example(
         'seedling-ctl grove invite 3fa2…e9 clinic-7',
+        'seedling-ctl grove invite 3fa2…e9 clinic-7 --group north',
         'seedling-ctl grove invite 3fa2…e9 clinic-7 --replace',
         'seedling-ctl grove invite 3fa2…e9 hub --at 203.0.113.7:7891',
         'seedling-ctl grove invite clinic-7',
@@ -192,16 +213,24 @@ async function members({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/members');
   output.result(answer);
   if (output.json) return;
-  const rows = read(membersAnswer, answer).map(
-    ({ fingerprint, label, last_seq, text, program, is_older }) => [
-      fingerprint,
-      label,
-      String(last_seq ?? '-'),
-      text ?? '-',
-      program ?? (is_older === true ? 'older program' : '-'),
-    ],
+  const order = naturalOrder();
+  const all = read(membersAnswer, answer).toSorted((left, right) => order(left.label, right.label));
+  const ifGrouped = (cell: string) => (all.some(({ groups }) => groups !== undefined) ? [cell] : []);
+  const rows = all.map(({ fingerprint, label, groups, last_seq, text, program, is_older }) => [
+    fingerprint,
+    label,
+    ...ifGrouped(groups?.join(', ') ?? '-'),
+    String(last_seq ?? '-'),
+    text ?? '-',
+    program ?? (is_older === true ? 'older program' : '-'),
+  ]);
+  output.line(
+    table(
+      output.style,
+      ['FINGERPRINT', 'LABEL', ...ifGrouped('GROUPS'), 'VERSION', 'HOW IT STANDS', 'PROGRAM'],
+      rows,
+    ),
   );
-  output.line(table(output.style, ['FINGERPRINT', 'LABEL', 'VERSION', 'HOW IT STANDS', 'PROGRAM'], rows));
 }
 
 async function peers({ request, output }: CommandContext): Promise<void> {
@@ -253,13 +282,13 @@ async function inviteMember(
   context: CommandContext,
   member: string,
   label: string | undefined,
-  options: LabelOptions & { readonly at?: string },
+  options: LabelOptions & { readonly at?: string; readonly group?: string[] },
 ): Promise<void> {
   const { request, output } = context;
   const { replace, at } = options;
   const problem = at === undefined ? null : peerAddressProblem(at);
   if (problem !== null) throw usageError(`--at: ${at} ${problem}`);
-  const wanted = { fingerprint: member, label, at, replace, ...changeParams(options) };
+  const wanted = { fingerprint: member, label, at, replace, groups: options.group, ...changeParams(options) };
   const answer = await request('/grove/invite', wanted);
   output.result(answer);
   if (output.json) return;

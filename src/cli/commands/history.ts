@@ -3,10 +3,10 @@ import { type Command, Option } from 'commander';
 import type * as z from 'zod';
 import type { Json } from '../../protocol/types.ts';
 import { historyAnswer, payloadAnswer, read } from '../answers.ts';
+import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, short } from '../output.ts';
-import { valueChange } from '../value-change.ts';
+import { type Output, safe, sentenceCharactersMax, short } from '../output.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 
@@ -43,17 +43,18 @@ async function history(
 type Version = z.infer<ReturnType<typeof historyAnswer>>[number];
 
 export function showVersion(output: Output, version: Version): void {
-  const { seq, created_at, actor, user, changes, set_aside_by, hash } = version;
+  const { seq, created_at, actor, user, changes, set_aside_by, hash, message } = version;
   const asked = user ?? actor?.display ?? null;
   const who = asked === null ? '' : `  by ${safe(asked)}`;
   output.line(`${output.style.strong(`seq ${seq}`)}  ${safe(created_at)}${who}`);
+  if (message !== undefined) output.line(`  "${safe(message, sentenceCharactersMax)}"`);
   const named =
     hash === undefined ? '' : ` as ${safe(hash.slice(0, Math.max(12, hash.search(/[a-f]/) + 1)))}`;
   if (set_aside_by !== undefined) output.line(`  set aside${named}: the grove went on without it`);
   const succession = describeSuccession(version);
   for (const line of succession) output.line(`  ${line}`);
   if (succession.length + changes.length === 0) output.line('  no change');
-  for (const change of withRenames(changes)) for (const line of describe(change)) output.line(`  ${line}`);
+  showChanges(output, changes, '  ');
 }
 
 function describeSuccession(version: Version): readonly string[] {
@@ -68,37 +69,6 @@ function describeSuccession(version: Version): readonly string[] {
     ...(next_leader === undefined ? [] : [`handed over to ${safe(next_leader.label)}`]),
     ...(names_recovery_key === true ? ['the grove has a recovery key from here on'] : []),
   ];
-}
-
-type Change = Version['changes'][number] & { readonly old_label?: string };
-
-/** The node lists a new label as the removal and the addition of one member. */
-function withRenames(changes: Version['changes']): readonly Change[] {
-  const oldLabels = new Map(
-    changes.flatMap(({ change, fingerprint, label = '' }, index) =>
-      change === 'member-removed' && changes[index + 1]?.fingerprint === fingerprint
-        ? [[fingerprint, label] as const]
-        : [],
-    ),
-  );
-  return changes.flatMap((change) => {
-    const old_label = oldLabels.get(change.fingerprint);
-    if (old_label === undefined) return [change];
-    return change.change === 'member-added' ? [{ ...change, old_label }] : [];
-  });
-}
-
-function describe(change: Change): readonly string[] {
-  const { label = '', fingerprint = '', name = '', old_value = null, new_value = null } = change;
-  if (change.old_label !== undefined)
-    return [`~ member ${safe(change.old_label)} → ${safe(label)} (${short(fingerprint)})`];
-  if (change.change === 'member-added') return [`+ member ${safe(label)} (${short(fingerprint)})`];
-  if (change.change === 'member-removed') return [`- member ${safe(label)} (${short(fingerprint)})`];
-  if (old_value === null && new_value === null)
-    return [
-      change.change === 'param-set' ? `~ ${safe(name)}: a secret was set` : `- ${safe(name)}, a secret`,
-    ];
-  return valueChange(name, old_value, new_value);
 }
 
 async function payload(

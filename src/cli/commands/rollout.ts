@@ -1,12 +1,22 @@
 /** `grove rollout`: what became of the newest version, and waiting until every member that can be reached follows it. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { type RolloutAnswer, read, rolloutAnswer } from '../answers.ts';
+import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
+import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, table, withWarnings } from '../output.ts';
+import {
+  labelList,
+  naturalOrder,
+  type Output,
+  safe,
+  sentenceCharactersMax,
+  table,
+  withWarnings,
+} from '../output.ts';
+import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 export interface WaitOptions {
   readonly wait?: true;
@@ -17,26 +27,24 @@ export interface WaitOptions {
 }
 
 const timeoutDefaultSeconds = 60;
+const timeoutDaysMax = 1;
 const lookEveryMs = 250;
 
 export function addWaitOptions(command: Command): Command {
   return command
-    .option('--wait', 'wait until every member that can be reached follows; exit code 4 when not')
+    .option(
+      '--wait',
+      'wait until every member that can be reached follows, or a trial has passed; exit code 4 when not',
+    )
     .addOption(new Option('--all', 'with --wait: wait for members that are off too').implies({ wait: true }))
     .addOption(
       new Option(
-        '--timeout <seconds>',
-        `with --wait: at most this long (default: ${timeoutDefaultSeconds}, and what apps need)`,
+        '--timeout <time>',
+        `with --wait: at most this long, such as 90 or 15m (default: ${timeoutDefaultSeconds} seconds, plus the time that apps and a trial need)`,
       )
-        .argParser(seconds)
+        .argParser(secondsUpTo(timeoutDaysMax))
         .implies({ wait: true }),
     );
-}
-
-function seconds(text: string): number {
-  const number = Number(text.replace(/s$/, ''));
-  if (/^[0-9]+(\.[0-9]+)?s?$/.test(text) && number <= 86_400) return number;
-  throw new InvalidArgumentError('It must be a number of seconds, at most a day.');
 }
 
 type RolloutMember = RolloutAnswer['members'][number];
@@ -74,11 +82,10 @@ export function showSentences(output: Output, { sentences }: Pick<RolloutAnswer,
 // i[impl ctl.rollout-order]
 /** By label, and removed members last. */
 function inTable(members: readonly RolloutMember[]): readonly RolloutMember[] {
-  // `clinic-2` comes before `clinic-10`, in every language.
-  const labels = new Intl.Collator('en', { numeric: true });
+  const order = naturalOrder();
   const isRevoked = ({ state }: RolloutMember) => Number(state === 'revoked');
   return members.toSorted(
-    (left, right) => isRevoked(left) - isRevoked(right) || labels.compare(left.label, right.label),
+    (left, right) => isRevoked(left) - isRevoked(right) || order(left.label, right.label),
   );
 }
 
@@ -207,15 +214,28 @@ function notHere({ is_member, members }: RolloutAnswer): CtlError {
 }
 
 // i[impl ctl.wait]
-/** Prints the answer to a publish. With `--wait` it waits for the rollout first, and prints its result too. */
+/**
+ * Prints the answer to a publish, and its notes. With `--wait` it first waits for the rollout, or for `trial`, which by
+ * default is the trial that the publish began.
+ */
 export async function finishPublish(
   context: CommandContext,
   answer: Json,
   seq: number,
   options: WaitOptions,
   warnings: readonly string[] = [],
+  trial: number | null = read(publishedAnswer, answer).trial ?? null,
 ): Promise<void> {
   const { output } = context;
+  for (const note of read(publishedAnswer, answer).notes)
+    output.note(`note: ${safe(note, sentenceCharactersMax)}`);
+  if (trial !== null && options.wait === true) {
+    return finishTrial(context, trial, options, (status, rollout) =>
+      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, warnings),
+    );
+  }
+  if (trial !== null)
+    output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`);
   const ended = options.wait === true ? await awaitRollout(context, seq, options) : null;
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, warnings));
@@ -223,22 +243,37 @@ export async function finishPublish(
   failUnlessThrough(ended);
 }
 
-const namedMax = 20;
+// i[impl ctl.trial-wait]
+/** Waits for the verdict of a trial, and after a promotion for the rollout. `resultOf` makes the output for `--json`. */
+export async function finishTrial(
+  context: CommandContext,
+  id: number,
+  options: WaitOptions,
+  resultOf: (status: Json, rollout: { readonly rollout?: Json }) => Json,
+): Promise<void> {
+  const { output } = context;
+  const began = performance.now();
+  const { status, trial, failure } = await awaitTrial(context, id, options.timeout);
+  showTrial(output, trial);
+  const left =
+    options.timeout === undefined ? {} : { timeout: options.timeout - (performance.now() - began) / 1_000 };
+  const ended =
+    trial.state === 'promoted'
+      ? await awaitRollout(context, trial.ended_seq ?? 0, { ...options, ...left })
+      : null;
+  output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }));
+  if (failure !== null) throw failure;
+  if (ended !== null) showSentences(output, read(rolloutAnswer, ended.answer));
+  failUnlessThrough(ended);
+}
 
 /** Ends the command with exit code 4 unless the wait succeeded. */
 function failUnlessThrough(ended: EndedRollout | null): void {
   if (ended === null || ended.isThrough) return;
   const { missing, lost, seq } = ended;
-  const named = (labels: readonly string[]) => {
-    const more = labels.length > namedMax ? ` and ${labels.length - namedMax} more` : '';
-    return `${labels
-      .slice(0, namedMax)
-      .map((label) => safe(label))
-      .join(', ')}${more}`;
-  };
   const ofLost =
-    lost.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${named(lost)}.`;
-  const message = `version ${seq} is published, and not followed everywhere: ${named(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;
+    lost.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(lost)}.`;
+  const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;
   const details = { seq, members: missing, lost };
   throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
 }

@@ -6,7 +6,7 @@ import { read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, table } from '../output.ts';
-import { warnIfUnreachable, wholeNumber } from './grove.ts';
+import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 const tokenAnswer = () =>
   z.object({
@@ -16,6 +16,7 @@ const tokenAnswer = () =>
     used: z.number(),
     label_prefix: z.string().nullable(),
     expires_at: z.string(),
+    groups: z.array(z.string()).default([]),
     withdrawn_because: z.string().nullish(),
     members: z.array(
       z.object({ fingerprint: z.string(), label: z.string(), host: z.string(), enrolled_at: z.string() }),
@@ -37,11 +38,12 @@ export function addTokenCommands(grove: Command, run: Run): void {
       ),
     )
     .option('--label-prefix <text>', 'label them TEXT1, TEXT2, … (default: the name of each machine)')
+    .addOption(groupOption('put them into this group'))
     .addHelpText(
       'after',
       example(
         'seedling-ctl grove token create',
-        'seedling-ctl grove token create --uses 50 --expires 2h --label-prefix clinic-',
+        'seedling-ctl grove token create --uses 50 --expires 2h --label-prefix clinic- --group north',
       ),
     )
     .action(run(create));
@@ -73,15 +75,20 @@ interface CreateOptions {
   readonly uses?: number;
   readonly expires?: number;
   readonly labelPrefix?: string;
+  readonly group?: string[];
 }
 
 /** The token alone is on standard output, for scripts. */
-async function create(context: CommandContext, { uses, expires, labelPrefix }: CreateOptions): Promise<void> {
+async function create(
+  context: CommandContext,
+  { uses, expires, labelPrefix, group }: CreateOptions,
+): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/token/create', {
     uses,
     expires_secs: expires,
     label_prefix: labelPrefix,
+    groups: group,
   });
   output.result(answer);
   if (output.json) return;
@@ -109,13 +116,15 @@ async function list({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const tokens = read(tokensAnswer, answer);
   if (tokens.length === 0) return output.line('no tokens: `seedling-ctl grove token create` makes one');
-  const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because }) => [
+  const ifGrouped = (cell: string) => (tokens.some(({ groups }) => groups.length > 0) ? [cell] : []);
+  const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups }) => [
     id,
     endings[withdrawn_because ?? ''] ?? state,
     `${used} of ${uses}`,
     expires_at,
+    ...ifGrouped(groups.join(', ')),
   ]);
-  output.line(table(output.style, ['TOKEN', 'STATE', 'USED', 'EXPIRES'], rows));
+  output.line(table(output.style, ['TOKEN', 'STATE', 'USED', 'EXPIRES', ...ifGrouped('GROUPS')], rows));
   const members = tokens.flatMap(({ id, members: came }) =>
     came.map(({ label, fingerprint, host, enrolled_at }) => [
       id,

@@ -1,0 +1,90 @@
+/** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
+import type { ChangeAnswer, SourceAnswer } from './answers.ts';
+import { labelList, type Output, safe, short } from './output.ts';
+import { valueChange } from './value-change.ts';
+
+type Change = ChangeAnswer & { readonly old_label?: string };
+
+// i[impl ctl.change-lines]
+export function showChanges(output: Output, changes: readonly ChangeAnswer[], indent = ''): void {
+  for (const change of withRenames(changes).filter((one) => !isOfGroupList(one)))
+    for (const line of describe(change)) output.line(`${indent}${line}`);
+  for (const line of groupLists(changes)) output.line(`${indent}${line}`);
+}
+
+/** `the group north`, `the member clinic-7` or `the grove`. */
+export function levelText({ group, member }: Pick<SourceAnswer, 'group' | 'member'>): string {
+  if (member !== undefined) return `the member ${safe(member.label)}`;
+  return group === undefined ? 'the grove' : `the group ${safe(group)}`;
+}
+
+/** The node lists a new label as the removal and the addition of one member. */
+function withRenames(changes: readonly ChangeAnswer[]): readonly Change[] {
+  const oldLabels = new Map(
+    changes.flatMap(({ change, fingerprint, label = '' }, index) =>
+      change === 'member-removed' &&
+      changes[index + 1]?.change === 'member-added' &&
+      changes[index + 1]?.fingerprint === fingerprint
+        ? [[fingerprint, label] as const]
+        : [],
+    ),
+  );
+  return changes.flatMap((change) => {
+    const old_label = change.change.startsWith('member-') ? oldLabels.get(change.fingerprint) : undefined;
+    if (old_label === undefined) return [change];
+    return change.change === 'member-added' ? [{ ...change, old_label }] : [];
+  });
+}
+
+function isOfGroupList({ change }: ChangeAnswer): boolean {
+  return change === 'group-joined' || change === 'group-left';
+}
+
+/** One line for all members that joined a group, and one for those that left it. */
+function groupLists(changes: readonly ChangeAnswer[]): readonly string[] {
+  const lists = new Map<string, string[]>();
+  for (const { change, group = '', label = '' } of changes.filter(isOfGroupList)) {
+    const start =
+      change === 'group-joined' ? `+ in the group ${safe(group)}` : `- in the group ${safe(group)}`;
+    const labels = lists.get(start) ?? [];
+    labels.push(label);
+    lists.set(start, labels);
+  }
+  return [...lists].map(([start, labels]) => `${start}: ${labelList(labels, labels.length)}`);
+}
+
+const trialSteps: { readonly [change: string]: string } = {
+  'trial-started': 'began on',
+  'trial-asked': 'has baked, and the leader asked again:',
+  'trial-resumed': 'was resumed on',
+  'trial-promoted': 'was promoted, after it ran on',
+  'trial-aborted': 'was aborted on',
+};
+
+function describe(change: Change): readonly string[] {
+  const { change: what, label = '', fingerprint = '', group = '', trial, members = [] } = change;
+  if (change.old_label !== undefined)
+    return [`~ member ${safe(change.old_label)} → ${safe(label)} (${short(fingerprint)})`];
+  if (what === 'member-added') return [`+ member ${safe(label)} (${short(fingerprint)})`];
+  if (what === 'member-removed') return [`- member ${safe(label)} (${short(fingerprint)})`];
+  if (what === 'group-added') return [`+ group ${safe(group)}`];
+  if (what === 'group-removed') return [`- group ${safe(group)}`];
+  if (what === 'param-set' || what === 'param-unset') return describeValue(change);
+  const step = trialSteps[what];
+  // A newer node may know other changes.
+  if (step === undefined) return [`~ ${safe(what)}`];
+  return [`trial ${trial} ${step} ${labelList(members.map((member) => member.label))}`];
+}
+
+function describeValue(change: Change): readonly string[] {
+  const { name = '', old_value = null, new_value = null, group, member, tried } = change;
+  const remarks = [
+    ...(group === undefined && member === undefined ? [] : [`for ${levelText(change)}`]),
+    ...(tried === true ? ['on trial'] : []),
+  ];
+  const remark = remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
+  const named = `${safe(name)}${remark}`;
+  if (change.change === 'param-set' && new_value === null) return [`~ ${named}: a secret was set`];
+  if (old_value === null && new_value === null) return [`- ${named}, a secret`];
+  return valueChange(name, old_value, new_value, remark);
+}

@@ -1,0 +1,89 @@
+/** `grove trial`: how a tried change stands, and promoting, aborting or resuming it. */
+import { type Command, Option } from 'commander';
+import { publishedAnswer, read, trialAnswer } from '../answers.ts';
+import { showChanges } from '../change-lines.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { example, type Run } from '../help.ts';
+import { bakeOption } from '../publish-options.ts';
+import { showTrial } from '../trial-watch.ts';
+import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
+import { addWaitOptions, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
+
+const steps = {
+  promote: { description: 'give the tried change to every member', done: 'promoted', shown: '--wait' },
+  abort: {
+    description: 'drop the tried change: its members go back to their earlier values',
+    done: 'aborted',
+    shown: '--message "too slow"',
+  },
+  resume: {
+    description: 'go on with a paused trial, with a new bake time',
+    done: 'resumed',
+    shown: '--bake 10m --wait',
+  },
+} as const;
+
+interface StepOptions extends ChangeOptions, WaitOptions {
+  readonly id?: number;
+  readonly bake?: number;
+}
+
+export function addTrialCommands(grove: Command, run: Run): void {
+  const trial = grove
+    .command('trial')
+    .description('how the running trial stands, or how the last one ended; --try-on begins one')
+    .addHelpText(
+      'after',
+      example(
+        'seedling-ctl set release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m',
+        'seedling-ctl grove trial --wait',
+        'seedling-ctl grove trial promote',
+      ),
+    );
+  addWaitOptions(trial).action(run(show));
+  for (const step of ['promote', 'abort', 'resume'] as const) {
+    const command = trial
+      .command(step)
+      .description(`${steps[step].description} (leader only)`)
+      .addOption(new Option('--id <n>', 'refuse unless this is the running trial').argParser(wholeNumber))
+      .addHelpText('after', example(`seedling-ctl grove trial ${step} ${steps[step].shown}`));
+    if (step === 'resume') command.addOption(bakeOption('the new bake time (default: as before)'));
+    addChangeOptions(addWaitOptions(command)).action(run((context) => takeStep(context, step)));
+  }
+}
+
+// i[impl ctl.trial]
+async function show(context: CommandContext, options: WaitOptions): Promise<void> {
+  const { request, output } = context;
+  const answer = await request('/grove/trial');
+  const { trial } = read(trialAnswer, answer);
+  if (options.wait === true) {
+    if (trial === null) throw new CtlError(exitCodes.refused, 'not_found', 'there is no trial to wait for');
+    return finishTrial(context, trial.id, options, (status, rollout) => ({ trial: status, ...rollout }));
+  }
+  output.result(answer);
+  if (trial === null)
+    return output.line('no trial: begin one with --try-on of `set`, `grove apply` or `grove revert`');
+  showTrial(output, trial);
+  output.line();
+  showChanges(output, trial.changes);
+}
+
+async function takeStep(context: CommandContext, step: keyof typeof steps): Promise<void> {
+  // Commander hands `--wait` to `trial`, which has that option too. The context has the options of both.
+  const options = context.options as StepOptions;
+  const answer = await context.request(`/grove/trial/${step}`, {
+    id: options.id,
+    bake_secs: options.bake,
+    ...changeParams(options),
+  });
+  const { seq, changes } = read(publishedAnswer, answer);
+  const id = changes.find((change) => change.trial !== undefined)?.trial;
+  context.output.line(
+    id === undefined
+      ? `the trial is ${steps[step].done} already: nothing published`
+      : `${steps[step].done} trial ${id}, version ${seq}`,
+  );
+  await finishPublish(context, answer, seq, options, [], step === 'resume' ? (id ?? null) : null);
+}

@@ -1,0 +1,158 @@
+/** Shows how a trial stands, and follows it until its verdict for `--wait`. */
+import { OperatorError } from '../operator/index.ts';
+import type { Json } from '../protocol/types.ts';
+import { read, rolloutAnswer, type TrialAnswer, trialAnswer } from './answers.ts';
+import type { CommandContext } from './context.ts';
+import { CtlError, exitCodes } from './exit.ts';
+import { duration, type Output, safe, sentenceCharactersMax, table } from './output.ts';
+
+const lookEveryMs = 250;
+/** Without `--timeout`, each step of a trial gets this long beyond the bake time and the time that apps need. */
+const stepSecondsDefault = 180;
+/** A bake time can be longer than a restart of the leader or a fault of the line. */
+const reconnectMs = 45_000;
+/** A log without a terminal gets a line this often, since CI services end silent jobs. */
+const repeatEveryMs = 60_000;
+
+export interface EndedTrial {
+  /** As the node sent it last. */
+  readonly status: Json;
+  readonly trial: TrialAnswer;
+  /** Null when the trial has passed, and was promoted if that was asked for. */
+  readonly failure: CtlError | null;
+}
+
+// i[impl ctl.trial-wait]
+export async function awaitTrial(
+  context: CommandContext,
+  id: number,
+  timeoutSeconds: number | undefined,
+): Promise<EndedTrial> {
+  const progress = new Progress(context);
+  const began = performance.now();
+  let step = { state: '', began };
+  let seen: Omit<EndedTrial, 'failure'> | null = null;
+  const unfinished = (why: string): EndedTrial => {
+    const message = `${why}. See \`seedling-ctl grove trial\``;
+    const failure = new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, {
+      details: { trial: id },
+    });
+    if (seen === null) throw failure;
+    return { ...seen, failure };
+  };
+  const deadline = began + (timeoutSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
+  try {
+    for (;;) {
+      const answer = await askUntil(context, Math.min(deadline, performance.now() + reconnectMs));
+      if (context.io.signal?.aborted === true)
+        return unfinished(`the wait was interrupted, and trial ${id} goes on`);
+      if (answer instanceof OperatorError)
+        return unfinished(
+          `the leader stopped answering during trial ${id}: ${answer.message}. A restart or a takeover pauses the trial`,
+        );
+      const { trial } = read(trialAnswer, answer);
+      if (trial?.id !== id)
+        return unfinished(`trial ${id} is no longer the newest: \`grove history\` shows how it ended`);
+      seen = { trial, status: (answer as { readonly trial: Json }).trial };
+      if (hasEnded(trial)) return { ...seen, failure: failureOf(trial) };
+      progress.show(trial);
+      const now = performance.now();
+      if (step.state !== trial.state) step = { state: trial.state, began: now };
+      if (timeoutSeconds === undefined ? await isOverdue(context, trial, now - step.began) : now >= deadline)
+        return unfinished(
+          `trial ${id} has no verdict after ${duration(Math.round((now - began) / 1_000))}, and goes on`,
+        );
+      await pause();
+    }
+  } finally {
+    progress.clear();
+  }
+}
+
+function pause(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+}
+
+/** Connects again until `deadline`, and then returns the last error. */
+async function askUntil(
+  { request, reconnect, io }: CommandContext,
+  deadline: number,
+): Promise<Json | OperatorError> {
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      if (!isFirst) await reconnect();
+      return await request('/grove/trial');
+    } catch (error) {
+      if (!(error instanceof OperatorError) || error.failure === 'unauthorized') throw error;
+      if (io.signal?.aborted === true || performance.now() >= deadline) return error;
+      await pause();
+    }
+  }
+}
+
+function hasEnded({ state, promotes }: TrialAnswer): boolean {
+  return ['promoted', 'aborted', 'paused'].includes(state) || (state === 'passed' && !promotes);
+}
+
+async function isOverdue({ request }: CommandContext, trial: TrialAnswer, stepMs: number): Promise<boolean> {
+  const allowed = stepSecondsDefault + (trial.state === 'baking' ? trial.bake_secs : 0);
+  if (stepMs < allowed * 1_000) return false;
+  const { members } = read(rolloutAnswer, await request('/grove/rollout'));
+  const appsSeconds = members.reduce((most, { takes_seconds = 0 }) => Math.max(most, takes_seconds), 0);
+  return stepMs >= (allowed + appsSeconds) * 1_000;
+}
+
+function failureOf({ id, state, reason, text, members }: TrialAnswer): CtlError | null {
+  if (state !== 'aborted' && state !== 'paused') return null;
+  const message = `trial ${id} ${state === 'aborted' ? 'was aborted' : 'is paused'}: ${safe(reason ?? text, sentenceCharactersMax)}`;
+  const blamed = members.filter((member) => !['confirmed', 'waiting'].includes(member.state));
+  const details = { trial: id, reason, members: blamed.map(({ label }) => label) };
+  return new CtlError(exitCodes.unfollowed, `trial_${state}`, message, { details });
+}
+
+/** One line for each step. On a terminal the bake time also counts down in place. */
+class Progress {
+  readonly #context: CommandContext;
+  #shown = { step: '', at: 0 };
+  #countdown = '';
+
+  constructor(context: CommandContext) {
+    this.#context = context;
+  }
+
+  show({ state, members, text, bake_left_secs: left }: TrialAnswer): void {
+    const { output, io } = this.#context;
+    const isLive = io.stderr.isTTY === true && io.env.TERM !== 'dumb' && !output.json;
+    const step = [state, ...members.map((member) => member.state)].join();
+    if (step !== this.#shown.step || (!isLive && performance.now() - this.#shown.at >= repeatEveryMs)) {
+      this.clear();
+      output.note(safe(text, sentenceCharactersMax));
+      this.#shown = { step, at: performance.now() };
+    }
+    const countdown = isLive && left !== null ? `baking: ${duration(Math.ceil(left))} left` : '';
+    if (countdown !== this.#countdown) this.#replaceCountdown(countdown);
+  }
+
+  clear(): void {
+    if (this.#countdown !== '') this.#replaceCountdown('');
+  }
+
+  #replaceCountdown(text: string): void {
+    this.#context.io.stderr.write(`\r\u001b[K${text}`);
+    this.#countdown = text;
+  }
+}
+
+/** The node's sentence about the trial, its members, and the operator's next step. */
+export function showTrial(output: Output, { state, text, next, members }: TrialAnswer): void {
+  const { good, bad, strong } = output.style;
+  const paint = ['aborted', 'paused'].includes(state)
+    ? bad
+    : ['passed', 'promoted'].includes(state)
+      ? good
+      : strong;
+  output.line(paint(safe(text, sentenceCharactersMax)));
+  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
+  const rows = members.map((member) => [member.label, member.state, member.text]);
+  if (rows.length > 0) output.line(table(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
+}
