@@ -4,7 +4,7 @@
  */
 import type { Found, JoinRequest } from '../machines/events.ts';
 import type { GroveStore } from '../src/ports/index.ts';
-import { withoutListing, withoutUnknownParts } from '../src/protocol/index.ts';
+import { isFingerprint, withoutListing, withoutUnknownParts } from '../src/protocol/index.ts';
 import type { Json, RequestActor } from '../src/protocol/types.ts';
 import type { SettledRequest } from './operators/request-desk.ts';
 import { trustedVersion } from './payloads/last-listing.ts';
@@ -90,8 +90,9 @@ function planGrove(
     from_seq: version.seq,
     left_out: gone.filter((gone) => payload.members.some(({ fp }) => fp === gone)).map(named),
     dropped_parts: unknown,
-    secrets_to_set: toSet.map(({ name, kind, for: readers, isCarried: is_carried }) => {
-      return { name, kind, for: readers?.map(named) ?? null, is_carried };
+    secrets_to_set: toSet.map(({ name, kind, on, for: readers, isCarried: is_carried }) => {
+      const level = on === undefined ? {} : isFingerprint(on) ? { member: named(on) } : { group: on };
+      return { name, kind, ...level, for: readers?.map(named) ?? null, is_carried };
     }),
   };
   return { ok: true, found: { type: 'found', requestId, label: own.label, like, actor }, told };

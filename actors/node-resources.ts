@@ -12,8 +12,8 @@ import type { PayloadWork } from './payloads/payload-work.ts';
 
 /** What a change of secrets needs and no event may hold. */
 export interface SecretInput {
-  /** Of the secret that an operator sets. */
-  readonly value?: string | undefined;
+  /** Of the secret that an operator sets, or of several in their order. */
+  readonly value?: string | readonly string[] | undefined;
   readonly keys?: PreparedKeys | undefined;
 }
 

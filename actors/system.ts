@@ -29,6 +29,7 @@ import { createRequestDesk, type SettledRequest } from './operators/request-desk
 import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
 import { standingOf } from './payloads/commit.ts';
 import { lastListing } from './payloads/last-listing.ts';
+import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
 import { prepareKeys } from './payloads/prepare-keys.ts';
@@ -102,8 +103,8 @@ export interface GroveSystem {
   tellDismissed(): void;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
   ask(event: OperatorRequest, answer: (verdict: SettledRequest) => void, secret?: SecretInput): void;
-  /** Like `ask`, as a promise that never rejects. `secretValue`: of a secret that is set; it stays out of events. */
-  request(event: OperatorRequest, secretValue?: string): Promise<SettledRequest>;
+  /** Like `ask`, as a promise that never rejects. `secretValues`: of the secrets that are set; they stay out of events. */
+  request(event: OperatorRequest, secretValues?: SecretInput['value']): Promise<SettledRequest>;
   /** Sends a request about an app. Commands that it starts may still run after the answer. */
   askApp(asked: AppAsked, answer: (verdict: SettledRequest) => void): void;
   requestApp(asked: AppAsked): Promise<SettledRequest>;
@@ -135,6 +136,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => supervisor.getSnapshot().context,
   });
+  restoreOwnRows(ports);
   const input = supervisorInput(options, { shelf, work, reporter });
   reporter.beginWith(input.standing);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);

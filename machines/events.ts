@@ -11,6 +11,7 @@ import type {
   AbortReason,
   Change,
   Json,
+  Levels,
   Member,
   Param,
   Refusal,
@@ -176,7 +177,7 @@ export type Found = {
     readonly members: readonly Member[];
     readonly params: readonly Param[];
     readonly secrets: readonly SecretEntry[];
-  };
+  } & Pick<Levels, 'groups' | 'values'>;
   readonly actor: RequestActor;
 };
 /** A member reported what it holds since this process started. */

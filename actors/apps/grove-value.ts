@@ -3,12 +3,15 @@
 import type { GroveValue, WaitingValue } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
 import {
-  isKeyAwaited,
+  awaitsKey,
   isParamKind,
+  isSealed,
   isSecretKind,
   openSecret,
+  openValue,
   payloadView,
   secretsOf,
+  valuesOf,
 } from '../../src/protocol/index.ts';
 import type { Param, Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
@@ -27,9 +30,12 @@ export function groveValueOf<Row extends Param>(
     return { ...row, value: '', unreadable: 'is a secret of a grove that this node left' };
   const payload = payloadView(signed.payload);
   const own = ownKeyOf(ports);
-  const opened = openSecret(payload, row.name, own);
+  const secret = valuesOf(payload, own.fingerprint).find(({ name }) => name === row.name);
+  if (secret === undefined || !isSealed(secret))
+    return { ...row, value: '', unreadable: 'is no secret of the grove any more' };
+  const opened = openValue(payload, secret, own);
   if (opened.ok) return { ...row, value: opened.value };
-  const isAwaited = isKeyAwaited(payload, row.name, own.fingerprint);
+  const isAwaited = awaitsKey(payload, secret, own.fingerprint);
   return { ...row, value: '', unreadable: opened.reason, isKeyAwaited: isAwaited };
 }
 

@@ -1,7 +1,12 @@
 /** Chooses the payload that a change builds on. It is the one in force, except for a recovery and for a removed node. */
 import type { PublishRequest } from '../../machines/publisher-machine.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
-import { describeUnknownParts, unknownParts, withoutUnknownParts } from '../../src/protocol/index.ts';
+import {
+  describeUnknownParts,
+  unknownParts,
+  withLevels,
+  withoutUnknownParts,
+} from '../../src/protocol/index.ts';
 import type { Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
 import { lastListing, trustedVersion } from './last-listing.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
@@ -25,14 +30,17 @@ export function baseOfChange(
     const trusted = trustedVersion(store, signer.fingerprint, change.from);
     if (!trusted.ok) return trusted;
     const { version, payload } = trusted.value;
-    const { members, params, secrets } = withoutUnknownParts(payload);
+    const { members } = payload;
     const standby = (held.standby ?? []).filter(({ leader_fp }) =>
       members.some(({ fp }) => fp === leader_fp),
     );
     const after = { seq: version.seq, hash: version.hash };
     const listed = new Set(members.map(({ fp }) => fp));
     const leavesOut = held.members.some(({ fp }) => !listed.has(fp));
-    return { ok: true, value: { payload: { ...held, members, params, secrets, standby }, after, leavesOut } };
+    return {
+      ok: true,
+      value: { payload: { ...withContentOf(held, withoutUnknownParts(payload)), standby }, after, leavesOut },
+    };
   }
   const mayBeRemoved =
     change.kind === 'take-over' && !held.members.some(({ fp }) => fp === signer.fingerprint);
@@ -42,14 +50,28 @@ export function baseOfChange(
   if (listing === null) return { ok: true, value: { payload: held } };
   // g[impl terms.removed]
   // Of later payloads only the number counts, and for a former leader the chain: it names the grants to take back.
-  const { members, params, secrets, leader_fp } = listing.payload;
+  const { leader_fp } = listing.payload;
   const hasLed =
     leader_fp === signer.fingerprint ||
     (held.terms ?? []).some(({ leader_key }) => leader_key === signer.publicKey);
   const payload = hasLed
-    ? { ...held, members, params, secrets, standby: [] }
-    : { ...listing.payload, seq: held.seq };
+    ? { ...withContentOf(held, listing.payload), standby: [] }
+    : { ...withoutEndedTrial(listing.payload, held), seq: held.seq };
   return { ok: true, value: { payload, after: { seq: listing.version.seq, hash: listing.version.hash } } };
+}
+
+/** The terms of `held` with the members and values of an earlier payload. */
+function withContentOf(held: Payload, earlier: Payload): Payload {
+  const { members, params, secrets } = earlier;
+  return withLevels({ ...held, members, params, secrets }, withoutEndedTrial(earlier, held));
+}
+
+// g[impl levels.carried]
+/** A trial that was aborted since must not give its values to members again. */
+function withoutEndedTrial(earlier: Payload, held: Payload): Payload {
+  return earlier.trial?.id === held.trial?.id
+    ? earlier
+    : withLevels(earlier, { ...earlier, trial: undefined });
 }
 
 // g[impl terms.understood]

@@ -1,6 +1,6 @@
-/** What a new grove takes over from one that nobody can lead: members, params, and the secrets that this node can open. */
+/** What a new grove takes over from one that nobody can lead: members, groups, values, and the secrets that this node can open. */
 import type { Found } from '../../machines/events.ts';
-import { carrySecrets, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
+import { carrySecrets, carryValues, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { createSealer } from './secret-sealer.ts';
@@ -22,8 +22,12 @@ export function carryGrove(
 ): Verdict<CarriedGrove, Refusal> {
   const groveId = ports.random.uuid();
   const sealer = createSealer(ports, from, links.publicKeys());
-  const { secrets, toSet } = carrySecrets(from, { groveId, leader_fp: leader.fp }, sealer);
-  const like = { groveId, members: from.members, params: from.params, secrets };
+  const next = { groveId, leader_fp: leader.fp };
+  const ofGrove = carrySecrets(from, next, sealer);
+  const ofLevels = carryValues(from, next, sealer);
+  const toSet = [...ofGrove.toSet, ...ofLevels.toSet];
+  const { members, params, groups = [] } = from;
+  const like = { groveId, members, params, secrets: ofGrove.secrets, groups, values: ofLevels.values };
   const { limits } = work;
   const draft = draftPayload(null, { kind: 'init', leader, ...like }, { now: ports.clock.now(), limits });
   return draft.ok ? { ok: true, value: { like, toSet } } : draft;

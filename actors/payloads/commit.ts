@@ -5,11 +5,13 @@ import {
   assert,
   branchedFrom,
   changedSecrets,
+  diffParams,
   exposuresOf,
   formatTimestamp,
   isSameLine,
   memberFingerprints,
   paramRows,
+  payloadFor,
   pinsOf,
   versionOf,
 } from '../../src/protocol/index.ts';
@@ -24,7 +26,7 @@ export interface Committed {
   readonly standing: Standing;
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
-  /** Names of params that were set, changed or unset. */
+  /** Names of params whose value for this node was set, changed or unset. */
   readonly paramsChanged: readonly string[];
   /** Number of payloads that this node had applied and that the new leader's history does not contain. */
   readonly setAside?: number;
@@ -37,6 +39,7 @@ export interface CommitOptions {
   readonly revokesUs: boolean;
   readonly replacesSameSeq: boolean;
   readonly audit?: AuditEntry;
+  readonly message?: string | undefined;
 }
 
 /**
@@ -57,7 +60,7 @@ function prepare(
   options: CommitOptions,
 ): { readonly commit: PayloadCommit; readonly committed: Committed } {
   const { clock, signer } = needs.ports;
-  const { version, revokesUs, replacesSameSeq, audit } = options;
+  const { version, revokesUs, replacesSameSeq, audit, message } = options;
   const shelved = needs.shelf.get(version);
   assert(shelved !== null, `payload ${version.seq} is at hand when it is stored`);
   const { payload } = shelved;
@@ -69,6 +72,7 @@ function prepare(
   const standing = standingOf(shelved, signer.fingerprint);
   const shared =
     before === null ? undefined : sharedUpTo(needs.ports.store, before, payload, standing.version);
+  const own = payloadFor(payload, signer.fingerprint);
   const commit: Writable<PayloadCommit> = {
     role: standing.role,
     groveId: payload.grove_id,
@@ -78,13 +82,14 @@ function prepare(
     canonical: shelved.canonical,
     signature: shelved.signed.signature,
     members: payload.members,
-    params: paramRows(payload),
+    params: paramRows(own),
     removedFingerprints: membersRemoved,
     receivedAt: formatTimestamp(clock.now()),
     revokesUs,
     replacesSameSeq,
   };
   if (audit !== undefined) commit.audit = audit;
+  if (message !== undefined) commit.message = message;
   const isPatched =
     before !== null &&
     needs.patches.get(shelved.signed.payload)?.base === before.hash &&
@@ -95,14 +100,14 @@ function prepare(
   const leaves = options.previous === null ? heldFloor(needs.ports.store) : null;
   if (leaves !== null) commit.leaves = leaves;
   if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
-  const params = [...diff.paramsSet, ...diff.paramsUnset].map(nameOf);
-  const secrets = changedSecrets(before?.payload ?? null, payload);
   const committed: Writable<Committed> = {
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),
     membersRemoved,
-    // A name is in both lists when a param became a secret.
-    paramsChanged: secrets.length === 0 ? params : [...new Set([...params, ...secrets])],
+    paramsChanged: changedParams(
+      before === null ? null : payloadFor(before.payload, signer.fingerprint),
+      own,
+    ),
   };
   if (shared !== undefined && before !== null) {
     commit.sharedUpTo = shared;
@@ -111,8 +116,11 @@ function prepare(
   return { commit, committed };
 }
 
-function nameOf({ name }: { readonly name: string }): string {
-  return name;
+function changedParams(before: Payload | null, after: Payload): readonly string[] {
+  const { paramsSet, paramsUnset } = diffParams(before?.params ?? [], after.params);
+  const params = [...paramsSet, ...paramsUnset].map(({ name }) => name);
+  // A name is in both lists when a param became a secret.
+  return [...new Set([...params, ...changedSecrets(before, after)])];
 }
 
 /** What a stored payload makes of this node. */

@@ -9,7 +9,6 @@ import {
   formatTimestamp,
   type InitChange,
   isLater,
-  shortFingerprint,
   signPayload,
   versionOf,
 } from '../../src/protocol/index.ts';
@@ -18,6 +17,7 @@ import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { baseOfChange } from './base-of-change.ts';
+import { summaryOf } from './change-summary.ts';
 import { commitPayload } from './commit.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { createSealer } from './secret-sealer.ts';
@@ -44,14 +44,14 @@ export function publishChange(needs: PublishNeeds) {
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
     if (isBehindLost && !request.force) return { type: 'draft.refused', refusal: lacksNewest(lost, current) };
     const now = ports.clock.now();
-    const { value: secretValue, keys } = needs.secretInputs.get(request.requestId) ?? {};
+    const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
     const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
       now,
       signer: ports.signer,
       limits: needs.work.limits,
       leavesOut: base.leavesOut,
       sealer: { prepared: keys, ...createSealer(ports, base.payload) },
-      ...(secretValue === undefined ? {} : { secretValue }),
+      secretValues: [value].flat(),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });
     if (!draft.ok) return { type: 'draft.refused', refusal: draft.reason };
@@ -72,7 +72,7 @@ export function publishChange(needs: PublishNeeds) {
       at: formatTimestamp(now),
       actor: request.actor,
       method: 'publish',
-      summary: summaryOf(request),
+      summary: summaryOf(change),
     };
     return whenStoreFails<PublishDone>(
       () => {
@@ -82,6 +82,7 @@ export function publishChange(needs: PublishNeeds) {
           revokesUs: false,
           replacesSameSeq: false,
           audit,
+          message: change.kind === 'found' ? undefined : change.message,
         });
         return {
           type: 'publish.stored',
@@ -133,49 +134,4 @@ function changeOf(
   if (change.kind !== 'found') return change;
   const leader = { fp: signer.fingerprint, label: change.label };
   return { kind: 'init', groveId: random.uuid(), leader, ...(change.like ?? {}) };
-}
-
-/** One line for the audit log. Values of params are not repeated there. */
-function summaryOf({ change }: PublishRequest): string {
-  switch (change.kind) {
-    case 'found':
-      return `found a grove as ${change.label}`;
-    case 'invite':
-      return `invite ${change.member.fp} as ${change.member.label}${inPlace(change)}`;
-    case 'enrol':
-      return `enrol ${change.newcomers.map(({ fp }) => shortFingerprint(fp)).join(', ')}`;
-    case 'rename':
-      return `rename ${change.fp} to ${change.label}${inPlace(change)}`;
-    case 'revoke':
-      return `revoke ${change.fp}`;
-    case 'republish':
-      return 'publish the same content again';
-    case 'standby':
-      return `${change.add ? 'name' : 'remove'} the standby ${change.fp}`;
-    case 'no-standby':
-      return 'name no standby';
-    case 'hand-over':
-      return `hand the grove over to ${change.fp}`;
-    case 'take-over':
-      return change.recovery === undefined
-        ? 'take over the grove'
-        : 'take over the grove with its recovery key';
-    case 'recovery-key':
-      return 'name the recovery key';
-    case 'secret':
-      return `set ${change.name}`;
-    case 'share-keys':
-      return 'give the keys of secrets to members';
-    case 'params': {
-      const set = change.set.map(({ name }) => name).join(', ');
-      const unset = change.unset.join(', ');
-      return [set === '' ? '' : `set ${set}`, unset === '' ? '' : `unset ${unset}`]
-        .filter(Boolean)
-        .join('; ');
-    }
-  }
-}
-
-function inPlace({ replace = false }: { readonly replace?: boolean }): string {
-  return replace ? ', in place of whoever had that label' : '';
 }

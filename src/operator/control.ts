@@ -287,6 +287,8 @@ export interface HistoryEntry {
   /** Who asked for it; null on a node that did not publish it. */
   readonly actor: RequestActor | null;
   readonly changes: readonly HistoryChange[];
+  /** What the operator said of the version; absent on a node that did not publish it. */
+  readonly message?: string;
   /** The number from which another leader's history replaced this version. */
   readonly set_aside_by?: number;
   /** Of a set-aside version, whose number may be that of another one too. */

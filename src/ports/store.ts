@@ -58,7 +58,7 @@ export interface PayloadCommit {
   /** The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to `version.hash`. */
   readonly canonical: Uint8Array;
   readonly signature: string;
-  /** Members and params of the payload, for the projections. */
+  /** The members of the payload and this node's values by it, for the projections. */
   readonly members: readonly Member[];
   readonly params: readonly Param[];
   /** Members of the previous payload that this one no longer lists. Remembered, so that their dials are answered `revoked`. */
@@ -82,6 +82,8 @@ export interface PayloadCommit {
   readonly leaves?: GroveFloor;
   /** For leaders: what the operator asked for, in the audit log of the same transaction. */
   readonly audit?: AuditEntry;
+  /** For leaders: what the operator said of the version. */
+  readonly message?: string;
 }
 
 export interface AuditEntry {
@@ -229,7 +231,12 @@ export interface GroveStore extends ReplacedStore {
    */
   leave(floor: GroveFloor): void;
   floor(groveId: string, leaderFingerprint: string): GroveFloor | null;
+  /** This node's own values. */
   params(): readonly ParamRow[];
+  /** Puts other rows in place of `params` without a new payload, and marks the mappings that follow changed ones. */
+  projectParams(params: readonly Param[], seq: number): void;
+  /** The message of the version with this hash; null unless this node published it with one. */
+  messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /** The secrets that former members could read, as far as their removals were stored with them. */

@@ -19,6 +19,12 @@ export const nameCharactersMax = 63;
 /** Sequence numbers and every other integer on the wire. */
 export const integerMax = Number.MAX_SAFE_INTEGER;
 
+// Groups and trials.
+export const groupsMax = 256;
+export const bakeSecondsMax = 7 * 86_400;
+/** JSON values of a `version` line that a leader leaves free, for the terms of later leaders. */
+export const jsonValuesSpare = 512;
+
 // Terms (shared).
 /** Largest number of standbys, the members that may begin the next term. */
 export const standbysMax = 8;

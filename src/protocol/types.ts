@@ -51,6 +51,56 @@ export interface Secret {
 
 export type SecretEntry = GroveKey | Secret;
 
+/** Members that share values. */
+export interface Group {
+  readonly name: string;
+  /** Fingerprints, ascending. */
+  readonly members: readonly string[];
+}
+
+/** A param on one level. */
+export interface Place {
+  readonly name: string;
+  /** The name of a group or the fingerprint of a member. Absent: the grove. */
+  readonly on?: string;
+}
+
+export interface SealedValue extends Secret, Place {
+  /** Of a grove's secret under trial: its readers after the promotion. Absent: every member. */
+  readonly readers?: readonly string[];
+}
+
+/** A plain value or a secret on one level. */
+export type Value = (Param & Place) | SealedValue;
+
+/** A pending change of values, which only the listed members apply. */
+export interface Trial {
+  /** The number of the payload that began the trial. */
+  readonly id: number;
+  /** The number of the payload that began the trial or last resumed it. */
+  readonly since: number;
+  /** The number of the payload with which the leader asked the members again after the bake time. */
+  readonly asked?: number;
+  /** Fingerprints, ascending. */
+  readonly members: readonly string[];
+  /** How many members of the trial were removed from the grove after `since`. */
+  readonly removed?: number;
+  readonly bake_secs: number;
+  /** The leader promotes the change by itself when the trial has passed. */
+  readonly promotes: boolean;
+  readonly set: readonly Value[];
+  readonly unset: readonly Place[];
+}
+
+/** The fields of a payload for values that only some members get. Each is absent while it is unused. */
+export interface Levels {
+  /** Ascends by name. */
+  readonly groups?: readonly Group[];
+  /** The values of groups and members. Ascends by name, then by level. */
+  readonly values?: readonly Value[];
+  readonly trial?: Trial;
+}
+
 /** The leader that began a chain of terms: the founder, or whom the recovery key named. */
 export interface FirstTerm {
   /** 64 hex digits. */
@@ -103,7 +153,7 @@ export interface Succession {
 }
 
 /** The full state of a grove under one sequence number. Members ascend by fp, params by name. */
-export interface Payload extends Succession {
+export interface Payload extends Succession, Levels {
   readonly grove_id: string;
   /** 1 … 2^53-1, one more per publish. */
   readonly seq: number;
@@ -327,23 +377,79 @@ export interface Newcomer {
   readonly wanted: string;
   /** True: `wanted` is the beginning of the label, and a number follows. */
   readonly isNumbered: boolean;
+  /** Names of the groups that the machine joins. */
+  readonly groups?: readonly string[];
 }
 
-/**
- * A change of a grove, requested by an operator of the leader. `replace` removes the member that has the label now.
- */
-export type Change =
-  | { readonly kind: 'invite'; readonly member: Member; readonly replace?: boolean }
+/** Fingerprints of members that join and leave a group. A missing group is made. */
+export interface GroupEdit {
+  readonly name: string;
+  readonly add: readonly string[];
+  readonly remove: readonly string[];
+}
+
+/** Sets a secret. Its value is no part of the change, because changes are visible in events. */
+export interface SecretEdit extends Place {
+  readonly kind: ParamKind;
+  /** Fingerprints of the readers of the grove's value; null for every member. Absent: the readers stay. */
+  readonly for?: readonly string[] | null;
+}
+
+/** Changes of groups and values that make one version. */
+export interface SettingsEdit {
+  readonly groups?: readonly GroupEdit[];
+  readonly dropGroups?: readonly string[];
+  readonly set?: readonly (Param & Place)[];
+  readonly secrets?: readonly SecretEdit[];
+  readonly unset?: readonly Place[];
+}
+
+/** Makes a change of values a trial. */
+export interface TrialPlan {
+  /** Fingerprints. */
+  readonly members: readonly string[];
+  readonly bakeSeconds: number;
+  readonly promotes: boolean;
+}
+
+export interface SettingsChange extends SettingsEdit {
+  readonly kind: 'settings';
+  readonly tryOn?: TrialPlan;
+}
+
+/** One step of the trial with this id. */
+export interface TrialChange {
+  readonly kind: 'trial';
+  readonly id: number;
+  readonly step: 'ask' | 'resume' | 'promote' | 'abort';
+  /** For `resume`. Absent: as before. */
+  readonly bakeSeconds?: number;
+}
+
+/** A change of a grove, requested by an operator of the leader. The leader keeps `message` with the version in its history. */
+export type Change = ChangeOfKind & { readonly message?: string };
+
+/** `replace` removes the member that has the label now, whose groups and own values go to the new holder. */
+type ChangeOfKind =
+  | {
+      readonly kind: 'invite';
+      readonly member: Member;
+      readonly replace?: boolean;
+      readonly groups?: readonly string[];
+    }
   /** Machines that came with an enrolment token. */
   | { readonly kind: 'enrol'; readonly newcomers: readonly Newcomer[] }
   | { readonly kind: 'rename'; readonly fp: string; readonly label: string; readonly replace?: boolean }
   | { readonly kind: 'revoke'; readonly fp: string }
+  | SettingsChange
+  | TrialChange
+  /** Short for a `settings` change of the grove's plain values. */
   | {
       readonly kind: 'params';
       readonly set: readonly Param[];
       readonly unset: readonly string[];
     }
-  /** Sets a secret. Its value is no part of the change, because changes are visible in events. */
+  /** Short for a `settings` change of one secret of the grove. */
   | {
       readonly kind: 'secret';
       readonly name: string;
@@ -439,7 +545,21 @@ export type HistoryChange =
       readonly kind: ParamKind | NewerKind;
       readonly old_value: string | null;
       readonly new_value: string | null;
+      /** The level. Both absent: the grove. */
+      readonly group?: string;
+      readonly member?: ChangedMember;
+      /** The change is pending in the trial that this version begins. */
+      readonly tried?: true;
+    }
+  | { readonly change: 'group-added' | 'group-removed'; readonly group: string }
+  | ({ readonly change: 'group-joined' | 'group-left'; readonly group: string } & ChangedMember)
+  | {
+      readonly change: 'trial-started' | 'trial-asked' | 'trial-resumed' | 'trial-promoted' | 'trial-aborted';
+      readonly trial: number;
+      readonly members: readonly ChangedMember[];
     };
+
+type ChangedMember = { readonly fingerprint: string; readonly label: string };
 
 /** A type without `readonly`, for the function that builds such an object. */
 export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] };

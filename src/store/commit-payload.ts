@@ -2,7 +2,7 @@
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
-import type { Member } from '../protocol/types.ts';
+import type { Member, Param } from '../protocol/types.ts';
 import type { AuditTable } from './audit.ts';
 import type { Connection } from './database.ts';
 import { hexToBytes, type PayloadCells } from './encoding.ts';
@@ -19,12 +19,14 @@ import type { PeersTable } from './peers.ts';
 import type { RefusedPayloadsTable } from './refused-payloads.ts';
 import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
+import type { MessagesTable } from './version-messages.ts';
 
 export interface GroveTables {
   readonly cells: PayloadCells;
   readonly membership: MembershipTable;
   readonly history: HistoryTable;
   readonly params: ParamsTable;
+  readonly messages: MessagesTable;
   readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
@@ -63,8 +65,8 @@ export function writePayload(
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
-    const changed = tables.params.project(commit.params, commit.version.seq);
-    tables.mappings.markChanged(changed, commit.version.seq);
+    if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
+    followParams(tables, commit.params, commit.version.seq);
     followMembers(tables, commit);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
@@ -89,6 +91,25 @@ export function writePayload(
   }
   // Updates the cache only after the transaction has committed.
   tables.listed.members = commit.members;
+}
+
+/** Part of a transaction. */
+export function followParams(tables: GroveTables, params: readonly Param[], seq: number): void {
+  tables.mappings.markChanged(tables.params.project(params, seq), seq);
+}
+
+export function projectParams(
+  connection: Connection,
+  tables: GroveTables,
+  params: readonly Param[],
+  seq: number,
+): void {
+  try {
+    connection.write(() => followParams(tables, params, seq));
+  } catch (error) {
+    tables.params.reread();
+    throw error;
+  }
 }
 
 /** What stands in the tables for the members is written again only when they changed. */
@@ -142,6 +163,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.membership.clear();
   tables.history.clear();
   tables.params.clear();
+  tables.messages.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
   tables.peers.clear();

@@ -6,7 +6,7 @@ import type { GroveRepair, GroveStore } from '../ports/store.ts';
 import { appsTable } from './apps.ts';
 import { auditTable } from './audit.ts';
 import { authenticity, type VerifySignature } from './authentic.ts';
-import { type GroveTables, leave, noteReplaced, writePayload } from './commit-payload.ts';
+import { type GroveTables, leave, noteReplaced, projectParams, writePayload } from './commit-payload.ts';
 import { type DamageReport, damageReport } from './damage.ts';
 import { Connection, type Connections } from './database.ts';
 import { type PayloadCells, plainCells } from './encoding.ts';
@@ -32,6 +32,7 @@ import { repairGrove } from './repair-grove.ts';
 import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
 import { StoreError } from './store-error.ts';
+import { messagesTable } from './version-messages.ts';
 
 export interface OpenStoreOptions {
   /** The data directory, made if need be, or `:memory:`. */
@@ -162,6 +163,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     membership,
     history: historyTable(durable, reading, membership.leaderKey),
     params: paramsTable(durable),
+    messages: messagesTable(durable),
     mappings: mappingsTable({ durable, relaxed }),
     formerMembers: formerMembersTable(durable),
     leadingKeys: leadingKeysTable(durable),
@@ -211,6 +213,8 @@ function assemble(
     leave: (floor) => leave(durable, tables, floor),
     floor: tables.floors.floor,
     params: tables.params.params,
+    projectParams: (params, seq) => projectParams(durable, tables, params, seq),
+    messageOf: tables.messages.messageOf,
     formerMembers: tables.formerMembers.formerMembers,
     exposures: tables.formerMembers.exposures,
     history: tables.history.history,

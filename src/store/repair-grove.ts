@@ -13,10 +13,11 @@ import {
   parseLine,
   payloadView,
   seqJumpMax,
+  usesLevels,
   versionOf,
 } from '../protocol/index.ts';
 import type { Param, Payload, Version } from '../protocol/types.ts';
-import type { GroveTables } from './commit-payload.ts';
+import { followParams, type GroveTables } from './commit-payload.ts';
 import type { Connection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
 import type { CurrentVersion } from './membership.ts';
@@ -43,12 +44,15 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isHeldSound = held !== null && agrees(stored, payload, version);
   const lost = held === null ? lostVersion(stored, version) : null;
+  // With levels the rows depend on the node's key, so the node restores them itself when it starts.
+  const isGroveLevel = !usesLevels(payload);
+  const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
     ...(isHeldSound ? [] : ['payload' as const]),
     ...(damagedSeqs.length === 0 ? [] : ['history' as const]),
     // An older payload has other params anyway.
-    ...(lost !== null || isProjected(tables.params.params(), paramRows(payload)) ? [] : ['params' as const]),
+    ...(lost !== null || areRowsSound ? [] : ['params' as const]),
   ];
   if (parts.length === 0) return null;
 
@@ -61,8 +65,7 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
       tables.history.replaceFrom(commit, cell);
     }
     if (lost !== null) keepLostNumber(tables, payload, lost);
-    const changed = tables.params.project(paramRows(payload), version.seq);
-    tables.mappings.markChanged(changed, version.seq);
+    if (isGroveLevel) followParams(tables, paramRows(payload), version.seq);
   });
   // Reading a repaired version removes it from the damage report.
   for (const seq of damagedSeqs) tables.history.payloadAt(seq);

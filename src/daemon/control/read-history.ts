@@ -26,7 +26,10 @@ export async function readHistory(
 ): Promise<readonly HistoryEntry[]> {
   const most = Math.min(limit, limitMax);
   const entries: Omit<HistoryEntry, 'actor'>[] = [];
-  const entryBefore = entryReader(store, entryOf);
+  const entryBefore = entryReader(store, (stored, before) => {
+    const message = store.messageOf(stored.version.hash);
+    return { ...entryOf(stored, before), ...(message === null ? {} : { message }) };
+  });
   let turnBeganMs = clock.monotonicMs();
   const isTurnOver = () => clock.monotonicMs() - turnBeganMs >= turnMsMax;
   const pause = async () => {

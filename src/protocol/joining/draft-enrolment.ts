@@ -1,4 +1,4 @@
-/** Adds machines that came with an enrolment token to the members, each under a free label. */
+/** Adds machines that came with an enrolment token to the members, each under a label that no member or group has. */
 import { labelCharactersMax } from '../limits.ts';
 import { labelProblem } from '../payload/names.ts';
 import type { Member, Newcomer } from '../types.ts';
@@ -11,9 +11,12 @@ export function withNewcomers(
   members: readonly Member[],
   newcomers: readonly Newcomer[],
   membersMax: number,
+  groupNames: readonly string[] = [],
 ): readonly Member[] {
   const known = new Set(members.map(({ fp }) => fp));
-  const taken = new Set(members.map(({ label }) => label.toLowerCase()));
+  const taken = new Set(
+    [...members.map(({ label }) => label), ...groupNames].map((name) => name.toLowerCase()),
+  );
   const after = [...members];
   for (const { fp, wanted, isNumbered } of newcomers) {
     if (after.length >= membersMax) break;

@@ -1,6 +1,8 @@
 /** The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier payload. */
+import { levelsOfMembers } from '../levels/level-members.ts';
+import { withLevels } from '../levels/places.ts';
 import { isParamKind } from '../payload/names.ts';
-import type { Payload, SecretEntry } from '../types.ts';
+import type { Payload, SecretEntry, Value } from '../types.ts';
 
 // g[impl recovery.unknown-parts]
 /** Drops kinds and fields that the typed view still has. With them the new leader could not publish. */
@@ -12,15 +14,21 @@ export function withoutUnknownParts(payload: Payload): Payload {
     const readers = entry.for?.map(({ fp, key }) => ({ fp, key }));
     return { name, kind, seq, value, ...(readers === undefined ? {} : { for: readers }) };
   });
-  return { ...payload, params, secrets };
+  const isKnown = ({ kind }: Value) => isParamKind(kind);
+  const { groups, values, trial } = payload;
+  return withLevels(
+    { ...payload, params, secrets },
+    { groups, values: values?.filter(isKnown), trial: trial && { ...trial, set: trial.set.filter(isKnown) } },
+  );
 }
 
 /** The payload without these members. The grove key is wrapped in the order of the members, so its list shrinks too. */
 export function withoutListing(payload: Payload, gone: readonly string[]): Payload {
   const stays = payload.members.map(({ fp }) => !gone.includes(fp));
+  const members = payload.members.filter((_, index) => stays[index]);
   return {
-    ...payload,
-    members: payload.members.filter((_, index) => stays[index]),
+    ...withLevels(payload, levelsOfMembers(payload, members)),
+    members,
     secrets: payload.secrets.map((entry) =>
       'keys' in entry ? { name: entry.name, keys: entry.keys.filter((_, index) => stays[index]) } : entry,
     ),

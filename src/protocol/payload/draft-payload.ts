@@ -4,7 +4,6 @@
  */
 import { assert } from '../assert.ts';
 import { shortFingerprint } from '../crypto/keys.ts';
-import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes, rememberCanonical } from '../encoding/canonical.ts';
 import { printable } from '../encoding/printable.ts';
 import { formatTimestamp } from '../encoding/timestamp.ts';
@@ -16,35 +15,35 @@ import {
   withoutStandbys,
 } from '../leaders/draft-succession.ts';
 import { successionOf } from '../leaders/terms.ts';
-import { integerMax, type PayloadLimits, paramsMax, paramValueBytesMax, payloadLimits } from '../limits.ts';
-import { draftSecret, draftSecrets, type NextReaders, type SecretSealer } from '../secrets/draft-secrets.ts';
+import { draftSettings } from '../levels/draft-settings.ts';
+import { beginTrial, stepTrial } from '../levels/draft-trial.ts';
+import { editedGroups, joining, levelsOfMembers, passedOn } from '../levels/level-members.ts';
+import { levelsProblem, newcomerProblem } from '../levels/level-rules.ts';
+import { levelSecrets, withReaders } from '../levels/level-secrets.ts';
+import { type DraftLevels, usesLevels, withLevels } from '../levels/places.ts';
+import { integerMax, jsonValuesSpare, type PayloadLimits, payloadLimits } from '../limits.ts';
+import { draftSecrets, type SecretSealer } from '../secrets/draft-secrets.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type {
   Change,
-  ErrorCode,
+  GroupEdit,
   Json,
+  Levels,
   Member,
+  Newcomer,
   Param,
   Payload,
   Refusal,
   Succession,
   Verdict,
 } from '../types.ts';
-import {
-  isFingerprint,
-  isName,
-  isParamKind,
-  isSecretKind,
-  isWellFormed,
-  labelProblem,
-  nameRule,
-} from './names.ts';
-import { paramValueProblem, plainValue } from './param-values.ts';
+import { isFingerprint, labelProblem } from './names.ts';
 import { describePayloadRefusal, toJson, validatePayload } from './payload.ts';
-import { countedBytes, reservedBytes, withoutExcessKeys } from './payload-room.ts';
+import { countedBytes, countedValues, reservedBytes, withoutExcessKeys } from './payload-room.ts';
+import { type Refused, refuse } from './refusal.ts';
 
 /** The change that creates a grove: its first payload lists the leader as the only member. */
-export interface InitChange {
+export interface InitChange extends Pick<Levels, 'groups' | 'values'> {
   readonly kind: 'init';
   readonly groveId: string;
   readonly leader: Member;
@@ -69,10 +68,8 @@ export type DraftVerdict = Verdict<PayloadDraft, Refusal>;
 
 interface Content {
   readonly members: readonly Member[];
-  readonly params: readonly Param[];
-  /** Names of secrets that the change unsets. */
-  readonly unsetSecrets?: readonly string[];
-  /** Absent: as it was. */
+  /** Each of these is as it was when it is absent. */
+  readonly levels?: DraftLevels;
   readonly succession?: Succession;
   readonly leader_fp?: string;
 }
@@ -83,7 +80,9 @@ export interface DraftOptions {
   readonly signer?: TermsSigner;
   /** Needed in a grove with secrets, and to set one. */
   readonly sealer?: SecretSealer;
-  /** The value of a secret that the change sets. */
+  /** The values of the secrets that the change sets, in their order. */
+  readonly secretValues?: readonly string[];
+  /** Short for one of `secretValues`. */
   readonly secretValue?: string;
   /** Default: the protocol's. */
   readonly limits?: PayloadLimits;
@@ -106,104 +105,6 @@ export function draftPayload(
   if (change.kind === 'init') return draftFirst(current, change, now);
   if (current === null)
     return refuse('not_found', 'this node is in no grove: run `grove init` or `grove join` first');
-  const content = apply(current, change, options);
-  if (!content.ok) return content;
-  // g[impl payload.idempotent]
-  if (content.value === null) return { ok: true, value: { unchanged: true } };
-  if (current.seq >= integerMax)
-    return refuse('requirements_invalid', 'the grove has used its last sequence number');
-  const { grove_id } = current;
-  // g[impl terms.numbers]
-  const above = Math.max(change.kind === 'republish' ? (change.above ?? 0) : 0, options.seqAbove ?? 0);
-  const {
-    members,
-    params,
-    unsetSecrets = [],
-    leader_fp = current.leader_fp,
-    succession = successionOf(current),
-  } = content.value;
-  const seq = Math.max(current.seq, above) + 1;
-  const secrets = nextSecrets(
-    current,
-    change,
-    { members, params, unsetSecrets, leader_fp, succession, seq },
-    options,
-  );
-  if (!secrets.ok) return secrets;
-  if (secrets.value === null) return { ok: true, value: { unchanged: true } };
-  const payload = makePayload({
-    members,
-    params,
-    leader_fp,
-    succession,
-    secrets: secrets.value,
-    grove_id,
-    seq,
-    now,
-  });
-  const draft = measured(payload, { current, isUrgent: isUrgent(change, current, payload), limits });
-  const isIdle = change.kind === 'share-keys' && draft.ok && hasSameSecrets(draft.value.payload, current);
-  return isIdle ? { ok: true, value: { unchanged: true } } : draft;
-}
-
-// g[impl payload.removal-fits]
-/**
- * Changes that must always be possible: publishing the same again ends a fork, a grove whose leader is gone needs another,
- * and a member or a standby that is no longer trusted has to go.
- */
-function isUrgent(change: Change, current: Payload, next: Payload): boolean {
-  if (change.kind === 'standby') return !change.add;
-  if (change.kind === 'invite' || change.kind === 'rename')
-    return next.members.length < current.members.length + (change.kind === 'invite' ? 1 : 0);
-  return ['republish', 'take-over', 'revoke', 'no-standby'].includes(change.kind);
-}
-
-function hasSameSecrets(one: Payload, other: Payload): boolean {
-  return JSON.stringify(one.secrets) === JSON.stringify(other.secrets);
-}
-
-/** Null when the change concerns only secrets and would not alter them. */
-function nextSecrets(
-  current: Payload,
-  change: Change,
-  { members, leader_fp, succession, seq, unsetSecrets }: Content & Pick<Payload, 'leader_fp' | 'seq'>,
-  { sealer, secretValue, leavesOut }: DraftOptions,
-): Verdict<Payload['secrets'] | null, Refusal> {
-  if (change.kind === 'params' && current.secrets.length === 0) return { ok: true, value: current.secrets };
-  const next: NextReaders = {
-    members: ascending(members, 'fp'),
-    leader_fp,
-    standby: succession?.standby ?? [],
-    seq,
-    leavesOut,
-  };
-  if (change.kind === 'secret') {
-    assert(secretValue !== undefined, 'a secret comes with its value');
-    return draftSecret(current, next, sealer, change, secretValue);
-  }
-  return { ok: true, value: draftSecrets(current, next, sealer, unsetSecrets) };
-}
-
-function draftFirst(current: Payload | null, init: InitChange, now: number): DraftVerdict {
-  if (current !== null) return refuse('already_installed', 'this node is already in a grove: leave it first');
-  const problem = memberProblem(init.leader);
-  if (problem !== null) return problem;
-  const { groveId, leader, members = [], params = [], secrets = [] } = init;
-  const payload = makePayload({
-    grove_id: groveId,
-    leader_fp: leader.fp,
-    seq: 1,
-    now,
-    members: [leader, ...members.filter(({ fp }) => fp !== leader.fp)],
-    params,
-    secrets,
-  });
-  // The grove that this one replaces may be fuller than a leader lets its own become.
-  return measured(payload, { current: null, isUrgent: true, limits: payloadLimits });
-}
-
-function apply(current: Payload, change: Change, options: DraftOptions): ContentVerdict {
-  const { now, signer } = options;
   // g[impl terms.hand-over]
   if (current.now === true && !isSuccessionChange(change) && change.kind !== 'republish') {
     return refuse(
@@ -211,38 +112,174 @@ function apply(current: Payload, change: Change, options: DraftOptions): Content
       'the grove is just being handed over: change it on its next leader, or run `grove take-over` here to stay the leader',
     );
   }
+  // g[impl terms.numbers]
+  const above = Math.max(change.kind === 'republish' ? (change.above ?? 0) : 0, options.seqAbove ?? 0);
+  const seq = Math.max(current.seq, above) + 1;
+  const changed = apply(current, change, { ...options, seq });
+  if (!changed.ok) return changed;
+  // g[impl payload.idempotent]
+  if (changed.value === null) return { ok: true, value: { unchanged: true } };
+  if (current.seq >= integerMax)
+    return refuse('requirements_invalid', 'the grove has used its last sequence number');
+  const payload = withReaders({ ...changed.value, seq, created_at: formatTimestamp(now) }, options.sealer);
+  const draft = measured(payload, { current, isUrgent: isUrgent(change, current, payload), limits });
+  const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
+  return isIdle ? { ok: true, value: { unchanged: true } } : draft;
+}
+
+/** The payload with the change, still under its old number and date; null when the change has no effect. */
+function apply(
+  current: Payload,
+  change: Change,
+  options: DraftOptions & { readonly seq: number },
+): Verdict<Payload | null, Refusal> {
+  const { seq, sealer, secretValue, secretValues = secretValue === undefined ? [] : [secretValue] } = options;
+  const drafting = { seq, sealer, secretValues };
+  switch (change.kind) {
+    case 'params':
+      return draftSettings(
+        current,
+        { set: change.set, unset: change.unset.map((name) => ({ name })) },
+        drafting,
+      );
+    case 'secret': {
+      const { name, secretKind: kind } = change;
+      const keeps =
+        change.keepsReaders === true && secretsOf(current).some((old) => old.name === name && old.for);
+      return draftSettings(
+        current,
+        { secrets: [{ name, kind, ...(keeps ? {} : { for: change.for }) }] },
+        drafting,
+      );
+    }
+    case 'settings':
+      return change.tryOn === undefined
+        ? draftSettings(current, change, drafting)
+        : beginTrial(current, change, change.tryOn, drafting);
+    case 'trial':
+      return stepTrial(current, change, drafting);
+    default: {
+      const content = changeMembers(current, change, options);
+      if (!content.ok) return content;
+      if (content.value === null) return { ok: true, value: null };
+      const payload = withContent(current, content.value, options);
+      // A removal or a change of leaders goes on whatever an earlier leader made of the groups.
+      const problem = change.kind === 'invite' || change.kind === 'rename' ? levelsProblem(payload) : null;
+      return problem ?? { ok: true, value: payload };
+    }
+  }
+}
+
+/** The payload with other members or leaders. Secrets, groups and own values follow them. */
+function withContent(
+  current: Payload,
+  {
+    levels = current,
+    leader_fp = current.leader_fp,
+    succession = successionOf(current),
+    ...content
+  }: Content,
+  { seq, sealer, leavesOut }: DraftOptions & { readonly seq: number },
+): Payload {
+  const members = ascending(content.members, 'fp');
+  const readers = { members, leader_fp, standby: succession.standby ?? [], seq, leavesOut };
+  const secrets = draftSecrets(current, readers, sealer);
+  const { grove_id, created_at, params } = current;
+  const payload = { grove_id, seq, created_at, leader_fp, members, params, secrets, ...succession };
+  return withLevels<Payload>(payload, levelsOfMembers(levels, members));
+}
+
+// g[impl payload.removal-fits]
+/**
+ * Changes that must always be possible: publishing the same again ends a fork, a grove whose leader is gone needs another,
+ * a member or a standby that is no longer trusted has to go, and a trial has to end.
+ */
+function isUrgent(change: Change, current: Payload, next: Payload): boolean {
+  if (change.kind === 'standby') return !change.add;
+  if (change.kind === 'trial') return change.step !== 'promote';
+  if (change.kind === 'invite' || change.kind === 'rename')
+    return next.members.length < current.members.length + (change.kind === 'invite' ? 1 : 0);
+  return ['republish', 'take-over', 'revoke', 'no-standby'].includes(change.kind);
+}
+
+function hasSameKeys(one: Payload, other: Payload): boolean {
+  const keysOf = (payload: Payload) => JSON.stringify([payload.secrets, levelSecrets(payload)]);
+  return keysOf(one) === keysOf(other);
+}
+
+function draftFirst(current: Payload | null, init: InitChange, now: number): DraftVerdict {
+  if (current !== null) return refuse('already_installed', 'this node is already in a grove: leave it first');
+  const problem = memberProblem(init.leader);
+  if (problem !== null) return problem;
+  const { groveId, leader, members = [], params = [], secrets = [] } = init;
+  const first = {
+    grove_id: groveId,
+    leader_fp: leader.fp,
+    seq: 1,
+    created_at: formatTimestamp(now),
+    members: ascending([leader, ...members.filter(({ fp }) => fp !== leader.fp)], 'fp'),
+    params: ascending(params, 'name'),
+    secrets,
+  };
+  const payload = withLevels<Payload>(first, init);
+  // The grove that this one replaces may be fuller than a leader lets its own become.
+  return measured(payload, { current: null, isUrgent: true, limits: payloadLimits });
+}
+
+function changeMembers(
+  current: Payload,
+  change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' }>,
+  options: DraftOptions,
+): ContentVerdict {
+  const { now, signer } = options;
+  const { members } = current;
   switch (change.kind) {
     case 'invite':
       return invite(current, change, options);
-    case 'enrol': {
-      const { membersMax } = options.limits ?? payloadLimits;
-      const members = withNewcomers(current.members, change.newcomers, membersMax);
-      const isChanged = members.length > current.members.length;
-      return { ok: true, value: isChanged ? { members, params: current.params } : null };
-    }
+    case 'enrol':
+      return { ok: true, value: enrol(current, change.newcomers, options) };
     case 'rename':
       return rename(current, change, signer);
     case 'revoke':
       return revoke(current, change.fp, signer);
-    case 'params':
-      return changeParams(current, change);
-    case 'secret': {
-      // The param may have been set as plain text before.
-      const params = current.params.filter(({ name }) => name !== change.name);
-      return { ok: true, value: { members: current.members, params } };
-    }
     case 'share-keys':
-      return { ok: true, value: { members: current.members, params: current.params } };
+      return { ok: true, value: { members } };
     case 'republish':
-      if (change.above !== undefined && change.above <= current.seq) return { ok: true, value: null };
-      return { ok: true, value: { members: current.members, params: current.params } };
+      return {
+        ok: true,
+        value: change.above !== undefined && change.above <= current.seq ? null : { members },
+      };
     default: {
       assert(signer !== undefined, 'who leads is changed with a key');
       const draft = draftSuccession(current, change, { signer, now });
       if (!draft.ok || draft.value === null) return draft as ContentVerdict;
-      return { ok: true, value: { members: current.members, params: current.params, ...draft.value } };
+      return { ok: true, value: { members, ...draft.value } };
     }
   }
+}
+
+/** A machine whose groups would give it two values of a param stays out, so that the others of its batch get in. */
+function enrol(
+  current: Payload,
+  newcomers: readonly Newcomer[],
+  { limits: { membersMax } = payloadLimits }: DraftOptions,
+): Content | null {
+  const fitting = newcomers.filter(
+    ({ groups }) => groups === undefined || newcomerProblem(current, groups) === null,
+  );
+  const groupNames = [
+    ...(current.groups ?? []).map(({ name }) => name),
+    ...fitting.flatMap(({ groups = [] }) => groups),
+  ];
+  const members = withNewcomers(current.members, fitting, membersMax, groupNames);
+  const added = members.slice(current.members.length).map(({ fp }) => fp);
+  if (added.length === 0) return null;
+  const edits = added.flatMap((fp) => joining(fp, fitting.find((newcomer) => newcomer.fp === fp)?.groups));
+  return { members, levels: inGroups(current, edits) };
+}
+
+function inGroups({ groups, values, trial }: DraftLevels, edits: readonly GroupEdit[]): DraftLevels {
+  return { groups: editedGroups(groups, edits), values, trial };
 }
 
 function invite(
@@ -260,7 +297,14 @@ function invite(
       `${shortFingerprint(member.fp)} is already a member, as ${present.label}: use \`grove rename\` to change that`,
     );
   }
-  if (present !== undefined) return { ok: true, value: null };
+  const edits = joining(member.fp, change.groups);
+  if (present !== undefined) {
+    const levels = inGroups(current, edits);
+    return {
+      ok: true,
+      value: levels.groups === current.groups ? null : { members: current.members, levels },
+    };
+  }
   const staying = replace
     ? current.members.filter(({ label }) => !isSameLabel(label, member.label))
     : current.members;
@@ -276,7 +320,11 @@ function invite(
   }
   const others = withoutHolder(current, member, { replace, signer });
   if (!others.ok) return others;
-  return { ok: true, value: { ...others.value, members: [...others.value.members, member] } };
+  const { members, levels = current } = others.value;
+  return {
+    ok: true,
+    value: { ...others.value, members: [...members, member], levels: inGroups(levels, edits) },
+  };
 }
 
 function rename(
@@ -303,10 +351,10 @@ function withoutHolder(
   { fp, label }: Member,
   { replace, signer }: { readonly replace: boolean; readonly signer: TermsSigner | undefined },
 ): Verdict<Content, Refusal> {
-  const { members, params, leader_fp } = current;
+  const { members, leader_fp } = current;
   const holders = members.filter((member) => member.fp !== fp && isSameLabel(member.label, label));
   const [holder] = holders;
-  if (holder === undefined) return { ok: true, value: { members, params } };
+  if (holder === undefined) return { ok: true, value: { members } };
   const taken = `the label ${label} is taken by ${shortFingerprint(holder.fp)}`;
   const details = { label: holder.label, fingerprint: holder.fp };
   if (holders.some((member) => member.fp === leader_fp)) {
@@ -321,7 +369,10 @@ function withoutHolder(
     return refuse('already_installed', `${taken}: ${remedy}`, details);
   }
   const gone = holders.map((member) => member.fp);
-  return { ok: true, value: withoutMembers(current, gone, signer) };
+  return {
+    ok: true,
+    value: { ...withoutMembers(current, gone, signer), levels: passedOn(current, gone, fp) },
+  };
 }
 
 /** Labels that differ in letter case only are one to whoever reads or types them. */
@@ -329,7 +380,7 @@ function isSameLabel(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
 
-function unknownMember(fp: string): RefusalVerdict {
+function unknownMember(fp: string): Refused {
   return refuse('not_found', `no member has the fingerprint ${printable(fp, 64)}: see \`grove members\``);
 }
 
@@ -344,141 +395,15 @@ function revoke(current: Payload, fp: string, signer: TermsSigner | undefined): 
 /** Removes members, and in the same payload their right to take over the grove. */
 function withoutMembers(current: Payload, gone: readonly string[], signer: TermsSigner | undefined): Content {
   const members = current.members.filter(({ fp }) => !gone.includes(fp));
-  const { params } = current;
-  if (current.standby === undefined) return { members, params };
+  if (current.standby === undefined) return { members };
   assert(signer !== undefined, 'grants are taken back with a key');
-  return { members, params, succession: withoutStandbys(current, gone, signer) };
+  return { members, succession: withoutStandbys(current, gone, signer) };
 }
 
-function changeParams(current: Payload, change: Extract<Change, { kind: 'params' }>): ContentVerdict {
-  const params = new Map(current.params.map((param) => [param.name, param]));
-  const secrets = secretsOf(current).map(({ name }) => name);
-  const unsetSecrets = change.unset.filter((name) => secrets.includes(name));
-  const named = new Set<string>();
-  let changed = unsetSecrets.length > 0;
-  for (const { name, kind, value: given } of change.set) {
-    const param = { name, kind, value: plainValue(kind, given) };
-    const problem = paramProblem(param) ?? namedTwice(named, name);
-    if (problem !== null) return problem;
-    if (secrets.includes(name)) return isSecretAlready(name);
-    const before = params.get(name);
-    if (before?.kind === kind && before.value === param.value) continue;
-    const misfit = unfit(param);
-    if (misfit !== null) return misfit;
-    params.set(name, param);
-    changed = true;
-  }
-  for (const name of change.unset) {
-    const problem = namedTwice(named, name);
-    if (problem !== null) return problem;
-    if (!params.delete(name) && !unsetSecrets.includes(name)) {
-      return refuse('not_found', `the grove has no param ${printable(name, 64)}: see \`grove params\``, {
-        name: printable(name, 64),
-      });
-    }
-    changed = true;
-  }
-  if (params.size > paramsMax) {
-    return refuse(
-      'requirements_invalid',
-      `that would be ${params.size} params, at most ${paramsMax} are allowed`,
-      {
-        params_count: params.size,
-        params_max: paramsMax,
-      },
-    );
-  }
-  if (!changed) return { ok: true, value: null };
-  return { ok: true, value: { members: current.members, params: [...params.values()], unsetSecrets } };
-}
-
-// g[impl secret.names]
-function isSecretAlready(name: string): RefusalVerdict {
-  return refuse(
-    'requirements_invalid',
-    `${name} is a secret: set it with --kind password, or unset it first if every member may read the new value`,
-    { name },
-  );
-}
-
-function namedTwice(named: Set<string>, name: string): RefusalVerdict | null {
-  if (named.has(name))
-    return refuse('invalid_request', `the name ${printable(name, 64)} is given twice in one change`);
-  named.add(name);
-  return null;
-}
-
-function memberProblem({ fp, label }: Member): RefusalVerdict | null {
+function memberProblem({ fp, label }: Member): Refused | null {
   if (!isFingerprint(fp)) return refuse('invalid_request', 'a fingerprint is 64 lowercase hex digits');
   const problem = labelProblem(label);
   return problem === null ? null : refuse('requirements_invalid', `the label ${problem}`);
-}
-
-function paramProblem({ name, kind, value }: Param): RefusalVerdict | null {
-  if (!isName(name))
-    return refuse('requirements_invalid', `${printable(name, 64)} is not a name: ${nameRule}`);
-  if (!isParamKind(kind)) return refuse('requirements_invalid', `${name} has an unknown kind`);
-  if (isSecretKind(kind)) {
-    return refuse(
-      'requirements_invalid',
-      `${name} would be readable for every member as plain text: set a secret by itself, with \`grove param set ${name} --kind ${kind}\``,
-      {
-        name,
-        kind,
-      },
-    );
-  }
-  if (!isWellFormed(value))
-    return refuse('requirements_invalid', `the value of ${name} is not valid Unicode`);
-  if (exceedsBytes(value, paramValueBytesMax)) {
-    const bytes = utf8Length(value);
-    return refuse(
-      'requirements_invalid',
-      `the value of ${name} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`,
-      { name, value_bytes: bytes, value_bytes_max: paramValueBytesMax },
-    );
-  }
-  return null;
-}
-
-// g[impl param.fits]
-/** What every app would leave aside is refused here, where somebody can mend it. Members take any text, whatever its kind. */
-function unfit({ name, kind, value }: Param): RefusalVerdict | null {
-  const problem = isParamKind(kind) ? paramValueProblem(kind, value) : null;
-  if (problem === null) return null;
-  const isLine = kind === 'text' && paramValueProblem('multiline', value) === null;
-  const remedy = isLine ? ': set it with the kind multiline, or as one line' : '';
-  return refuse('requirements_invalid', `the value of ${name} ${problem}${remedy}`, { name, kind });
-}
-
-interface Parts extends Content {
-  readonly grove_id: string;
-  readonly leader_fp: string;
-  readonly seq: number;
-  readonly now: number;
-  readonly secrets: Payload['secrets'];
-}
-
-function makePayload({
-  grove_id,
-  leader_fp,
-  seq,
-  now,
-  members,
-  params,
-  secrets,
-  succession,
-}: Parts): Payload {
-  return {
-    grove_id,
-    seq,
-    created_at: formatTimestamp(now),
-    leader_fp,
-    members: ascending(members, 'fp'),
-    params: ascending(params, 'name'),
-    secrets,
-    ...succession,
-  };
 }
 
 /** A list that ascends already stays the same list, so that cached judgements of it hold. */
@@ -503,7 +428,7 @@ function measured(
   const excess = whole.bytes - size.limits.payloadBytesLeaderMax;
   const { payload, json, bytes } =
     excess > 0 && size.current !== null ? printed(withoutExcessKeys(size.current, drafted, excess)) : whole;
-  const problem = sizeProblem(payload, bytes, size);
+  const problem = sizeProblem(payload, bytes, size) ?? countProblem(payload, json, size);
   if (problem !== null) return problem;
   const { grove_id, leader_fp } = payload;
   const verdict = validatePayload(json, {
@@ -527,11 +452,7 @@ function printed(payload: Payload) {
 }
 
 // g[impl payload.leader-size] g[impl payload.keys-counted]
-function sizeProblem(
-  payload: Payload,
-  bytes: number,
-  { current, isUrgent, limits }: Size,
-): RefusalVerdict | null {
+function sizeProblem(payload: Payload, bytes: number, { current, isUrgent, limits }: Size): Refused | null {
   const reserved = isUrgent ? 0 : reservedBytes(payload);
   const capBytes = isUrgent ? limits.payloadBytesMax : limits.payloadBytesLeaderMax;
   const counted = bytes + reserved;
@@ -554,15 +475,16 @@ function sizeProblem(
   );
 }
 
-interface RefusalVerdict {
-  readonly ok: false;
-  readonly reason: Refusal;
-}
-
-function refuse(
-  code: ErrorCode,
-  message: string,
-  details?: { readonly [key: string]: Json },
-): RefusalVerdict {
-  return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
+// g[impl levels.readable-by-releases]
+/** Without groups, own values and a trial, the limits on members and params keep the count low enough. */
+function countProblem(payload: Payload, json: Json, { current, isUrgent, limits }: Size): Refused | null {
+  if (!usesLevels(payload)) return null;
+  const count = countedValues(payload, json);
+  const countMax = limits.jsonValuesMax - (isUrgent ? 0 : jsonValuesSpare);
+  if (count <= countMax || (current !== null && count <= countedValues(current))) return null;
+  return refuse(
+    'requirements_invalid',
+    `the payload would have ${count} JSON values, and members read at most ${countMax}: put members into fewer groups, or unset values of groups and members`,
+    { values_count: count, values_max: countMax },
+  );
 }

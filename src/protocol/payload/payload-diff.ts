@@ -1,4 +1,6 @@
 /** Computes the differences between two payloads, for events, history, trust and apps. */
+import { diffLevels } from '../levels/diff-levels.ts';
+import { usesLevels } from '../levels/places.ts';
 import { secretsOf } from '../secrets/secrets.ts';
 import type { HistoryChange, Member, Param, Payload, Secret } from '../types.ts';
 
@@ -30,6 +32,8 @@ export interface PayloadDiff {
   /** Secrets with a value that was set since. Secrets that were only sealed again are not listed. */
   readonly secretsSet: readonly Secret[];
   readonly secretsUnset: readonly Secret[];
+  /** Changes of groups, of their and the members' values, and of the trial. Absent when neither payload has any of these. */
+  readonly levels?: readonly HistoryChange[];
 }
 
 // g[impl payload.diff]
@@ -48,6 +52,9 @@ export function diffPayloads(previous: Payload | null, next: Payload): PayloadDi
     paramsUnset,
     secretsSet,
     secretsUnset,
+    ...(usesLevels(next) || (previous !== null && usesLevels(previous))
+      ? { levels: diffLevels(previous, next) }
+      : {}),
   };
 }
 
@@ -70,7 +77,7 @@ function diffMembers(
   };
 }
 
-function diffParams(
+export function diffParams(
   before: readonly Param[],
   after: readonly Param[],
 ): Pick<PayloadDiff, 'paramsSet' | 'paramsUnset'> {
@@ -115,6 +122,7 @@ export function listChanges(diff: PayloadDiff): HistoryChange[] {
     }),
     ...diff.secretsSet.map(({ name, kind }) => secretChange('param-set', name, kind)),
     ...diff.secretsUnset.map(({ name, kind }) => secretChange('param-unset', name, kind)),
+    ...(diff.levels ?? []),
   ];
 }
 

@@ -3,16 +3,22 @@
  * counts with its wrapped key, so that the key fits when the member is heard.
  */
 import { canonicalBytes } from '../encoding/canonical.ts';
+import { awaitedKeys } from '../levels/level-secrets.ts';
 import { membersMax, paramsMax, payloadBytesLeaderMax } from '../limits.ts';
 import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
-import type { Payload } from '../types.ts';
+import type { Json, Payload } from '../types.ts';
 import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
 const keyBytes = wrappedKeyCharacters + '""'.length - 'null'.length;
 /** A member's entry without its label, with the comma. */
 const memberBytes = '{"fp":"","label":""},'.length + 64;
+/** One reader of a secret that has its own key, with the comma. */
+const readerBytes = '{"fp":"","key":""},'.length + 64 + wrappedKeyCharacters;
+const readerValues = 3;
+/** The line itself, its type, the signature and the leader's key. */
+const envelopeValues = 4;
 const warnedShare = 4 / 5;
 
 /** As `/grove/status` answers it. */
@@ -53,8 +59,22 @@ export function countedBytes(payload: Payload): number {
 
 // g[impl payload.keys-counted]
 /** The bytes that the missing wrapped keys of members will take. */
-export function reservedBytes(payload: Pick<Payload, 'secrets'>): number {
-  return (groveKeyOf(payload)?.keys.filter((key) => key === null).length ?? 0) * keyBytes;
+export function reservedBytes(payload: Pick<Payload, 'secrets'> | Payload): number {
+  const groveKeys = groveKeyOf(payload)?.keys.filter((key) => key === null).length ?? 0;
+  return groveKeys * keyBytes + ('members' in payload ? awaitedKeys(payload).length * readerBytes : 0);
+}
+
+// g[impl levels.readable-by-releases]
+/** The JSON values of the payload's `version` line, with those that the missing wrapped keys will add. */
+export function countedValues(payload: Payload, json: Json = toJson(payload)): number {
+  return envelopeValues + valuesIn(json) + awaitedKeys(payload).length * readerValues;
+}
+
+function valuesIn(json: Json): number {
+  if (typeof json !== 'object' || json === null) return 1;
+  let count = 1;
+  for (const inner of Array.isArray(json) ? json : Object.values(json)) count += valuesIn(inner);
+  return count;
 }
 
 // g[impl payload.keys-wait]

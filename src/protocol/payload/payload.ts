@@ -9,6 +9,7 @@ import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readSuccession, successionOf } from '../leaders/terms.ts';
+import { levelsJson, readLevels } from '../levels/level-fields.ts';
 import {
   integerMax,
   labelCharactersMax,
@@ -151,6 +152,7 @@ function readContent(
       params: params.value,
       secrets: readSecrets(secrets, members.value.length),
       ...succession.value,
+      ...readLevels(parsed, members.value, readPlainValue),
     },
   };
 }
@@ -169,7 +171,7 @@ function successionProblem(
   return outsider === -1 ? null : malformed(`standby[${outsider}].leader_fp`, 'is not another member');
 }
 
-/** The payload as JSON: its seven fields and those about terms that it has, nothing else that the object may carry. */
+/** The payload as JSON: its seven fields and those about terms and levels that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
   return {
     // The fields stand in canonical order, which is quicker to print.
@@ -181,6 +183,7 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     secrets: payload.secrets as unknown as Json,
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
+    ...levelsJson(payload),
   };
 }
 
@@ -290,6 +293,11 @@ function readParam(entry: JsonObject, field: string): Verdict<Param, PayloadRefu
     return malformed(`${field}.value`, `has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`);
   }
   return { ok: true, value: { name, kind: isKnown ? kind : (kind as NewerKind), value: text } };
+}
+
+function readPlainValue(entry: JsonObject): Param | null {
+  const param = readParam(entry, 'values');
+  return param.ok ? param.value : null;
 }
 
 /** A newer kind may have values that are no text: they are shown as JSON. */

@@ -5,10 +5,11 @@
  */
 
 import { printable } from '../encoding/printable.ts';
+import { levelFields, unknownLevels } from '../levels/level-fields.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { Json } from '../types.ts';
 import { isParamKind } from './names.ts';
-import { isObject } from './payload.ts';
+import { isObject, payloadView } from './payload.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -26,6 +27,7 @@ const payloadFields = [
   'terms',
   'recovery_key',
   'now',
+  ...levelFields,
 ];
 const entryFields = {
   members: ['fp', 'label'],
@@ -60,6 +62,8 @@ export function unknownParts(payload: JsonObject): readonly string[] {
     }
   }
   for (const part of unknownSecrets(payload)) parts.add(part);
+  if (levelFields.some((field) => field in payload))
+    for (const part of unknownLevels(payload, payloadView(payload))) parts.add(part);
   const texts = [...parts].map((part) => printable(part, partCharactersMax));
   listed.set(payload, texts);
   return texts;

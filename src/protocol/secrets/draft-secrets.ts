@@ -6,15 +6,17 @@ import { assert } from '../assert.ts';
 import { pureSealing } from '../crypto/hpke.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
+import { isSealed } from '../levels/places.ts';
 import { paramValueBytesMax } from '../limits.ts';
 import { isName, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
+import { type Refused, refuse } from '../payload/refusal.ts';
 import type {
   Change,
-  ErrorCode,
   Member,
   ParamKind,
   Payload,
+  Place,
   Refusal,
   Secret,
   SecretEntry,
@@ -198,7 +200,7 @@ class SecretDraft {
 }
 
 /** `members`: fingerprints whose keys are known. */
-function wrapFor(
+export function wrapFor(
   members: readonly string[],
   key: Uint8Array,
   place: KeyPlace,
@@ -228,7 +230,7 @@ export function planKeys(
   stepMembers: number,
 ): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
   const keys = groveKeyOf(current);
-  const isFirst = keys === null && change.kind === 'secret' && isForAll(current, change);
+  const isFirst = keys === null && setsSecretForAll(current, change);
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const lacking = current.members.filter(
@@ -249,10 +251,19 @@ export function planKeys(
   return { steps, prepared: { key, isNew, wrapped } };
 }
 
-function isForAll(current: Payload, { name, for: named, keepsReaders }: SecretChange): boolean {
-  // Without a grove key, a secret that exists has named readers.
-  return (
-    named === null && !(keepsReaders === true && secretsOf(current).some((secret) => secret.name === name))
+/** For a payload without a grove key, in which every secret has named readers. */
+function setsSecretForAll(current: Payload, change: Change): boolean {
+  const isNew = (name: string) => !secretsOf(current).some((secret) => secret.name === name);
+  if (change.kind === 'secret')
+    return change.for === null && (change.keepsReaders !== true || isNew(change.name));
+  if (change.kind === 'trial')
+    return (
+      change.step === 'promote' &&
+      (current.trial?.set ?? []).some((value) => isSealed(value) && value.on === undefined && !value.readers)
+    );
+  return (change.kind === 'settings' ? (change.secrets ?? []) : []).some(
+    ({ name, on, for: named }) =>
+      on === undefined && (named === null || (named === undefined && isNew(name))),
   );
 }
 
@@ -299,8 +310,7 @@ export function draftSecret(
 }
 
 /** A secret that the operator has to set anew in a grove that replaces another one. */
-export interface SecretToSet {
-  readonly name: string;
+export interface SecretToSet extends Place {
   readonly kind: ParamKind;
   /** Fingerprints of the members that the secret is for; null for all. */
   readonly for: readonly string[] | null;
@@ -337,7 +347,7 @@ export function carrySecrets(
   return { secrets: draft.entries(), toSet };
 }
 
-function secretProblem({ name }: SecretChange, value: string): Refused | null {
+export function secretProblem({ name }: Pick<SecretChange, 'name'>, value: string): Refused | null {
   const shown = printable(name, 64);
   if (!isName(name)) return refuse('requirements_invalid', `${shown} is not a name: ${nameRule}`);
   if (utf8Length(value) > paramValueBytesMax)
@@ -356,13 +366,4 @@ function keysUnknown(labels: readonly string[]): Refused {
 
 function labelOf(members: readonly Member[], fingerprint: string): string {
   return members.find(({ fp }) => fp === fingerprint)?.label ?? fingerprint.slice(0, 8);
-}
-
-interface Refused {
-  readonly ok: false;
-  readonly reason: Refusal;
-}
-
-function refuse(code: ErrorCode, message: string): Refused {
-  return { ok: false, reason: { code, message } };
 }

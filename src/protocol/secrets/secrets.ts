@@ -45,7 +45,7 @@ function isGroveKey(entry: Json, membersCount: number): entry is Json & GroveKey
   );
 }
 
-function isSecret(entry: Json): entry is Json & Secret {
+export function isSecret(entry: Json): entry is Json & Secret {
   if (!isObject(entry)) return false;
   const { name, kind, seq, value, for: readers } = entry;
   const isNamed = typeof name === 'string' && isName(name);
@@ -119,6 +119,9 @@ export function changedSecrets(
   return [...new Set(changed.map(({ name }) => name))];
 }
 
+export const keyIsAwaited =
+  'is a secret whose key this node has not received yet: the leader sends it within a minute of hearing this node';
+
 // g[impl secret.open]
 /** The value for a member, or why it cannot have it, to end a sentence that begins with the param. */
 export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict<string, string> {
@@ -128,7 +131,7 @@ export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict
   if (wrapped === null) {
     const reason =
       secret.for === undefined
-        ? 'is a secret whose key this node has not received yet: the leader sends it within a minute of hearing this node'
+        ? keyIsAwaited
         : 'is a secret for other members: the leader can name this one with --for';
     return { ok: false, reason };
   }

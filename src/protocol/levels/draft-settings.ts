@@ -1,0 +1,274 @@
+/** Applies an operator's edit of groups, plain values and secrets to a payload. Every change of a value goes this way. */
+import { assert } from '../assert.ts';
+import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
+import { printable } from '../encoding/printable.ts';
+import { paramsMax, paramValueBytesMax } from '../limits.ts';
+import {
+  isFingerprint,
+  isName,
+  isParamKind,
+  isSecretKind,
+  isWellFormed,
+  nameRule,
+} from '../payload/names.ts';
+import { paramValueProblem, plainValue } from '../payload/param-values.ts';
+import { type Refused, refuse } from '../payload/refusal.ts';
+import {
+  draftSecret,
+  draftSecrets,
+  type NextReaders,
+  type SecretSealer,
+  secretProblem,
+} from '../secrets/draft-secrets.ts';
+import type { Param, Payload, Place, Refusal, SecretEdit, SettingsEdit, Value, Verdict } from '../types.ts';
+import { editedGroups } from './level-members.ts';
+import { describePlace, levelsProblem, tooManyParams } from './level-rules.ts';
+import { openValue, sealValue } from './level-secrets.ts';
+import {
+  allValues,
+  byPlace,
+  differenceOf,
+  inPlaceOrder,
+  isSealed,
+  placeKey,
+  placeOf,
+  withLevels,
+} from './places.ts';
+
+export interface Drafting {
+  /** The number that a new secret carries. */
+  readonly seq: number;
+  readonly sealer: SecretSealer | undefined;
+  /** In the order of the edit's secrets. */
+  readonly secretValues: readonly string[];
+}
+
+/** The edited payload, still under its old number; null when the edit asks for what is already so. */
+export type EditVerdict = Verdict<Payload | null, Refusal>;
+
+export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Drafting): EditVerdict {
+  const grouped = editGroups(current, edit);
+  if (!grouped.ok) return grouped;
+  let next = grouped.value ?? current;
+  const misplaced = placesProblem(next, edit);
+  if (misplaced !== null) return misplaced;
+  const plain = editPlainValues(next, edit, drafting);
+  if (!plain.ok) return plain;
+  next = plain.value ?? next;
+  for (const [index, secret] of (edit.secrets ?? []).entries()) {
+    const sealed = setSecret(next, secret, drafting.secretValues[index], drafting);
+    if (!sealed.ok) return sealed;
+    next = sealed.value ?? next;
+  }
+  next = withoutGroups(next, edit.dropGroups ?? []);
+  if (next === current) return { ok: true, value: null };
+  return triedProblem(current, next) ?? levelsProblem(next) ?? { ok: true, value: next };
+}
+
+function editGroups(current: Payload, { groups: edits = [] }: SettingsEdit): EditVerdict {
+  const stranger = strangerAmong(
+    current,
+    edits.flatMap(({ add }) => add),
+  );
+  if (stranger !== null) return stranger;
+  const groups = editedGroups(current.groups, edits);
+  return { ok: true, value: groups === current.groups ? null : withLevels(current, { ...current, groups }) };
+}
+
+function withoutGroups(payload: Payload, names: readonly string[]): Payload {
+  const groups = payload.groups?.filter(({ name }) => !names.includes(name));
+  return groups?.length === payload.groups?.length ? payload : withLevels(payload, { ...payload, groups });
+}
+
+/** Refuses the first fingerprint that is no member's. */
+export function strangerAmong({ members }: Payload, fingerprints: readonly string[]): Refused | null {
+  if (fingerprints.length === 0) return null;
+  const known = new Set(members.map(({ fp }) => fp));
+  const stranger = fingerprints.find((fp) => !known.has(fp));
+  if (stranger === undefined) return null;
+  return refuse(
+    'not_found',
+    `no member has the fingerprint ${printable(stranger, 64)}: see \`grove members\``,
+  );
+}
+
+/** Every level has to exist, and no place may be named twice. */
+function placesProblem(
+  payload: Payload,
+  { set = [], secrets = [], unset = [] }: SettingsEdit,
+): Refused | null {
+  // One change may unset a secret and set a plain value in its place.
+  const plain = byPlace(set);
+  const isReplaced = (place: Place) =>
+    plain.has(placeKey(place)) &&
+    allValues(payload).some((old) => isSealed(old) && placeKey(old) === placeKey(place));
+  const places: readonly Place[] = [...set, ...secrets, ...unset.filter((place) => !isReplaced(place))];
+  const named = new Set<string>();
+  for (const place of places) {
+    const { on } = place;
+    if (named.has(placeKey(place)))
+      return refuse(
+        'invalid_request',
+        `the name ${describePlace(payload, place)} is given twice in one change`,
+      );
+    named.add(placeKey(place));
+    if (on !== undefined && !isFingerprint(on) && !payload.groups?.some(({ name }) => name === on))
+      return refuse('not_found', `the grove has no group ${printable(on, 64)}: see \`grove group list\``);
+  }
+  return strangerAmong(
+    payload,
+    places.flatMap(({ on = '' }) => (isFingerprint(on) ? [on] : [])),
+  );
+}
+
+/** Sets plain values, and unsets plain values and secrets. */
+function editPlainValues(
+  current: Payload,
+  { set = [], unset = [] }: SettingsEdit,
+  drafting: Drafting,
+): EditVerdict {
+  const values = byPlace(allValues(current));
+  let isChanged = unset.length > 0;
+  for (const place of unset) {
+    if (values.delete(placeKey(place))) continue;
+    const message = `the grove has no param ${describePlace(current, place)}: see \`grove params\``;
+    return refuse('not_found', message, { name: printable(place.name, 64) });
+  }
+  for (const given of set) {
+    const { kind } = given;
+    const param = { ...placeOf(given), kind, value: plainValue(kind, given.value) };
+    const problem = paramProblem(param);
+    if (problem !== null) return problem;
+    const before = values.get(placeKey(param));
+    if (before !== undefined && isSealed(before)) return isSecretAlready(param.name);
+    if (before?.kind === kind && before.value === param.value) continue;
+    const misfit = unfit(param);
+    if (misfit !== null) return misfit;
+    values.set(placeKey(param), param);
+    isChanged = true;
+  }
+  if (!isChanged) return { ok: true, value: null };
+  const sorted = inPlaceOrder(values.values());
+  const params = sorted.filter((value) => value.on === undefined && !isSealed(value));
+  if (params.length > paramsMax) return tooManyParams(params.length);
+  const unsetNames = unset.flatMap(({ name, on }) => (on === undefined ? [name] : []));
+  const secrets = draftSecrets(current, readersIn(current, drafting), drafting.sealer, unsetNames);
+  const ofLevels = sorted.filter(({ on }) => on !== undefined);
+  return { ok: true, value: withLevels({ ...current, params, secrets }, { ...current, values: ofLevels }) };
+}
+
+function readersIn({ members, leader_fp, standby = [] }: Payload, { seq }: Drafting): NextReaders {
+  return { members, leader_fp, standby, seq };
+}
+
+/** A secret replaces a plain value of its place. */
+function setSecret(
+  current: Payload,
+  edit: SecretEdit,
+  given: string | undefined,
+  drafting: Drafting,
+): EditVerdict {
+  const { seq, sealer } = drafting;
+  assert(given !== undefined, 'a secret comes with its value');
+  assert(sealer !== undefined, 'a secret is set with a key');
+  const { name, kind, on } = edit;
+  if (on === undefined) {
+    const change = {
+      kind: 'secret',
+      name,
+      secretKind: kind,
+      for: edit.for ?? null,
+      keepsReaders: edit.for === undefined,
+    } as const;
+    const secrets = draftSecret(current, readersIn(current, drafting), sealer, change, given);
+    if (!secrets.ok) return secrets;
+    const params = current.params.filter((param) => param.name !== name);
+    return {
+      ok: true,
+      value: secrets.value === null ? null : { ...current, params, secrets: secrets.value },
+    };
+  }
+  if (edit.for !== undefined)
+    return refuse(
+      'invalid_request',
+      `${describePlace(current, edit)} is sealed for the members of that level: leave out --for and --for-all`,
+    );
+  const text = plainValue(kind, given);
+  const problem = secretProblem(edit, text);
+  if (problem !== null) return problem;
+  const values = byPlace(current.values ?? []);
+  if (hasText(current, values.get(placeKey(edit)), { kind, text }, sealer)) return { ok: true, value: null };
+  values.set(placeKey(edit), sealValue(current.grove_id, { name, on, kind, seq }, text, sealer));
+  return { ok: true, value: withLevels(current, { ...current, values: inPlaceOrder(values.values()) }) };
+}
+
+function hasText(
+  payload: Payload,
+  value: Value | undefined,
+  { kind, text }: { readonly kind: string; readonly text: string },
+  { own }: SecretSealer,
+): boolean {
+  if (value === undefined || !isSealed(value) || value.kind !== kind) return false;
+  const opened = openValue(payload, value, own);
+  return opened.ok && opened.value === text;
+}
+
+// g[impl levels.under-trial]
+function triedProblem(current: Payload, next: Payload): Refused | null {
+  if (current.trial === undefined) return null;
+  const tried = new Set([...current.trial.set, ...current.trial.unset].map(({ name }) => name));
+  const { set, unset } = differenceOf(allValues(current), allValues(next));
+  const name = [...set, ...unset].find((place) => tried.has(place.name))?.name;
+  if (name === undefined) return null;
+  return refuse(
+    'operation_in_progress',
+    `${name} is under trial: end the trial first with \`grove trial promote\` or \`grove trial abort\``,
+    { name, trial: current.trial.id },
+  );
+}
+
+// g[impl secret.names]
+function isSecretAlready(name: string): Refused {
+  return refuse(
+    'requirements_invalid',
+    `${name} is a secret: set it with --kind password, or unset it first if every member may read the new value`,
+    { name },
+  );
+}
+
+function paramProblem({ name, kind, value }: Param): Refused | null {
+  if (!isName(name))
+    return refuse('requirements_invalid', `${printable(name, 64)} is not a name: ${nameRule}`);
+  if (!isParamKind(kind)) return refuse('requirements_invalid', `${name} has an unknown kind`);
+  if (isSecretKind(kind)) {
+    return refuse(
+      'requirements_invalid',
+      `${name} would be readable for every member as plain text: set a secret by itself, with \`grove param set ${name} --kind ${kind}\``,
+      {
+        name,
+        kind,
+      },
+    );
+  }
+  if (!isWellFormed(value))
+    return refuse('requirements_invalid', `the value of ${name} is not valid Unicode`);
+  if (exceedsBytes(value, paramValueBytesMax)) {
+    const bytes = utf8Length(value);
+    return refuse(
+      'requirements_invalid',
+      `the value of ${name} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`,
+      { name, value_bytes: bytes, value_bytes_max: paramValueBytesMax },
+    );
+  }
+  return null;
+}
+
+// g[impl param.fits]
+/** What every app would leave aside is refused here, where somebody can mend it. Members take any text, whatever its kind. */
+function unfit({ name, kind, value }: Param): Refused | null {
+  const problem = isParamKind(kind) ? paramValueProblem(kind, value) : null;
+  if (problem === null) return null;
+  const isLine = kind === 'text' && paramValueProblem('multiline', value) === null;
+  const remedy = isLine ? ': set it with the kind multiline, or as one line' : '';
+  return refuse('requirements_invalid', `the value of ${name} ${problem}${remedy}`, { name, kind });
+}

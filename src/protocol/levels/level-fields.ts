@@ -1,0 +1,191 @@
+/**
+ * Reads and writes the payload fields `groups`, `values` and `trial`. Released programs accept a payload whatever these fields
+ * hold, so a field of the wrong form is an unknown part here too, and no reason to refuse the payload.
+ */
+import { bakeSecondsMax, groupsMax } from '../limits.ts';
+import { isFingerprint, isName, isParamKind, labelProblem } from '../payload/names.ts';
+import { isSecret } from '../secrets/secrets.ts';
+import type { Group, Json, Levels, Member, Param, Payload, Place, Trial, Value } from '../types.ts';
+import { isSealed, placeKey, usesLevels, withLevels } from './places.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+/** Reads name, kind and value of a plain param; null when one of them is wrong. */
+type ParamReader = (entry: JsonObject) => Param | null;
+
+export const levelFields = ['groups', 'values', 'trial'] as const;
+
+// g[impl levels.fields]
+/** The typed view, in which members are fingerprints. In the JSON they are positions in `members`, at most five bytes each. */
+export function readLevels(parsed: JsonObject, members: readonly Member[], readParam: ParamReader): Levels {
+  if (!usesLevels(parsed)) return {};
+  const groups = readList(
+    parsed.groups,
+    (entry) => readGroup(entry, members),
+    ({ name }) => name,
+  );
+  const values = readList(
+    parsed.values,
+    (entry) => (entry.on === undefined ? null : readValue(entry, readParam)),
+    placeKey,
+  );
+  return withLevels<Levels>(
+    {},
+    {
+      groups: groups !== undefined && groups.length <= groupsMax ? groups : undefined,
+      values,
+      trial: readTrial(parsed.trial, members, readParam),
+    },
+  );
+}
+
+/** Undefined unless every entry can be read and the keys ascend. */
+function readList<Entry>(
+  list: Json | undefined,
+  read: (entry: JsonObject) => Entry | null,
+  keyOf: (entry: Entry) => string,
+): readonly Entry[] | undefined {
+  if (!Array.isArray(list)) return undefined;
+  const entries: Entry[] = [];
+  let previous = '';
+  for (const item of list as readonly Json[]) {
+    const entry = isObject(item) ? read(item) : null;
+    if (entry === null || keyOf(entry) <= previous) return undefined;
+    entries.push(entry);
+    previous = keyOf(entry);
+  }
+  return entries;
+}
+
+function readGroup({ name, members: positions }: JsonObject, members: readonly Member[]): Group | null {
+  const listed = readPositions(positions, members);
+  return isLevel(name) && !isFingerprint(name) && listed !== null ? { name, members: listed } : null;
+}
+
+function readPositions(positions: Json | undefined, members: readonly Member[]): readonly string[] | null {
+  if (!Array.isArray(positions)) return null;
+  const fingerprints: string[] = [];
+  let previous = -1;
+  for (const position of positions as readonly Json[]) {
+    if (typeof position !== 'number' || position <= previous) return null;
+    const member = members[position];
+    if (member === undefined) return null;
+    fingerprints.push(member.fp);
+    previous = position;
+  }
+  return fingerprints;
+}
+
+function readPlace({ name, on }: JsonObject): Place | null {
+  if (typeof name !== 'string' || !isName(name)) return null;
+  return on === undefined ? { name } : isLevel(on) ? { name, on } : null;
+}
+
+function readValue(entry: JsonObject, readParam: ParamReader): Value | null {
+  const place = readPlace(entry);
+  if (place === null) return null;
+  const { readers } = entry;
+  if (!isSecret(entry)) {
+    const param = readParam(entry);
+    return param === null ? null : { ...param, ...place };
+  }
+  if (entry.for === undefined || !(readers === undefined || isFingerprints(readers))) return null;
+  const { kind, seq, value } = entry;
+  const keys = entry.for.map(({ fp, key }) => ({ fp, key }));
+  return { ...place, kind, seq, value, for: keys, ...(readers === undefined ? {} : { readers }) };
+}
+
+function readTrial(
+  trial: Json | undefined,
+  all: readonly Member[],
+  readParam: ParamReader,
+): Trial | undefined {
+  if (!isObject(trial)) return undefined;
+  const { id, since, asked, removed, bake_secs, promotes } = trial;
+  const members = readPositions(trial.members, all);
+  const set = readList(trial.set, (entry) => readValue(entry, readParam), placeKey);
+  const unset = readList(trial.unset, readPlace, placeKey);
+  if (members === null || set === undefined || unset === undefined || typeof promotes !== 'boolean')
+    return undefined;
+  if (!isCount(id) || !isCount(since) || !isCount(bake_secs) || bake_secs > bakeSecondsMax) return undefined;
+  if (!(asked === undefined || isCount(asked)) || !(removed === undefined || isCount(removed)))
+    return undefined;
+  const optional = {
+    ...(asked === undefined ? {} : { asked }),
+    ...(removed === undefined ? {} : { removed }),
+  };
+  return { id, since, members, bake_secs, promotes, set, unset, ...optional };
+}
+
+/** The fields as JSON, in canonical order inside, which is quicker to print. */
+export function levelsJson(payload: Payload): JsonObject {
+  if (!usesLevels(payload)) return {};
+  const { groups, values, trial } = payload;
+  const places = new Map(payload.members.map(({ fp }, position) => [fp, position]));
+  const positions = (members: readonly string[]) => members.map((fp) => places.get(fp) ?? -1);
+  return {
+    ...(groups && { groups: groups.map(({ name, members }) => ({ members: positions(members), name })) }),
+    ...(values && { values: values.map(valueJson) }),
+    ...(trial && {
+      trial: {
+        ...trial,
+        members: positions(trial.members),
+        set: trial.set.map(valueJson),
+      } as unknown as Json,
+    }),
+  };
+}
+
+function valueJson(entry: Value): Json {
+  const { kind, name, on, value } = entry;
+  if (isSealed(entry)) return entry as unknown as Json;
+  return on === undefined ? { kind, name, value } : { kind, name, on, value };
+}
+
+const knownFields = {
+  group: ['name', 'members'],
+  plain: ['name', 'on', 'kind', 'value'],
+  sealed: ['name', 'on', 'kind', 'value', 'seq', 'for', 'readers'],
+  place: ['name', 'on'],
+  trial: ['id', 'since', 'asked', 'members', 'removed', 'bake_secs', 'promotes', 'set', 'unset'],
+};
+
+/** What `view` lacks of the level fields in `parsed`, and the kinds in it that this program does not know. */
+export function unknownLevels(parsed: JsonObject, view: Levels): readonly string[] {
+  return levelFields.flatMap((field) => {
+    if (!(field in parsed)) return [];
+    if (view[field] === undefined) return [`field ${field}`];
+    const unknown = (entry: JsonObject, known: readonly string[]) =>
+      Object.keys(entry).flatMap((key) => (known.includes(key) ? [] : [`field ${key} of ${field}`]));
+    const ofValue = (entry: JsonObject) => [
+      ...unknown(entry, isSecret(entry) ? knownFields.sealed : knownFields.plain),
+      ...(isParamKind(String(entry.kind)) ? [] : [`kind ${entry.kind}`]),
+    ];
+    const entries = (list: Json | undefined) => list as readonly JsonObject[];
+    if (field === 'groups')
+      return entries(parsed.groups).flatMap((group) => unknown(group, knownFields.group));
+    if (field === 'values') return entries(parsed.values).flatMap(ofValue);
+    const trial = parsed.trial as JsonObject;
+    return [
+      ...unknown(trial, knownFields.trial),
+      ...entries(trial.set).flatMap(ofValue),
+      ...entries(trial.unset).flatMap((place) => unknown(place, knownFields.place)),
+    ];
+  });
+}
+
+/** A fingerprint is a valid label too. */
+function isLevel(text: Json | undefined): text is string {
+  return typeof text === 'string' && labelProblem(text) === null;
+}
+
+function isFingerprints(list: Json): list is readonly string[] {
+  return Array.isArray(list) && list.every((fp) => typeof fp === 'string' && isFingerprint(fp));
+}
+
+function isCount(value: Json | undefined): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

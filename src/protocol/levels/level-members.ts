@@ -1,0 +1,76 @@
+/** What happens to groups, own values and the trial when members join groups, are replaced or are removed. */
+import { isFingerprint } from '../payload/names.ts';
+import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts';
+import { byPlace, type DraftLevels, inPlaceOrder, isSealed, usesLevels } from './places.ts';
+
+/** The groups after the edits. Names that differ in letter case only are one group. An unchanged list stays the same object. */
+export function editedGroups(
+  groups: readonly Group[] | undefined,
+  edits: readonly GroupEdit[],
+): readonly Group[] | undefined {
+  const edited = new Map(groups?.map((group) => [group.name.toLowerCase(), group]));
+  let isChanged = false;
+  for (const { name, add, remove } of edits) {
+    const before = edited.get(name.toLowerCase());
+    const leaving = new Set(remove);
+    const members = [...new Set([...(before?.members ?? []), ...add])]
+      .filter((fp) => !leaving.has(fp))
+      .sort();
+    if (before?.members.join() === members.join()) continue;
+    edited.set(name.toLowerCase(), { name: before?.name ?? name, members });
+    isChanged = true;
+  }
+  return isChanged ? [...edited.values()].sort((left, right) => (left.name < right.name ? -1 : 1)) : groups;
+}
+
+/** The edits that put one member into these groups. */
+export function joining(fingerprint: string, groups: readonly string[] = []): readonly GroupEdit[] {
+  return groups.map((name) => ({ name, add: [fingerprint], remove: [] }));
+}
+
+// g[impl levels.replacement]
+/** Gives the groups and own values of replaced members to their successor, whose own values win. The successor joins no trial. */
+export function passedOn(
+  { groups, values, trial }: DraftLevels,
+  replaced: readonly string[],
+  successor: string,
+): DraftLevels {
+  const inherited = groups
+    ?.filter(({ members }) => members.some((fp) => replaced.includes(fp)))
+    .map(({ name }) => name);
+  const moved = <Entry extends Place>(entries: readonly Entry[]) => {
+    const theirs = entries
+      .filter(({ on = '' }) => replaced.includes(on))
+      .map((entry) => ({ ...entry, on: successor }));
+    return inPlaceOrder(byPlace([...theirs, ...entries]).values());
+  };
+  return {
+    groups: editedGroups(groups, joining(successor, inherited)),
+    values: values && moved(values),
+    trial: trial && { ...trial, set: moved(trial.set), unset: moved(trial.unset) },
+  };
+}
+
+// g[impl levels.removal]
+/** Drops everything about fingerprints that are no members. The trial counts the members that it loses. */
+export function levelsOfMembers(levels: DraftLevels, members: readonly Member[]): DraftLevels {
+  if (!usesLevels(levels)) return levels;
+  const staying = new Set(members.map(({ fp }) => fp));
+  const stays = (fp: string) => staying.has(fp);
+  const isKept = ({ on }: Place) => on === undefined || stays(on) || !isFingerprint(on);
+  const withReaders = (value: Value) =>
+    isSealed(value) && value.readers !== undefined
+      ? { ...value, readers: value.readers.filter(stays) }
+      : value;
+  const shrunk = (trial: Trial): Trial => {
+    const tried = trial.members.filter(stays);
+    const removed = (trial.removed ?? 0) + trial.members.length - tried.length;
+    const pending = { set: trial.set.filter(isKept).map(withReaders), unset: trial.unset.filter(isKept) };
+    return { ...trial, ...pending, members: tried, ...(removed === 0 ? {} : { removed }) };
+  };
+  return {
+    groups: levels.groups?.map(({ name, members }) => ({ name, members: members.filter(stays) })),
+    values: levels.values?.filter(isKept),
+    trial: levels.trial && shrunk(levels.trial),
+  };
+}

@@ -1,0 +1,137 @@
+/** What a leader keeps true of groups and values, so that every member has exactly one value of each param. */
+import { printable } from '../encoding/printable.ts';
+import { groupsMax, paramsMax } from '../limits.ts';
+import { isFingerprint, labelProblem } from '../payload/names.ts';
+import { type Refused, refuse } from '../payload/refusal.ts';
+import type { Group, Payload, Place, Value } from '../types.ts';
+import { editedGroups, joining } from './level-members.ts';
+import { groupsByMember } from './member-values.ts';
+import { afterTrial, allValues, placeKey, usesLevels, withLevels } from './places.ts';
+
+// g[impl levels.one-value]
+/** The first rule that the payload breaks, now or after the promotion of its trial; null when it keeps all. */
+export function levelsProblem(payload: Payload): Refused | null {
+  if (!usesLevels(payload)) return null;
+  const values = allValues(payload);
+  const problem = namesProblem(payload) ?? valuesProblem(payload, values);
+  if (problem !== null || payload.trial === undefined) return problem;
+  const pending = valuesProblem(payload, afterTrial(values, payload.trial));
+  if (pending === null) return null;
+  const message = `the trial could no longer be promoted, so run \`grove trial abort\` first: ${pending.reason.message}`;
+  return { ok: false, reason: { ...pending.reason, message } };
+}
+
+/** Why a new member without values of its own cannot join these groups; null when it can. */
+export function newcomerProblem(payload: Payload, groups: readonly string[]): Refused | null {
+  const edits = joining('', groups);
+  return levelsProblem(withLevels(payload, { ...payload, groups: editedGroups(payload.groups, edits) }));
+}
+
+// g[impl levels.group-names]
+/** What is wrong with the name of a group, to end a sentence that begins with the name; null when nothing is. */
+export function groupNameProblem(name: string): string | null {
+  const problem = labelProblem(name);
+  if (problem !== null) return problem;
+  if (name.includes(',')) return 'has a comma, which separates names in a list';
+  if (name.trim() !== name) return 'begins or ends with a blank';
+  return /^\d+$/.test(name) || isFingerprint(name) ? 'would be read as a number or a fingerprint' : null;
+}
+
+/** A place for people: `ntp-server`, `ntp-server on north`. */
+export function describePlace({ members }: Pick<Payload, 'members'>, { name, on }: Place): string {
+  const param = printable(name, 64);
+  return on === undefined ? param : `${param} on ${printable(labelOf(members, on), 64)}`;
+}
+
+function labelOf(members: Payload['members'], level: string): string {
+  return members.find(({ fp }) => fp === level)?.label ?? level;
+}
+
+function namesProblem({ groups = [], members }: Payload): Refused | null {
+  if (groups.length > groupsMax)
+    return refuse(
+      'requirements_invalid',
+      `that would be ${groups.length} groups, at most ${groupsMax} are allowed`,
+    );
+  for (const { name } of groups) {
+    const problem = groupNameProblem(name);
+    if (problem !== null)
+      return refuse('requirements_invalid', `the group name "${printable(name, 64)}" ${problem}`);
+  }
+  const names = new Set(groups.map(({ name }) => name.toLowerCase()));
+  const namesake = names.size === 0 ? undefined : members.find(({ label }) => names.has(label.toLowerCase()));
+  if (namesake === undefined) return null;
+  const { fp: fingerprint, label } = namesake;
+  const message = `${label} would name both a group and a member: choose another name`;
+  return refuse('already_installed', message, { label, fingerprint });
+}
+
+function valuesProblem(payload: Payload, values: readonly Value[]): Refused | null {
+  const groups = new Set(payload.groups?.map(({ name }) => name));
+  const first = new Map<string, Value>();
+  for (const value of values) {
+    const { name, kind, on } = value;
+    if (on !== undefined && !groups.has(on) && !isFingerprint(on))
+      return refuse('requirements_invalid', `the group ${on} still has a value of ${name}: unset it first`, {
+        name,
+        group: on,
+      });
+    const other = first.get(name) ?? value;
+    if (other.kind !== kind) {
+      const kinds = `${describePlace(payload, other)} is ${other.kind} and ${describePlace(payload, value)} is ${kind}`;
+      return refuse(
+        'requirements_invalid',
+        `a param has one kind on all levels, but ${kinds}: give them the same kind`,
+        { name },
+      );
+    }
+    first.set(name, other);
+  }
+  if (first.size > paramsMax) return tooManyParams(first.size);
+  return conflictProblem(payload, payload.groups ?? [], values);
+}
+
+export function tooManyParams(count: number): Refused {
+  const message = `that would be ${count} params, at most ${paramsMax} are allowed`;
+  return refuse('requirements_invalid', message, { params_count: count, params_max: paramsMax });
+}
+
+/** A member without a value of its own may have one from only one of its groups. */
+function conflictProblem(
+  { members }: Payload,
+  groups: readonly Group[],
+  values: readonly Value[],
+): Refused | null {
+  const places = new Set(values.map(placeKey));
+  const contestedBy = new Map<string, readonly Contest[]>();
+  for (const [fingerprint, own] of groupsByMember(groups)) {
+    if (own.length < 2) continue;
+    const contested = contestedBy.get(own.join()) ?? contestsOf(own, values);
+    contestedBy.set(own.join(), contested);
+    const open = contested.find(({ name }) => !places.has(placeKey({ name, on: fingerprint })));
+    if (open === undefined) continue;
+    const label = fingerprint === '' ? 'a new member' : labelOf(members, fingerprint);
+    return refuse(
+      'requirements_invalid',
+      `${label} would get ${open.name} from two groups, ${open.groups.join(' and ')}: give the member a value of its own, or take it out of one group`,
+      { name: open.name, fingerprint, label, groups: open.groups },
+    );
+  }
+  return null;
+}
+
+/** A param that two groups set. */
+interface Contest {
+  readonly name: string;
+  readonly groups: readonly [string, string];
+}
+
+function contestsOf(groups: readonly string[], values: readonly Value[]): readonly Contest[] {
+  const setters = new Map<string, string>();
+  return values.flatMap(({ name, on }): Contest[] => {
+    if (on === undefined || !groups.includes(on)) return [];
+    const earlier = setters.get(name);
+    setters.set(name, on);
+    return earlier === undefined ? [] : [{ name, groups: [earlier, on] }];
+  });
+}

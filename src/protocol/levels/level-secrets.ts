@@ -1,0 +1,149 @@
+/**
+ * Secrets of groups, of members and under trial. Each has a key of its own, wrapped for the members of its level and for
+ * whoever may lead. Every draft brings these readers up to date.
+ */
+import { assert } from '../assert.ts';
+import { isListed } from '../payload/member-list.ts';
+import { isFingerprint } from '../payload/names.ts';
+import { type SecretSealer, type SecretToSet, wrapFor } from '../secrets/draft-secrets.ts';
+import { sealSecretValue, valueKeyBytes } from '../secrets/secret-values.ts';
+import { isKeyAwaited, keyIsAwaited, type OwnKey, openKey, openSecret } from '../secrets/secrets.ts';
+import type { Payload, SealedValue, Value, Verdict, WrappedKey } from '../types.ts';
+import { valuesOf } from './member-values.ts';
+import { isSealed, placeKey, placeOf, withLevels } from './places.ts';
+
+/** Seals a value with a new key, which only this node gets until `withReaders` adds the others. */
+export function sealValue(
+  groveId: string,
+  secret: Omit<SealedValue, 'value' | 'for'>,
+  text: string,
+  sealer: SecretSealer,
+): SealedValue {
+  const { name, kind } = secret;
+  const key = sealer.randomBytes(valueKeyBytes);
+  const value = sealSecretValue(text, key, { groveId, name, kind }, sealer.randomBytes(32));
+  return { ...secret, value, for: wrapFor([sealer.own.fingerprint], key, { groveId, secret: name }, sealer) };
+}
+
+// g[impl levels.secret-readers]
+/** Takes the keys from those who are no readers any more, and wraps them for new readers whose public keys are known. */
+export function withReaders(payload: Payload, sealer: SecretSealer | undefined): Payload {
+  if (levelSecrets(payload).length === 0) return payload;
+  assert(sealer !== undefined, 'a grove with secrets is changed with a key');
+  const { grove_id: groveId, groups, values, trial } = payload;
+  const renewed = (secret: Value): Value => {
+    if (!isSealed(secret)) return secret;
+    const readers = entitledTo(payload, secret);
+    const kept = (secret.for ?? []).filter(({ fp }) => readers.has(fp));
+    const lacking = lackingOf(readers, kept).filter((fp) => sealer.keyOf(fp) !== null);
+    // A leader that came by a recovery may be unable to open the secret. It passes the secret on as it is.
+    const key = lacking.length === 0 ? null : ownKeyOf(groveId, secret, sealer.own);
+    const added = key === null ? [] : wrapFor(lacking, key, { groveId, secret: secret.name }, sealer);
+    return { ...secret, for: [...kept, ...added].sort((left, right) => (left.fp < right.fp ? -1 : 1)) };
+  };
+  return withLevels(payload, {
+    groups,
+    values: values?.map(renewed),
+    trial: trial && { ...trial, set: trial.set.map(renewed) },
+  });
+}
+
+/** The secrets of groups and members, and those under trial. */
+export function levelSecrets({ values = [], trial }: Payload): readonly SealedValue[] {
+  return [...values, ...(trial?.set ?? [])].filter(isSealed);
+}
+
+/** Fingerprints of the members that are to have the key of one of `levelSecrets`. */
+function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> {
+  const { leader_fp, standby = [], groups, trial } = payload;
+  const { on, readers } = secret;
+  const ofLevel =
+    on === undefined
+      ? readers
+      : isFingerprint(on)
+        ? [on]
+        : (groups?.find(({ name }) => name === on)?.members ?? []);
+  const members =
+    trial !== undefined && isUnderTrial(payload, secret)
+      ? (ofLevel?.filter((fp) => isListed(trial.members, fp)) ?? trial.members)
+      : (ofLevel ?? []);
+  return new Set([...members, leader_fp, ...standby.map((next) => next.leader_fp)]);
+}
+
+function isUnderTrial({ trial }: Payload, secret: SealedValue): boolean {
+  return trial?.set.some(({ value }) => value === secret.value) ?? false;
+}
+
+function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = []): readonly string[] {
+  const served = new Set(keys.map(({ fp }) => fp));
+  return [...readers].filter((fp) => !served.has(fp));
+}
+
+/** The keys of `levelSecrets` that the leader has yet to wrap, because it did not know the reader's public key. */
+export function awaitedKeys(payload: Payload): readonly { readonly fp: string; readonly place: string }[] {
+  return levelSecrets(payload).flatMap((secret) =>
+    lackingOf(entitledTo(payload, secret), secret.for).map((fp) => ({ fp, place: placeKey(secret) })),
+  );
+}
+
+/** Fingerprints of the members that await a key of one of `levelSecrets`. */
+export function awaitedReaders(payload: Payload): readonly string[] {
+  return [...new Set(awaitedKeys(payload).map(({ fp }) => fp))];
+}
+
+/** Fingerprints of the members whose own value of some param is a secret whose key they await. */
+export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
+  const isWithoutValue = (fp: string) =>
+    valuesOf(payload, fp).some(
+      (value) => isSealed(value) && value.for !== undefined && awaitsKey(payload, value, fp),
+    );
+  return new Set(awaitedReaders(payload).filter(isWithoutValue));
+}
+
+/** Whether the member is a reader of this secret, and its key is still on its way. */
+export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: string): boolean {
+  if (secret.for === undefined) return isKeyAwaited(payload, secret.name, fingerprint);
+  if (secret.on === undefined && !isUnderTrial(payload, secret)) return false;
+  return !secret.for.some(({ fp }) => fp === fingerprint) && entitledTo(payload, secret).has(fingerprint);
+}
+
+// g[impl levels.no-lower-level]
+/** The text of a secret on any level, or why this node cannot have it, to end a sentence that begins with the param. */
+export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Verdict<string, string> {
+  if (secret.for === undefined) return openSecret(payload, secret.name, own);
+  if (awaitsKey(payload, secret, own.fingerprint)) return { ok: false, reason: keyIsAwaited };
+  return openSecret({ ...payload, secrets: [secret] }, secret.name, own);
+}
+
+// g[impl levels.carried]
+/**
+ * The values of groups and members for a grove that replaces `from`; a trial stays behind. A secret that this node cannot open
+ * keeps its place without any key, so that no member falls back to the value of a lower level.
+ */
+export function carryValues(
+  from: Payload,
+  { groveId, leader_fp }: { readonly groveId: string; readonly leader_fp: string },
+  sealer: SecretSealer,
+): { readonly values: readonly Value[]; readonly toSet: readonly SecretToSet[] } {
+  const toSet: SecretToSet[] = [];
+  const values = (from.values ?? []).map((secret): Value => {
+    if (!isSealed(secret)) return secret;
+    const carried = { ...placeOf(secret), kind: secret.kind, seq: 1 };
+    const opened = openValue(from, secret, sealer.own);
+    if (opened.ok) return sealValue(groveId, carried, opened.value, sealer);
+    toSet.push({ ...placeOf(secret), kind: secret.kind, for: null, isCarried: false });
+    return { ...carried, value: '', for: [] };
+  });
+  // Whoever has the lost leader's machine would have its keys too.
+  const keyOf = (fp: string) => (fp === from.leader_fp && fp !== leader_fp ? null : sealer.keyOf(fp));
+  const next = withLevels(
+    { ...from, grove_id: groveId, leader_fp, standby: [] },
+    { groups: from.groups, values },
+  );
+  return { values: withReaders(next, { ...sealer, keyOf }).values ?? [], toSet };
+}
+
+function ownKeyOf(groveId: string, secret: SealedValue, own: OwnKey): Uint8Array | null {
+  const wrapped = secret.for?.find(({ fp }) => fp === own.fingerprint)?.key;
+  return wrapped === undefined ? null : openKey(groveId, secret, wrapped, own);
+}

@@ -1,0 +1,106 @@
+/** Which value of each param a member has: its own, else its group's, else the grove's. Everything that applies or shows values asks here. */
+import { isListed } from '../payload/member-list.ts';
+import { groveKeyOf } from '../secrets/secrets.ts';
+import type { Group, Levels, Payload, Secret, Value } from '../types.ts';
+import { afterTrial, allValues, isSameValue, isSealed, usesLevels } from './places.ts';
+
+export type MemberValue = Value & { readonly isTried: boolean };
+
+// g[impl levels.member-values] g[impl levels.trial-values]
+/** One value for each param that the member has, ascending by name. A secret is chosen whether or not the member can open it. */
+export function valuesOf(payload: Payload, fingerprint: string): readonly MemberValue[] {
+  const tried = new Set<Value>(payload.trial?.set);
+  return [...valuesByName(payload, fingerprint).values()]
+    .map((value) => ({ ...value, isTried: tried.has(value) }))
+    .sort((left, right) => (left.name < right.name ? -1 : 1));
+}
+
+function valuesByName(payload: Payload, fingerprint: string): ReadonlyMap<string, Value> {
+  const { trial } = payload;
+  const inForce = allValues(payload);
+  const values =
+    trial !== undefined && isListed(trial.members, fingerprint) ? afterTrial(inForce, trial) : inForce;
+  const groups = groupsOf(payload, fingerprint);
+  const rank = ({ on }: Value) =>
+    on === undefined ? 0 : on === fingerprint ? 2 : groups.includes(on) ? 1 : -1;
+  const chosen = new Map<string, Value>();
+  for (const value of values) {
+    const rival = chosen.get(value.name);
+    if (rank(value) > (rival === undefined ? -1 : rank(rival))) chosen.set(value.name, value);
+  }
+  return chosen;
+}
+
+/**
+ * The payload as if the member's values were the grove's, for code that knows one level only. A secret of a level keeps this
+ * member's key alone, so that another member who joins the group changes nothing here.
+ */
+export function payloadFor(payload: Payload, fingerprint: string): Payload {
+  if (!usesLevels(payload)) return payload;
+  const values = valuesOf(payload, fingerprint);
+  const params = values.flatMap((entry) =>
+    isSealed(entry) ? [] : [{ name: entry.name, kind: entry.kind, value: entry.value }],
+  );
+  const secrets = values.flatMap((entry): Secret[] => {
+    if (!isSealed(entry)) return [];
+    const { name, kind, seq, value, on, isTried } = entry;
+    const readers =
+      on === undefined && !isTried ? entry.for : entry.for?.filter(({ fp }) => fp === fingerprint);
+    return [{ name, kind, seq, value, ...(readers === undefined ? {} : { for: readers }) }];
+  });
+  const groveKey = groveKeyOf(payload);
+  return { ...payload, params, secrets: groveKey === null ? secrets : [groveKey, ...secrets] };
+}
+
+/** Names of the member's groups, ascending. */
+export function groupsOf({ groups = [] }: Pick<Levels, 'groups'>, fingerprint: string): readonly string[] {
+  return groups.filter(({ members }) => isListed(members, fingerprint)).map(({ name }) => name);
+}
+
+/** The names of groups by the fingerprints of their members: `groupsOf` for many members. */
+export function groupsByMember(groups: readonly Group[] = []): ReadonlyMap<string, readonly string[]> {
+  const names = new Map<string, string[]>();
+  for (const { name, members } of groups) {
+    for (const fp of members) {
+      const own = names.get(fp);
+      if (own === undefined) names.set(fp, [name]);
+      else own.push(name);
+    }
+  }
+  return names;
+}
+
+/** Params whose value the trial changes for this member; none for a member outside the trial. */
+export function triedNames(payload: Payload, fingerprint: string): readonly string[] {
+  const { trial, ...withoutTrial } = payload;
+  return trial === undefined || !isListed(trial.members, fingerprint)
+    ? []
+    : changedNames(withoutTrial, payload, fingerprint);
+}
+
+/** Params whose value differs for this member, ascending. */
+export function changedNames(before: Payload, after: Payload, fingerprint: string): readonly string[] {
+  const [earlier, later] = [valuesByName(before, fingerprint), valuesByName(after, fingerprint)];
+  const names = new Set([...earlier.keys(), ...later.keys()]);
+  return [...names].filter((name) => !isSameValue(earlier.get(name), later.get(name))).sort();
+}
+
+/** Fingerprints of the members of `after` for which some value differs. */
+export function concernedMembers(before: Payload, after: Payload): readonly string[] {
+  const [likenessBefore, likenessAfter] = [likenessIn(before), likenessIn(after)];
+  const answers = new Map<string, boolean>();
+  return after.members.flatMap(({ fp }) => {
+    const likeness = JSON.stringify([likenessBefore(fp), likenessAfter(fp)]);
+    const isConcerned = answers.get(likeness) ?? changedNames(before, after, fp).length > 0;
+    answers.set(likeness, isConcerned);
+    return isConcerned ? [fp] : [];
+  });
+}
+
+/** Members with equal results have equal values, so a large grove needs `valuesOf` only once for each combination of groups. */
+export function likenessIn({ groups, values = [], trial }: Levels): (fingerprint: string) => string {
+  const groupNames = groupsByMember(groups);
+  const levels = new Set([...values, ...(trial?.set ?? [])].map(({ on }) => on));
+  const tried = new Set(trial?.members);
+  return (fp) => (levels.has(fp) ? fp : JSON.stringify([tried.has(fp), groupNames.get(fp)]));
+}

@@ -1,0 +1,15 @@
+/** The verdict with which a draft refuses a change. */
+import type { ErrorCode, Json, Refusal } from '../types.ts';
+
+export interface Refused {
+  readonly ok: false;
+  readonly reason: Refusal;
+}
+
+export function refuse(
+  code: ErrorCode,
+  message: string,
+  details?: { readonly [key: string]: Json },
+): Refused {
+  return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
+}

@@ -1,0 +1,30 @@
+/** `grove_messages`: the operator's message of each version that this node published with one. */
+import type { GroveStore } from '../ports/store.ts';
+import type { Version } from '../protocol/types.ts';
+import type { Connection } from './database.ts';
+
+export interface MessagesTable extends Pick<GroveStore, 'messageOf'> {
+  /** Part of the version's transaction. */
+  keep(version: Version, message: string): void;
+  clear(): void;
+}
+
+// g[impl store.messages]
+export function messagesTable(connection: Connection): MessagesTable {
+  const select = connection.prepare<{ message: string }>('SELECT message FROM grove_messages WHERE hash = ?');
+  const insert = connection.prepare(
+    'INSERT OR REPLACE INTO grove_messages (hash, seq, message) VALUES (?, ?, ?)',
+  );
+  const prune = connection.prepare(
+    'DELETE FROM grove_messages WHERE seq NOT IN (SELECT seq FROM grove_versions)',
+  );
+  const clear = connection.prepare('DELETE FROM grove_messages');
+  return {
+    messageOf: (hash) => select.get(hash)?.message ?? null,
+    keep: ({ seq, hash }, message) => {
+      prune.run();
+      insert.run(hash, seq, message);
+    },
+    clear: () => void clear.run(),
+  };
+}
