@@ -5,7 +5,7 @@ import type { ServerResponse } from 'node:http';
 import { join, posix } from 'node:path';
 import { packageRoot } from '../operator/index.ts';
 import { assetBytesMax, assetsMax } from './limits.ts';
-import { answerText } from './responses.ts';
+import { answerCompressed, answerText, compress } from './responses.ts';
 
 const types: { readonly [extension: string]: string } = {
   html: 'text/html; charset=utf-8',
@@ -22,7 +22,7 @@ const types: { readonly [extension: string]: string } = {
 
 export interface Assets {
   /** False when the page has no such file. */
-  serve(path: string, response: ServerResponse, headOnly: boolean): Promise<boolean>;
+  serve(path: string, response: ServerResponse): Promise<boolean>;
 }
 
 /** Where `npm run build` puts the page. */
@@ -33,8 +33,10 @@ export function findPage(): string {
 // w[impl page.files]
 export function createAssets(directory: string): Assets {
   const names = new Set(listFiles(directory));
+  /** Only files whose name changes with their content. */
+  const compressed = new Map<string, Promise<Buffer>>();
   return {
-    serve: async (path, response, headOnly) => {
+    serve: async (path, response) => {
       const name = path === '/' ? 'index.html' : path.slice(1);
       const type = types[posix.extname(name).slice(1)];
       if (!names.has(name) || type === undefined) return false;
@@ -47,10 +49,13 @@ export function createAssets(directory: string): Assets {
         return true;
       }
       // Files below assets/ have a hash of their content in their names.
-      if (name.startsWith('assets/'))
-        response.setHeader('Cache-Control', 'private, max-age=31536000, immutable');
-      response.writeHead(200, { 'Content-Type': type, 'Content-Length': content.length });
-      response.end(headOnly ? undefined : content);
+      const isImmutable = name.startsWith('assets/');
+      if (isImmutable) response.setHeader('Cache-Control', 'private, max-age=31536000, immutable');
+      await answerCompressed(response, content, type, () => {
+        const bytes = compressed.get(name) ?? compress(content);
+        if (isImmutable) compressed.set(name, bytes);
+        return bytes;
+      });
       return true;
     },
   };

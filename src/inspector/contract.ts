@@ -17,9 +17,11 @@
  * Everything but the last line needs a session. Without one the answer is 401, `{"error":{code:"unauthorized",…}}`; a foreign
  * Host or Origin gets 403, a body over 1 MiB 413. HTTP errors below /api have the shape of an operator's error.
  */
+import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
 export type {
+  Advice,
   GroveState,
   GroveStatus,
   HistoryEntry,
@@ -81,15 +83,35 @@ export type FeedChannel = 'events' | 'machines' | 'convergence';
 export type FeedRequest =
   /**
    * `since`: the id of the last event received. Empty: start with the oldest stored event. Null or absent: new
-   * events only.
+   * events only. `newest`: of the stored events only the last `newestEventsMax`, and as many routine ones.
    */
-  | { readonly type: 'subscribe'; readonly channel: 'events'; readonly since?: string | null }
+  | {
+      readonly type: 'subscribe';
+      readonly channel: 'events';
+      readonly since?: string | null;
+      readonly newest?: boolean;
+    }
   | { readonly type: 'subscribe'; readonly channel: 'machines' | 'convergence' }
   | { readonly type: 'unsubscribe'; readonly channel: FeedChannel }
   /** Whose contexts to send, by `ActorRecord.id`; replaces the earlier list. Needs channel `machines`. */
-  | { readonly type: 'watch'; readonly actors: readonly string[] };
+  | { readonly type: 'watch'; readonly actors: readonly string[] }
+  /** Asks for the answer of a method that reads, or of a `PageQuery`, and for its changes until `forget`. */
+  | ({ readonly type: 'query'; readonly id: number } & OperatorRequest)
+  | { readonly type: 'forget'; readonly id: number }
+  /** Has all queries read again now. The `round` that follows carries `id`. */
+  | { readonly type: 'refresh'; readonly id: number };
 
 export const watchedActorsMax = 8;
+export const queriesMax = 32;
+export const newestEventsMax = 200;
+
+/** Events that come by the dozen and change nothing that an operator decides on. */
+export const routineEventTypes: ReadonlySet<string> = new Set([
+  'OperationStarted',
+  'grove.peer-connected',
+  'grove.peer-disconnected',
+  'grove.payload-received',
+]);
 
 /** About 20 frames a second at most; one frame has at most `feedFrameRecordsMax` records. `now`: the server's clock, ms. */
 export type FeedFrame =
@@ -122,7 +144,22 @@ export type FeedFrame =
   /** The first frame of `convergence`, with the publishes recorded while any page was open, newest last. */
   | { readonly type: 'convergence'; readonly now: number; readonly publishes: readonly Publish[] }
   /** Additions to what `convergence` said. */
-  | { readonly type: 'reached'; readonly now: number; readonly marks: readonly ReachedMark[] };
+  | { readonly type: 'reached'; readonly now: number; readonly marks: readonly ReachedMark[] }
+  /** The first answer to a query, or its difference from the previous one. */
+  | { readonly type: 'answer'; readonly id: number; readonly patch: Patch }
+  /**
+   * All queries were read, and the answers that changed were sent. The next round is due in `next_ms`: a page that misses it
+   * shows old data. `refreshed` is the newest `refresh` that came before this round began.
+   */
+  | { readonly type: 'round'; readonly now: number; readonly next_ms: number; readonly refreshed: number };
+
+/** Turns one JSON value into another. The value of a query is an `OperatorAnswer`. */
+export type Patch =
+  | { readonly is: Json }
+  /** Of an object: the fields that changed, and those that are gone. */
+  | { readonly fields: { readonly [name: string]: Patch }; readonly gone: readonly string[] }
+  /** Of a list: runs of the old list, and new items. */
+  | { readonly items: readonly (readonly [from: number, count: number] | { readonly is: Json })[] };
 
 export const feedFrameRecordsMax = 500;
 export const convergencePublishesMax = 50;
@@ -268,6 +305,140 @@ export interface ReachedMark {
   readonly seq: number;
   readonly fingerprint: string;
   readonly at: number;
+}
+
+// ── Queries that only the page has. They say about thousands of members what fits on a screen. ─────────────────────────────
+
+export type PageQuery = '/page/standing' | '/page/members' | '/page/names' | '/page/tokens' | '/page/links';
+
+/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` applying. */
+export const stands = [
+  'lost',
+  'undid',
+  'failing',
+  'behind',
+  'off',
+  'silent',
+  'probation',
+  'applying',
+  'invited',
+  'unknown',
+  'follows',
+  'revoked',
+] as const;
+export type Stand = (typeof stands)[number];
+export type StandCounts = { readonly [stand in Stand]?: number };
+
+/** The words after a number of members: "1 fails", "2 fail". The search for members knows them too. */
+export const standWords: { readonly [stand in Stand]: readonly [one: string, many: string] } = {
+  lost: ['lost after it', 'lost after it'],
+  undid: ['undid it', 'undid it'],
+  failing: ['fails', 'fail'],
+  behind: ['behind', 'behind'],
+  off: ['off', 'off'],
+  silent: ['silent', 'silent'],
+  probation: ['in probation', 'in probation'],
+  applying: ['applying it', 'applying it'],
+  invited: ['invited', 'invited'],
+  unknown: ['not known', 'not known'],
+  follows: ['follows', 'follow'],
+  revoked: ['revoked', 'revoked'],
+};
+
+/** An entry of `/page/names`, which lists all members. */
+export interface MemberName {
+  readonly fingerprint: string;
+  readonly label: string;
+}
+
+/** `/page/standing`, with `time_zone`: how the grove stands towards its newest version. */
+export interface GroveStanding {
+  /** Null outside a grove. */
+  readonly seq: number | null;
+  readonly published_at: string | null;
+  /** False on a node that does not lead: it does not hear every member. */
+  readonly is_complete: boolean;
+  readonly sentences: readonly RolloutSentence[];
+  readonly counts: StandCounts;
+  /** This node, the leader, and the members that the sentences are about. */
+  readonly named: readonly MemberRow[];
+  /** Why members do not follow, worst first: one entry for all members with the same reason. */
+  readonly troubles: readonly SharedTrouble[];
+  /** The newest versions, newest first. */
+  readonly recent: readonly {
+    readonly seq: number;
+    readonly created_at: string;
+    readonly text: string;
+    readonly author: string | null;
+  }[];
+  /** The newest version that changed params; null when none of the last few did. */
+  readonly change: number | null;
+}
+
+export interface SharedTrouble {
+  readonly stand: Stand;
+  readonly app: string | null;
+  /** Follows the label of a member. */
+  readonly text: string;
+  /** The first of the members. */
+  readonly label: string;
+  readonly count: number;
+}
+
+/** The params of `/page/members`. */
+export type MembersWanted = {
+  readonly time_zone?: string;
+  /** Words that a member has all of, in its label, groups, program, fingerprint or state. */
+  readonly find?: string;
+  readonly state?: Stand;
+  readonly group?: string;
+  readonly program?: string;
+  readonly offset?: number;
+  readonly limit?: number;
+};
+
+export const findCharactersMax = 100;
+
+/** In place of the version of a program that does not report one. */
+export const olderProgram = '0.1.0 or older';
+
+/** `/page/members`: a part of the members that match, worst first and then in the natural order of their labels. */
+export interface MembersPage {
+  /** Of the members that match everything but `state`. */
+  readonly counts: StandCounts;
+  readonly matching: number;
+  /** The place of the first row. Less than asked for when fewer members match. */
+  readonly offset: number;
+  readonly rows: readonly MemberRow[];
+  /** Of the whole grove, with the number of their members. */
+  readonly programs: readonly (readonly [name: string, count: number])[];
+  readonly groups: readonly (readonly [name: string, count: number])[];
+}
+
+export interface MemberRow
+  extends Pick<MemberStanding, 'fingerprint' | 'label' | 'text' | 'reason' | 'next' | 'seq' | 'heard_at'> {
+  readonly stand: Stand;
+  /** The version of its program; null when the member has not reported. */
+  readonly program: string | null;
+  readonly groups: readonly string[];
+  /** Only in `/page/members`, and not for this node. */
+  readonly peer?: Pick<PeerStatus, 'connected' | 'addresses' | 'last_error' | 'carrier'>;
+}
+
+/** An entry of `/page/tokens`. */
+export interface TokenRow {
+  readonly id: string;
+  readonly state: 'valid' | 'used-up' | 'expired' | 'withdrawn';
+  readonly uses: number;
+  readonly used: number;
+  readonly created_at: string;
+  readonly expires_at: string;
+  readonly label_prefix: string | null;
+  readonly groups: readonly string[];
+  /** The newest few, newest first. */
+  readonly arrivals: readonly (Pick<MemberRow, 'fingerprint' | 'label' | 'stand' | 'text'> & {
+    readonly host: string | null;
+  })[];
 }
 
 /** What the server answers below /api when it does not answer as asked. */

@@ -40,3 +40,16 @@ export const assetsMax = 512;
 /** Longest text shown of a value. Longer texts are cut and marked. */
 export const shownCharactersMax = 200;
 export const shownEntriesMax = 32;
+
+/** Shortest time between two rounds of the pages' queries, after a change and while nothing happens. */
+export const busyRoundMsMin = 250;
+export const idleRoundMsMin = 2_000;
+/** Longest time between two rounds. */
+export const roundMsMax = 12_000;
+/** The pause after a round is this many times as long as the round took: 10 % of a core after a change, and else 0.3 %. */
+export const busyPauseFactor = 10;
+export const idlePauseFactor = 300;
+/** Rounds are frequent for this long after a change. */
+export const busyMs = 10_000;
+/** Answers and frames of this size or more are compressed. */
+export const compressedBytesMin = 1_024;

@@ -1,6 +1,9 @@
 /** How the server answers: the headers every answer has, JSON, and refusals. */
 import type { ServerResponse } from 'node:http';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import type { HttpRefusal, OperatorRefusal } from './contract.ts';
+import { compressedBytesMin } from './limits.ts';
 import { afterBody } from './request-body.ts';
 
 // w[impl access.headers]
@@ -30,6 +33,26 @@ export function setSecurityHeaders(response: ServerResponse): void {
 
 export function answerJson(response: ServerResponse, status: number, value: unknown): void {
   answerText(response, status, `${JSON.stringify(value)}\n`, 'application/json; charset=utf-8');
+}
+
+export const compress: (content: Buffer) => Promise<Buffer> = promisify(gzip);
+
+// w[impl page.compressed]
+/** Answers with 200, compressed if the client accepts gzip and the content is large enough to gain by it. */
+export async function answerCompressed(
+  response: ServerResponse,
+  content: Buffer,
+  type: string,
+  compressed = () => compress(content),
+): Promise<void> {
+  const accepts = /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i.test(
+    response.req.headers['accept-encoding'] ?? '',
+  );
+  const isCompressed = accepts && content.length >= compressedBytesMin && !type.startsWith('font/');
+  const body = isCompressed ? await compressed() : content;
+  if (isCompressed) response.setHeader('Content-Encoding', 'gzip');
+  response.writeHead(200, { 'Content-Type': type, 'Content-Length': body.length, Vary: 'Accept-Encoding' });
+  response.end(body);
 }
 
 export function answerText(response: ServerResponse, status: number, text: string, type: string): void {

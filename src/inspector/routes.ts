@@ -15,7 +15,7 @@ import { bodyBytesMax } from './limits.ts';
 import { answerMonitoring, monitoringPaths } from './monitoring.ts';
 import { methodsHere } from './read-only.ts';
 import { readBody } from './request-body.ts';
-import { answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
+import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
 import { signInPage } from './sign-in-page.ts';
 import type { Subject } from './subject.ts';
 
@@ -60,7 +60,7 @@ async function serve(call: Call): Promise<void> {
   if (path === '/session' && request.method === 'POST') return exchangeToken(call);
   const session = parts.access.sessionOf(request);
   if (session === null) return refuseUnknown(call);
-  // An open page asks every few seconds: its session lasts as long as it is used.
+  // An open page asks every few minutes: its session lasts as long as it is used.
   const renewed = parts.access.renew(session, request);
   if (renewed !== null) response.setHeader('Set-Cookie', renewed);
   return serveSession(call, session);
@@ -81,7 +81,7 @@ async function serveSession(call: Call, session: Session): Promise<void> {
   if (method !== 'GET' && method !== 'HEAD') {
     return refuseRequest(response, 405, 'this path does not take this method', 'invalid_request');
   }
-  if (await parts.assets.serve(path, response, method === 'HEAD')) return;
+  if (await parts.assets.serve(path, response)) return;
   if (path === '/') return answerText(response, 503, pageMissing, 'text/plain; charset=utf-8');
   refuseRequest(response, 404, 'there is nothing at this path');
 }
@@ -148,10 +148,11 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
     return refuseRequest(response, 400, 'events come over the feed', 'invalid_request');
   }
   const outcome = await answer(body, actorOf(session));
-  answerJson(
+  const answered: OperatorAnswer = outcome.ok ? { result: outcome.value } : { error: outcome.reason };
+  await answerCompressed(
     response,
-    200,
-    (outcome.ok ? { result: outcome.value } : { error: outcome.reason }) satisfies OperatorAnswer,
+    Buffer.from(`${JSON.stringify(answered)}\n`),
+    'application/json; charset=utf-8',
   );
 }
 

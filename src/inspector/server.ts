@@ -16,6 +16,7 @@ import { FeedHub } from './feed/feed-hub.ts';
 import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
+import { Rounds } from './queries/rounds.ts';
 import type { MetricsParts } from './registry.ts';
 import type { Subject } from './subject.ts';
 import { loadToken } from './token.ts';
@@ -46,7 +47,8 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { fingerprint, supervisor, control, version } = node;
   const token = loadToken(dataDirectory);
   const failed = (error: unknown): void => options.log.error({ err: error }, 'the feed of the inspector');
-  const hub = new FeedHub({ supervisor, control, fingerprint, clock, failed });
+  const rounds = new Rounds({ node, clock, failed });
+  const hub = new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed });
   const metrics = createMetrics({ node, clock, feeds: hub, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
     metrics.close();

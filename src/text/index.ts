@@ -6,4 +6,5 @@ export { type Found, findByName, type Named } from './find-by-name.ts';
 export { fingerprintProblem, plainFingerprint } from './fingerprints.ts';
 export { plainLabel } from './labels.ts';
 export { isTimeZone, momentText, spanText } from './moments.ts';
+export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn } from './secret-looks.ts';

@@ -1,8 +1,7 @@
 /** The page's texts for events of the node, instead of their technical names. */
 import { describe, expect, it } from 'vitest';
 import { groveEventTypes } from '../../machines/grove-events.ts';
-import type { GroveState, GroveStatus } from '../../src/inspector/contract.ts';
-import { eventWords, ownMark } from '../../src/inspector/web/data/plain-words.ts';
+import { eventWords } from '../../src/inspector/web/data/plain-words.ts';
 
 describe('an event in words', () => {
   it.each(groveEventTypes)('says what %s means', (type) => {
@@ -20,18 +19,5 @@ describe('an event in words', () => {
       data: { seq: 4 },
     };
     expect(eventWords(event)).toBe('grove.later seq 4');
-  });
-});
-
-describe('this node in the graph of links', () => {
-  // w[verify view.revoked]
-  it.each<[GroveState, ReturnType<typeof ownMark>]>([
-    ['leading', { tone: 'level', word: 'up to date' }],
-    ['following', { tone: 'level', word: 'up to date' }],
-    ['revoked', { tone: 'lost', word: 'removed' }],
-    ['suspected-revoked', { tone: 'lost', word: 'perhaps removed' }],
-    ['degraded', { tone: 'lost', word: 'cannot write' }],
-  ])('is drawn as up to date only while it works: %s', (state, mark) => {
-    expect(ownMark({ state } as GroveStatus)).toEqual(mark);
   });
 });

@@ -9,6 +9,7 @@ import type { NodeControl } from '../../operator/index.ts';
 import type { Clock, EventDelivery } from '../../ports/index.ts';
 import type { ActorContext, ActorRecord, EventGap, EventRecord, ReachedMark } from '../contract.ts';
 import { batchMs } from '../limits.ts';
+import type { Rounds } from '../queries/rounds.ts';
 import { actorsBelow, type InspectedActor, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
@@ -19,6 +20,7 @@ export interface FeedHubOptions {
   readonly control: NodeControl;
   readonly fingerprint: string;
   readonly clock: Clock;
+  readonly rounds: Rounds;
   /** Called with errors of the feed's own code, which must not reach the inspected actors. */
   readonly failed: (error: unknown) => void;
 }
@@ -37,6 +39,7 @@ export interface FeedReader {
 export class FeedHub {
   readonly recorder: FlightRecorder;
   readonly convergence: Convergence;
+  readonly rounds: Rounds;
   readonly #pages = new Set<FeedReader>();
   readonly #readers = new Set<() => void>();
   readonly #options: FeedHubOptions;
@@ -47,6 +50,7 @@ export class FeedHub {
 
   constructor(options: FeedHubOptions) {
     this.#options = options;
+    this.rounds = options.rounds;
     this.root = options.supervisor as InspectedActor;
     this.convergence = new Convergence(options.fingerprint, () => this.now());
     const status = options.control.status();

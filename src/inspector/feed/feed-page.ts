@@ -18,16 +18,22 @@ import {
   convergencePublishesMax,
   feedCloseCodes,
   feedFrameRecordsMax,
+  newestEventsMax,
+  routineEventTypes,
 } from '../contract.ts';
 import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
+import { PageQueries } from '../queries/page-queries.ts';
 import type { FeedHub, FeedReader } from './feed-hub.ts';
 
 export class FeedPage implements FeedReader {
   readonly #socket: WebSocket;
   readonly #hub: FeedHub;
+  readonly #queries: PageQueries;
   #events: { pull(): void; close(): void } | null = null;
   #eventsWaiting: (EventRecord | EventGap)[] = [];
   #eventsFull = false;
+  /** The newest stored events, while they are read for a page that wants no more. */
+  #stored: { routine: EventRecord[]; others: EventRecord[] } | null = null;
   #caughtUp = false;
   /** The number of the next record to send; null without the channel. */
   #cursor: number | null = null;
@@ -40,6 +46,11 @@ export class FeedPage implements FeedReader {
   constructor(socket: WebSocket, hub: FeedHub) {
     this.#socket = socket;
     this.#hub = hub;
+    this.#queries = new PageQueries(hub.rounds, {
+      send: (frame) => this.#send(frame),
+      isFull: () => socket.bufferedAmount > waitingBytesMax,
+      fail: () => this.fail(),
+    });
     this.#send({ type: 'hello', contract: contractVersion, now: hub.now() });
   }
 
@@ -53,9 +64,13 @@ export class FeedPage implements FeedReader {
   }
 
   handle(request: FeedRequest): void {
-    if (request.type === 'watch') this.#watch(request.actors);
+    if (request.type === 'query') this.#queries.add(request.id, request);
+    else if (request.type === 'forget') this.#queries.forget(request.id);
+    else if (request.type === 'refresh') this.#queries.refresh(request.id);
+    else if (request.type === 'watch') this.#watch(request.actors);
     else if (request.type === 'unsubscribe') this.#unsubscribe(request.channel);
-    else if (request.channel === 'events') this.#subscribeEvents(request.since ?? null);
+    else if (request.channel === 'events')
+      this.#subscribeEvents(request.since ?? null, request.newest === true);
     else if (request.channel === 'machines') this.#subscribeMachines();
     else this.#subscribeConvergence();
     this.#hub.schedule();
@@ -67,6 +82,7 @@ export class FeedPage implements FeedReader {
   }
 
   close(): void {
+    this.#queries.close();
     this.#unsubscribe('events');
     this.#unsubscribe('machines');
     this.#unsubscribe('convergence');
@@ -101,8 +117,9 @@ export class FeedPage implements FeedReader {
     this.#changed = new Set(actors);
   }
 
-  #subscribeEvents(since: string | null): void {
+  #subscribeEvents(since: string | null, newest: boolean): void {
     this.#unsubscribe('events');
+    this.#stored = newest ? { routine: [], others: [] } : null;
     const subscription = this.#hub.subscribeEvents(since, (delivery) => this.#takeEvent(delivery));
     this.#events = subscription;
   }
@@ -134,6 +151,17 @@ export class FeedPage implements FeedReader {
   }
 
   #takeEvent(delivery: EventDelivery): boolean {
+    if (this.#stored !== null) {
+      const { routine, others } = this.#stored;
+      if (delivery.kind !== 'caught-up') {
+        const record = this.#hub.eventRecord(delivery);
+        const kept = routineEventTypes.has(record.type) ? routine : others;
+        if ('id' in record && kept.push(record) > newestEventsMax) kept.shift();
+        return true;
+      }
+      this.#eventsWaiting = [...routine, ...others].sort((left, right) => (left.id < right.id ? -1 : 1));
+      this.#stored = null;
+    }
     if (delivery.kind === 'caught-up') this.#caughtUp = true;
     else this.#eventsWaiting.push(this.#hub.eventRecord(delivery));
     this.#eventsFull = this.#eventsWaiting.length >= eventsPerFrameMax;
@@ -160,7 +188,7 @@ export class FeedPage implements FeedReader {
     if (this.#cursor < oldest) this.#startOver(next - this.#cursor);
     while (this.#cursor < next && this.#socket.bufferedAmount <= waitingBytesMax) {
       const end = Math.min(next, this.#cursor + feedFrameRecordsMax);
-      this.#socket.send(this.#hub.recordsFrame(this.#cursor, end), { binary: false });
+      this.#socket.send(this.#hub.recordsFrame(this.#cursor, end), { binary: false, compress: false });
       this.#cursor = end;
     }
   }
@@ -190,7 +218,10 @@ export class FeedPage implements FeedReader {
   }
 
   #send(frame: FeedFrame): void {
-    this.#socket.send(JSON.stringify(frame));
+    // The machines' frames come twenty times a second: compressing them would cost the node more than it saves.
+    this.#socket.send(JSON.stringify(frame), {
+      compress: frame.type === 'answer' || frame.type === 'events',
+    });
   }
 }
 

@@ -3,6 +3,8 @@ import * as z from 'zod';
 import { parseStrictJson } from '../../protocol/index.ts';
 import { type FeedRequest, watchedActorsMax } from '../contract.ts';
 
+const id = z.int().nonnegative();
+
 const schema = z.union([
   z.strictObject({
     type: z.literal('subscribe'),
@@ -12,6 +14,7 @@ const schema = z.union([
       .regex(/^[0-9A-Za-z_-]{0,64}$/)
       .nullable()
       .default(null),
+    newest: z.boolean().default(false),
   }),
   z.strictObject({ type: z.literal('subscribe'), channel: z.enum(['machines', 'convergence']) }),
   z.strictObject({
@@ -22,6 +25,13 @@ const schema = z.union([
     type: z.literal('watch'),
     actors: z.array(z.string().max(64)).max(watchedActorsMax),
   }),
+  z.strictObject({
+    type: z.literal('query'),
+    id,
+    method: z.string().max(128),
+    params: z.record(z.string(), z.json()).default({}),
+  }),
+  z.strictObject({ type: z.enum(['forget', 'refresh']), id }),
 ]);
 
 /** Null for anything else. */

@@ -5,7 +5,14 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { Clock } from '../../ports/index.ts';
 import type { Access, Session } from '../access.ts';
 import { feedCloseCodes } from '../contract.ts';
-import { feedRequestBytesMax, feedRequestsPerSecondMax, feedsMax, heartbeatMs, toolsMax } from '../limits.ts';
+import {
+  compressedBytesMin,
+  feedRequestBytesMax,
+  feedRequestsPerSecondMax,
+  feedsMax,
+  heartbeatMs,
+  toolsMax,
+} from '../limits.ts';
 import type { FeedHub } from './feed-hub.ts';
 import { FeedPage } from './feed-page.ts';
 import { parseFeedRequest } from './feed-request.ts';
@@ -39,7 +46,7 @@ export function serveFeeds(parts: FeedParts): Feeds {
   const server = new WebSocketServer({
     noServer: true,
     clientTracking: false,
-    perMessageDeflate: false,
+    perMessageDeflate: { serverNoContextTakeover: true, threshold: compressedBytesMin },
     maxPayload: feedRequestBytesMax,
   });
   let timer: unknown = null;

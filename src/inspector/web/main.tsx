@@ -5,9 +5,13 @@ import './styles/index.css';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import { App } from './app/app.tsx';
-import { followConvergence } from './data/convergence.ts';
-import { openFeed } from './data/feed.ts';
-import { about, followNode, loadAbout, ownName } from './data/node.ts';
+import { feedState, openFeed } from './data/feed.ts';
+import { about, loadAbout } from './data/node.ts';
+import { fallSilent, followQueries } from './data/query.ts';
+import { askAbout } from './data/request.ts';
+
+/** A session lasts as long as requests renew it, and the feed makes none. */
+const renewMs = 10 * 60_000;
 
 const page = document.getElementById('page');
 if (page === null) throw new Error('index.html has no element #page');
@@ -17,12 +21,10 @@ page.replaceChildren();
 render(<App />, page);
 
 if (about.value?.mode === 'node') {
-  followNode();
-  followConvergence(about.value.fingerprint);
+  followQueries();
+  effect(() => {
+    if (feedState.value === 'lost' || feedState.value === 'too-many') fallSilent();
+  });
   openFeed();
+  setInterval(() => void askAbout(), renewMs);
 }
-
-effect(() => {
-  const name = ownName();
-  document.title = name === '' ? 'Grove' : `${name} · Grove`;
-});

@@ -1,8 +1,8 @@
 /** Shown instead of the views when the page cannot work, with the reason and advice. */
 import { useState } from 'preact/hooks';
 import type { OperatorRefusal } from '../../contract.ts';
-import { reopenFeed } from '../data/feed.ts';
-import { about, isFollowing, loadAbout, refresh } from '../data/node.ts';
+import { feedState, reopenFeed } from '../data/feed.ts';
+import { loadAbout } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { sentence } from '../parts/sentence.tsx';
 
@@ -39,9 +39,8 @@ function SignIn() {
     setWrong(!response.ok);
     // The page continues without a reload, so dialogs keep their typed text.
     if (!response.ok || !(await loadAbout())) return;
-    if (about.value?.mode !== 'node' || !isFollowing()) location.reload();
+    if (feedState.value === 'off') location.reload();
     reopenFeed();
-    void refresh();
   }
   return (
     <form onSubmit={(event) => void send(event)}>

@@ -1,16 +1,61 @@
-/** The current view of the page, stored in the URL after `#`, so that the browser's history works. */
+/** The view and what is chosen in it, kept in the address as `#/view/path?option=value`, so that it can be linked and reloaded. */
 import { signal } from '@preact/signals';
 
-export const views = ['grove', 'machines', 'convergence'] as const;
+export const views = ['overview', 'params', 'members', 'history', 'node', 'machines', 'convergence'] as const;
 export type View = (typeof views)[number];
 
-export const route = signal<View>(read());
+export interface Route {
+  readonly view: View;
+  readonly path: readonly string[];
+  readonly options: { readonly [name: string]: string };
+}
+
+/** An option that is null or empty is left out of the address. */
+type Options = { readonly [name: string]: string | null };
+interface Place {
+  readonly path?: readonly string[];
+  readonly options?: Options;
+}
+
+// w[impl view.addresses]
+export const route = signal<Route>(read());
 
 addEventListener('hashchange', () => {
   route.value = read();
 });
 
-function read(): View {
-  const [, name] = location.hash.split('/');
-  return views.find((view) => view === name) ?? 'grove';
+export function addressOf(view: View, { path = [], options = {} }: Place = {}): string {
+  const given = Object.entries(options).flatMap(([name, value]) => (value ? [[name, value]] : []));
+  const search = given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
+  return `#/${[view, ...path.map(encodeURIComponent)].join('/')}${search}`;
+}
+
+export function go(view: View, place: Place = {}): void {
+  location.hash = addressOf(view, place);
+}
+
+/** Changes options of the present view without an entry in the browser's history. */
+export function setOptions(changed: Options): void {
+  const { view, path, options } = route.peek();
+  history.replaceState(null, '', addressOf(view, { path, options: { ...options, ...changed } }));
+  route.value = read();
+}
+
+function read(): Route {
+  const [, place = '', search = ''] = /^#\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  const [name, ...path] = place.split('/');
+  return {
+    view: views.find((view) => view === name) ?? 'overview',
+    path: path.filter(Boolean).map(decoded),
+    options: Object.fromEntries(new URLSearchParams(search)),
+  };
+}
+
+/** An address that was typed by hand may have a bare percent sign. */
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
 }

@@ -1,7 +1,8 @@
 /** Shows for each publish when every linked peer had it, as a plot and as a table. */
 import '../styles/convergence.css';
-import { publishes } from '../data/convergence.ts';
-import { about, members, nameOf, peers } from '../data/node.ts';
+import { useEffect } from 'preact/hooks';
+import { followConvergence, publishes } from '../data/convergence.ts';
+import { about, members, nameOf } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
 import { clockText } from '../parts/time.tsx';
@@ -11,6 +12,7 @@ import { Plot } from './plot.tsx';
 const rowsShown = 12;
 
 export function ConvergenceView() {
+  useEffect(() => followConvergence(about.peek()?.fingerprint ?? ''), []);
   const list = publishes.value.map(delaysOf);
   const known = [...new Set(list.flatMap(({ delays }) => [...delays.keys()]))];
   const own = about.value?.fingerprint ?? '';
@@ -27,8 +29,8 @@ export function ConvergenceView() {
         </p>
         {list.length === 0 ? (
           <p class="empty">
-            No publish was seen since a page was open. Set a parameter on the leader and watch{' '}
-            {peers.value.length === 0 ? 'it' : 'the peers'} follow.
+            No publish was seen since this node started. Change a param on the leader and watch the members
+            follow.
           </p>
         ) : (
           <Plot list={list} nodes={nodes} own={own} />

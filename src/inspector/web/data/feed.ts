@@ -1,5 +1,5 @@
 /**
- * The one WebSocket to the node. Views subscribe to channels while they are shown; a page that is hidden subscribes to nothing.
+ * The one WebSocket to the node. Views subscribe to channels while they are shown; a hidden page keeps only its queries.
  * A lost connection is made again, slower each time.
  */
 import { signal } from '@preact/signals';
@@ -7,7 +7,8 @@ import { type FeedChannel, type FeedFrame, type FeedRequest, feedCloseCodes } fr
 
 import { askAbout } from './request.ts';
 
-export type FeedState = 'off' | 'connecting' | 'live' | 'paused' | 'lost' | 'session-over' | 'too-many';
+/** `refused`: the node answers over HTTP, and the WebSocket fails again and again. */
+export type FeedState = 'off' | 'connecting' | 'live' | 'lost' | 'refused' | 'session-over' | 'too-many';
 
 export const feedState = signal<FeedState>('off');
 /** The server's clock minus this page's, in milliseconds. */
@@ -16,13 +17,18 @@ export const clockOffset = signal(0);
 type Listener = (frame: FeedFrame) => void;
 
 const retryMsMax = 10_000;
+const aboutMs = 10_000;
+const refusalsMax = 3;
 const listeners = new Set<Listener>();
 /** How many views want a channel. */
 const wanted = new Map<FeedChannel, number>();
 let watched: readonly string[] = [];
 let eventsSince: string | null = '';
 let socket: WebSocket | null = null;
+let isGreeted = false;
 let failures = 0;
+/** Failures in a row after which the node still answered over HTTP. */
+let refusals = 0;
 
 export function openFeed(): void {
   document.addEventListener('visibilitychange', changeVisibility);
@@ -39,7 +45,7 @@ export function onFrame(listener: Listener): () => void {
 export function subscribe(channel: FeedChannel): () => void {
   const count = wanted.get(channel) ?? 0;
   wanted.set(channel, count + 1);
-  if (count === 0) say(subscription(channel));
+  if (count === 0) sayIfShown(subscription(channel));
   return () => {
     const left = (wanted.get(channel) ?? 1) - 1;
     if (left > 0) wanted.set(channel, left);
@@ -57,7 +63,7 @@ export function reopenFeed(): void {
 
 export function watchActors(actors: readonly string[]): void {
   watched = actors;
-  if (wanted.has('machines')) say({ type: 'watch', actors });
+  if (wanted.has('machines')) sayIfShown({ type: 'watch', actors });
 }
 
 /** Stores the last received event, after which a new connection continues. */
@@ -67,16 +73,31 @@ export function rememberEvent(id: string): void {
 
 function subscription(channel: FeedChannel): FeedRequest {
   return channel === 'events'
-    ? { type: 'subscribe', channel, since: eventsSince }
+    ? { type: 'subscribe', channel, since: eventsSince, newest: true }
     : { type: 'subscribe', channel };
 }
 
-function say(request: FeedRequest): void {
-  if (socket?.readyState === WebSocket.OPEN && !document.hidden) socket.send(JSON.stringify(request));
+/** Lost without a connection: whoever needs it says it again after `hello`. */
+export function say(request: FeedRequest): void {
+  if (isGreeted) socket?.send(JSON.stringify(request));
+}
+
+function sayIfShown(request: FeedRequest): void {
+  if (!document.hidden) say(request);
+}
+
+/** Gives up a connection that brings nothing. Its close would wait for the other side. */
+export function reconnect(): void {
+  if (socket === null) return;
+  socket.onclose = null;
+  socket.onmessage = null;
+  socket.close();
+  connect();
 }
 
 function connect(): void {
-  feedState.value = failures === 0 ? 'connecting' : 'lost';
+  if (feedState.value === 'off' || feedState.value === 'session-over') feedState.value = 'connecting';
+  isGreeted = false;
   const opened = new WebSocket(
     `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/api/feed`,
   );
@@ -89,36 +110,36 @@ function connect(): void {
   };
   opened.onclose = ({ code }) => {
     socket = null;
-    if (code === feedCloseCodes.sessionOver) void goOnOrEnd();
-    else if (code === feedCloseCodes.tooMany) feedState.value = 'too-many';
-    else {
-      failures += 1;
-      feedState.value = 'lost';
-      setTimeout(connect, Math.min(retryMsMax, 250 * 2 ** Math.min(failures, 6)));
-    }
+    isGreeted = false;
+    if (code === feedCloseCodes.tooMany) feedState.value = 'too-many';
+    else void goOnOrEnd(code === feedCloseCodes.sessionOver);
   };
 }
 
-/** The session of the feed is over; the browser may have begun another one since. */
-async function goOnOrEnd(): Promise<void> {
-  const answer = await askAbout();
-  if (answer.ok || answer.refusal.code !== 'unauthorized') connect();
-  else feedState.value = 'session-over';
+/** A browser does not tell why a WebSocket failed, so a request asks whether the session is over. It may have begun another since. */
+async function goOnOrEnd(wasEnded: boolean): Promise<void> {
+  if (!wasEnded && feedState.value !== 'refused') feedState.value = 'lost';
+  const answer = await askAbout(aboutMs);
+  if (!answer.ok && answer.refusal.code === 'unauthorized') {
+    feedState.value = 'session-over';
+    return;
+  }
+  failures += 1;
+  refusals = answer.ok ? refusals + 1 : 0;
+  if (!wasEnded) feedState.value = refusals >= refusalsMax ? 'refused' : 'lost';
+  setTimeout(connect, Math.min(retryMsMax, 125 * 2 ** failures));
 }
 
 function begin(): void {
+  isGreeted = true;
   failures = 0;
-  feedState.value = document.hidden ? 'paused' : 'live';
-  for (const channel of wanted.keys()) say(subscription(channel));
-  if (wanted.has('machines') && watched.length > 0) say({ type: 'watch', actors: watched });
+  refusals = 0;
+  feedState.value = 'live';
+  changeVisibility();
 }
 
 function changeVisibility(): void {
-  if (socket?.readyState !== WebSocket.OPEN) return;
-  if (document.hidden) {
-    feedState.value = 'paused';
-    for (const channel of wanted.keys()) {
-      socket.send(JSON.stringify({ type: 'unsubscribe', channel } satisfies FeedRequest));
-    }
-  } else begin();
+  for (const channel of wanted.keys())
+    say(document.hidden ? { type: 'unsubscribe', channel } : subscription(channel));
+  if (wanted.has('machines') && watched.length > 0) sayIfShown({ type: 'watch', actors: watched });
 }

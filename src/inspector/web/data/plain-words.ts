@@ -7,25 +7,15 @@ const states: { readonly [State in GroveState]: { readonly word: string; readonl
   joining: { word: 'joining', tone: 'busy' },
   following: { word: 'following', tone: 'good' },
   leading: { word: 'leading', tone: 'good' },
-  'suspected-revoked': { word: 'perhaps removed', tone: 'bad' },
-  revoked: { word: 'removed', tone: 'bad' },
+  'suspected-revoked': { word: 'perhaps revoked', tone: 'bad' },
+  revoked: { word: 'revoked', tone: 'bad' },
   degraded: { word: 'cannot write', tone: 'bad' },
 };
 
-export type Tone = 'good' | 'busy' | 'bad' | 'quiet';
+export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet';
 
 export function stateWords(status: GroveStatus): { readonly word: string; readonly tone: Tone } {
   return states[status.state] ?? { word: status.state, tone: 'quiet' };
-}
-
-/** How the graph of links draws this node, and the word for it in the legend. Only a working member is drawn as up to date. */
-export function ownMark(status: GroveStatus): {
-  readonly tone: 'level' | 'lost' | 'unknown';
-  readonly word: string;
-} {
-  const { word, tone } = stateWords(status);
-  if (tone === 'good') return { tone: 'level', word: 'up to date' };
-  return { tone: tone === 'bad' ? 'lost' : 'unknown', word };
 }
 
 /** One line about an event. Unknown ones are shown with their data. */
@@ -36,9 +26,9 @@ export function eventWords({ type, data }: EventRecord): string {
     case 'grove.payload-received':
       return `Version ${text('seq')} came from ${node('peer_fp')}`;
     case 'grove.payload-applied':
-      return `Version ${text('seq')} is in force${changedWords(data)}`;
+      return `Version ${text('seq')} was applied${changedWords(data)}`;
     case 'grove.payload-rejected':
-      return `A payload from ${node('peer_fp')} was refused: ${text('reason')}`;
+      return `A version from ${node('peer_fp')} was refused: ${text('reason')}`;
     case 'grove.publish-rejected':
       return `A change was refused: ${text('reason')}`;
     case 'grove.peer-connected':
@@ -46,9 +36,9 @@ export function eventWords({ type, data }: EventRecord): string {
     case 'grove.peer-disconnected':
       return `Link with ${node('fp')} ended: ${text('reason')}`;
     case 'grove.member-revoked':
-      return `${node('fp')} was removed from the grove`;
+      return `${node('fp')} was revoked`;
     case 'grove.fork-detected':
-      return `The leader signed two payloads under version ${text('seq')}`;
+      return `The leader signed version ${text('seq')} twice, with different contents`;
     case 'grove.identity-conflict':
       return `Two processes use the key of ${node('fp')}`;
     case 'grove.leader-state-recovered':
@@ -64,7 +54,7 @@ export function eventWords({ type, data }: EventRecord): string {
     case 'grove.store-recovered':
       return 'Writing works again';
     case 'grove.store-repaired':
-      return `The disk had damaged the stored grove; version ${text('seq')} is in force`;
+      return `The disk had damaged the stored grove; this node has version ${text('seq')}`;
     case 'grove.param-applied':
       return `${text('app')}: ${text('app_param')} follows ${text('grove_param')} (version ${text('seq')})`;
     case 'grove.param-deferred':

@@ -26,8 +26,8 @@ export async function request<Result = Json>(
     : { ok: true, value: answer.value.result as Result };
 }
 
-export function askAbout(): Promise<Answer<About>> {
-  return fetchJson<About>('/api/about');
+export function askAbout(timeoutMs = 30_000): Promise<Answer<About>> {
+  return withPatience(timeoutMs, (signal) => fetchJson<About>('/api/about', { signal }));
 }
 
 export async function fetchText(path: string): Promise<Answer<string>> {

@@ -18,10 +18,11 @@ export interface ChangeDialogProps {
   readonly expects?: boolean;
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
   readonly said: (seq: number) => string;
+  readonly done?: (() => void) | undefined;
   readonly children: ComponentChildren;
 }
 
-export function ChangeDialog({ title, said, children, expects = true, ...props }: ChangeDialogProps) {
+export function ChangeDialog({ title, said, done, children, expects = true, ...props }: ChangeDialogProps) {
   const basis = useBasis();
   return (
     <Dialog title={title} close={closeDialog}>
@@ -33,6 +34,7 @@ export function ChangeDialog({ title, said, children, expects = true, ...props }
         done={({ seq }) => {
           notify(said(seq));
           closeDialog();
+          done?.();
         }}
       >
         {children}

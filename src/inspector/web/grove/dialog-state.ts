@@ -1,5 +1,7 @@
 /** Which dialog is open: one at a time. */
 import { signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import type { Json, MemberRow } from '../../contract.ts';
 import type { App, Mapping, Member, Param } from '../data/node.ts';
 import type { AppParamShown } from './app-fields.ts';
 
@@ -14,11 +16,31 @@ export interface OldValue {
 
 /** The dialogs of `dialogs-succession.tsx`. */
 export type SuccessionDialog =
-  | { readonly kind: 'leaders' | 'no-standby' | 'take-over' | 'found-again' | 'recovery-key' }
+  | {
+      readonly kind:
+        | 'choose-standby'
+        | 'no-standby'
+        | 'take-back'
+        | 'take-over'
+        | 'found-again'
+        | 'recovery-key';
+    }
   | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member };
 
 export type OpenDialog =
   | SuccessionDialog
+  | { readonly kind: 'given'; readonly dialog: JSX.Element }
+  | { readonly kind: 'add-machines' }
+  | { readonly kind: 'undo'; readonly seq: number }
+  | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
+  /** One request that publishes nothing, after a question. */
+  | {
+      readonly kind: 'confirm';
+      readonly title: string;
+      readonly effect: string;
+      readonly method: string;
+      readonly params: { readonly [name: string]: Json };
+    }
   | {
       readonly kind:
         | 'init'
@@ -41,6 +63,13 @@ export type OpenDialog =
   | { readonly kind: 'remove-app'; readonly app: App };
 
 export const openDialog = signal<OpenDialog | null>(null);
+
+export function showDialog(dialog: JSX.Element): void {
+  openDialog.value = { kind: 'given', dialog };
+}
+
+// A link in a dialog leads to a view, which the dialog would cover.
+addEventListener('hashchange', closeDialog);
 
 export function closeDialog(): void {
   openDialog.value = null;

@@ -1,28 +1,57 @@
 /** Shows the open dialog. */
 
+import { paramsQuery } from '../data/node.ts';
+import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
+import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
+import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
+import { JoinDialog } from '../node/dialog-join.tsx';
 import { Lazy } from '../parts/lazy.tsx';
-import { AcceptJumpDialog } from './dialog-accept-jump.tsx';
-import { JoinDialog } from './dialog-join.tsx';
+import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './dialogs-apps.tsx';
 import { MapDialog, UnmapDialog } from './dialogs-mappings.tsx';
-import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from './dialogs-members.tsx';
 import { SetDialog, UnsetDialog } from './dialogs-params.tsx';
-import { InvitationDialog, InviteDialog } from './invite-dialog.tsx';
 
 // Seldom opened, and so no part of the first view.
 const loadCreateAppFrom = async () => (await import('./dialog-app-file.tsx')).CreateAppFromDialog;
 const loadSeveral = async () => (await import('./dialog-several.tsx')).SeveralDialog;
-const loadSuccession = async () => (await import('./dialogs-succession.tsx')).SuccessionDialogs;
+const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
+const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
+const loadRevert = async () => (await import('../history/revert-dialog.tsx')).RevertDialog;
+const loadSuccession = async () => (await import('../node/dialogs-succession.tsx')).SuccessionDialogs;
 
 // w[impl view.dangerous]
 export function Dialogs() {
   const open = openDialog.value;
-  return open === null ? null : dialogOf(open);
+  if (open === null) return null;
+  // A dialog notes the params when it opens, to tell a change that comes between.
+  const { value, refusal } = paramsQuery.value;
+  return value === null && refusal === null ? null : dialogOf(open);
 }
 
 function dialogOf(open: OpenDialog) {
   switch (open.kind) {
+    case 'given':
+      return open.dialog;
+    case 'add-machines':
+      return <Lazy key={open.kind} load={loadAddMachines} />;
+    case 'groups':
+      return <Lazy key={open.kind} load={loadGroups} props={open} />;
+    case 'undo':
+      return <Lazy key={open.kind} load={loadRevert} props={open} />;
+    case 'confirm':
+      return (
+        <ChangeDialog
+          title={open.title}
+          method={open.method}
+          params={() => open.params}
+          submit={open.title}
+          expects={false}
+          said={() => `${open.title}: done.`}
+        >
+          <p>{open.effect}</p>
+        </ChangeDialog>
+      );
     case 'init':
       return <InitDialog />;
     case 'join':

@@ -1,74 +1,75 @@
-/** Finds params, members, apps and events by any part of what they show, and leads to the parts of the view. */
-import { signal } from '@preact/signals';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+/** The search field of a view. Its text is kept in the address, as `?find=`. */
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { foldForSearch } from '../../../text/index.ts';
+import { findCharactersMax } from '../../contract.ts';
+import { route, setOptions } from '../app/route.ts';
+import { debounceMs } from '../parts/debounce.ts';
+import { Icon } from '../parts/icon.tsx';
 
-const wanted = signal('');
+export function findText(): string {
+  return (route.value.options.find ?? '').slice(0, findCharactersMax);
+}
 
 // w[impl view.find]
-/** Whether one of the texts contains the search text. An empty search field matches every text. */
+/** Whether one of the texts contains the search text, whatever their case and accents. An empty search matches every text. */
 export function isFound(...texts: readonly (string | null)[]): boolean {
-  const part = wanted.value.trim().toLowerCase();
-  return part === '' || texts.some((text) => text?.toLowerCase().includes(part) === true);
+  const part = foldForSearch(findText().trim());
+  return part === '' || texts.some((text) => text !== null && foldForSearch(text).includes(part));
 }
 
 /** `3 of 40` during a search, and otherwise the total. */
 export function foundCount(found: number, all: number): string | number {
-  return wanted.value.trim() === '' ? all : `${found} of ${all}`;
+  return isFinding() ? `${found} of ${all}` : all;
 }
 
 export function isFinding(): boolean {
-  return wanted.value.trim() !== '';
+  return findText().trim() !== '';
 }
 
-export interface Place {
-  readonly id: string;
-  readonly title: string;
-}
-
-export function Find({ places }: { readonly places: readonly Place[] }) {
+export function Find({ placeholder }: { readonly placeholder: string }) {
   const field = useRef<HTMLInputElement>(null);
+  const [typed, setTyped] = useState<string | null>(null);
+  const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   // Before the search field is painted: whoever sees the field may press the key.
   useLayoutEffect(() => {
     const over = new AbortController();
     addEventListener('keydown', (event) => focusOn(event, field.current), { signal: over.signal });
-    return () => over.abort();
+    return () => {
+      over.abort();
+      clearTimeout(timer.current);
+    };
   }, []);
+  function type(text: string): void {
+    setTyped(text);
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => {
+      setOptions({ find: text, page: null });
+      setTyped(null);
+    }, debounceMs);
+  }
   return (
     <search class="find">
+      <Icon name="find" />
       <input
         ref={field}
         type="search"
         aria-label="Find"
         aria-keyshortcuts="/"
-        placeholder="Find a parameter, member, app…  ( / )"
-        value={wanted.value}
-        onInput={(event) => {
-          wanted.value = event.currentTarget.value;
-        }}
+        placeholder={placeholder}
+        maxLength={findCharactersMax}
+        value={typed ?? findText()}
+        onInput={(event) => type(event.currentTarget.value)}
       />
-      <nav aria-label="Parts of this view">
-        {places.map(({ id, title }) => (
-          <button key={id} type="button" class="plain" onClick={() => goTo(id)}>
-            {title}
-          </button>
-        ))}
-      </nav>
     </search>
   );
 }
 
-/** As in many programs, `/` begins a search, but where text is typed. */
+/** As in many programs, `/` begins a search, except where text is typed. */
 function focusOn(event: KeyboardEvent, field: HTMLInputElement | null): void {
   const isTyping =
-    event.target instanceof Element && event.target.closest('input, textarea, select, dialog') !== null;
+    event.target instanceof Element &&
+    event.target.closest('input:not([type="checkbox"]), textarea, select, dialog') !== null;
   if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || isTyping) return;
   event.preventDefault();
   field?.focus();
-}
-
-/** Scrolls to a section and focuses its heading, so that the Tab key continues in that section. */
-function goTo(id: string): void {
-  const heading = document.getElementById(`${id}-title`);
-  heading?.scrollIntoView({ block: 'start' });
-  heading?.focus({ preventScroll: true });
 }

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import type { GroveStatus } from '../../contract.ts';
 import { about, nameOf } from '../data/node.ts';
 
-type Membership = Extract<GroveStatus, { is_member: true }>;
+export type Membership = Extract<GroveStatus, { is_member: true }>;
 
 export function leads(status: Membership): boolean {
   return status.role === 'leader' && about.value?.read_only !== true && status.state !== 'revoked';

@@ -8,8 +8,9 @@ import type { Json, OperatorRefusal } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
 import { refresh } from '../data/node.ts';
+import { Advice } from '../grove/advice.tsx';
 import { Icon } from './icon.tsx';
-import { Sentence, sentence } from './sentence.tsx';
+import { sentence } from './sentence.tsx';
 
 interface ActionFormProps<Result> {
   readonly method: string;
@@ -129,7 +130,7 @@ function Patience({ method, hurry }: PatienceProps) {
   if (method === '/grove/join') {
     return (
       <p class="note" role="status">
-        The node tries the addresses of the invitation, for half a minute at most.
+        The node tries the addresses of the invite, for half a minute at most.
       </p>
     );
   }
@@ -151,7 +152,7 @@ export function Refusal({ refusal }: { readonly refusal: OperatorRefusal }) {
       <div>
         {refusal.message.split('\n').map((line) => (
           <p key={line}>
-            <Sentence text={line} />
+            <Advice text={line} />
           </p>
         ))}
       </div>

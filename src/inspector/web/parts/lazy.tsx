@@ -1,13 +1,14 @@
-/** A view whose code is loaded when it is first shown. */
+/** A view or a dialog whose code is loaded when it is first shown. */
 import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-interface LazyProps {
-  readonly load: () => Promise<ComponentType>;
+interface LazyProps<Props> {
+  readonly load: () => Promise<ComponentType<Props>>;
+  readonly props?: Props;
 }
 
-export function Lazy({ load }: LazyProps) {
-  const [Loaded, setLoaded] = useState<ComponentType | null>(null);
+export function Lazy<Props extends object>({ load, props }: LazyProps<Props>) {
+  const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(null);
   const [failed, setFailed] = useState(false);
   useEffect(() => {
     load().then(
@@ -17,7 +18,9 @@ export function Lazy({ load }: LazyProps) {
   }, [load]);
   if (failed)
     return (
-      <p class="empty">This part of the page did not load. Is the node still running? Reload the page.</p>
+      <p class="empty lazy" role="alert">
+        This part of the page did not load. Is the node still running? Reload the page.
+      </p>
     );
-  return Loaded === null ? <p class="empty">Loading…</p> : <Loaded />;
+  return Loaded === null ? <p class="empty lazy">Loading…</p> : <Loaded {...(props as Props)} />;
 }

@@ -8,7 +8,7 @@ const hour = 60 * minute;
 const day = 24 * hour;
 
 /** The server's time, moved on every few seconds: often enough for `a minute ago`. */
-const now = signal(Date.now());
+export const now = signal(Date.now());
 setInterval(() => {
   now.value = serverNow();
 }, 5_000);
@@ -51,5 +51,26 @@ export function Ago({ time }: { readonly time: string | null }) {
     <time dateTime={time} title={new Date(at).toLocaleString()}>
       {agoText(Math.max(0, now.value - at))}
     </time>
+  );
+}
+
+/** A time such as `19:35`. A time of another day has its date. */
+export function momentText(time: string, today = new Date()): string {
+  const at = new Date(time);
+  const clock = at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit' });
+  if (at.toDateString() === today.toDateString()) return clock;
+  const year = at.getFullYear() === today.getFullYear() ? undefined : 'numeric';
+  return `${at.toLocaleDateString([], { day: 'numeric', month: 'short', year })}, ${clock}`;
+}
+
+/** The age of data that could not be refreshed. `since` is by this page's clock. */
+export function Age({ since }: { readonly since: number }) {
+  const ms = Math.max(now.value, serverNow()) - clockOffset.value - since;
+  return (
+    <>
+      This is the state at {clockText(since).slice(0, 8)}
+      {/* A screen reader would read every new age aloud. */}
+      <span aria-live="off">, {durationText(Math.max(0, ms))} ago</span>.
+    </>
   );
 }

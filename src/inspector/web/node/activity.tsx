@@ -1,13 +1,13 @@
 /** The node's events in plain words, newest first. */
 import { signal } from '@preact/signals';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { EventRecord } from '../../contract.ts';
-import { events, routineEvents } from '../data/node.ts';
+import { areEventsLoaded, events, followEvents, routineEvents } from '../data/events.ts';
 import { eventWords } from '../data/plain-words.ts';
+import { isFinding, isFound } from '../grove/find.tsx';
+import { actorName } from '../grove/history-words.ts';
 import { Section } from '../parts/section.tsx';
 import { clockText } from '../parts/time.tsx';
-import { isFinding, isFound } from './find.tsx';
-import { actorName } from './history-words.ts';
 
 const shownMax = 60;
 
@@ -16,6 +16,7 @@ const withRoutine = signal(false);
 
 // w[impl view.steady]
 export function Activity() {
+  useEffect(followEvents, []);
   // Whoever has scrolled down reads on undisturbed: the list stands still until it is back at its head.
   const [heldFrom, holdFrom] = useState<string | null>(null);
   const all = (withRoutine.value ? merged(events.value, routineEvents.value) : events.value).filter((event) =>
@@ -28,7 +29,7 @@ export function Activity() {
   const list = all.slice(start, start + shownMax);
   return (
     <Section
-      title="What happened"
+      title="Events"
       id="activity"
       actions={
         <label class="tick">
@@ -44,7 +45,13 @@ export function Activity() {
       }
     >
       {list.length === 0 ? (
-        <p class="empty">{isFinding() ? 'Nothing that fits what is looked for.' : 'Nothing yet.'}</p>
+        <p class="empty">
+          {!areEventsLoaded.value
+            ? 'Loading the events…'
+            : isFinding()
+              ? 'No event matches.'
+              : 'No events yet.'}
+        </p>
       ) : (
         // A list that grows at its head scrolls in a box of its own: what stands below it does not move.
         <ol

@@ -3,11 +3,11 @@ import { useState } from 'preact/hooks';
 import type { Json } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
-import { closeDialog } from './dialog-state.ts';
 
 interface Parts {
   readonly address: string;
@@ -46,13 +46,13 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
       >
         {instead && (
           <p class="warning">
-            This node leaves its present grove for the other one, and gets that one's parameters. Apps go on
-            following the parameters of the same names. If it cannot join, it returns to its grove. To come
-            back later, it needs an invitation.
+            This node leaves its present grove for the other one, and gets that one's params. Apps go on
+            following the params of the same names. If it cannot join, it returns to its grove. To come back
+            later, it needs an invite.
           </p>
         )}
         <Field
-          label="Invitation"
+          label="Invite"
           kind="lines"
           value={invite}
           change={(text) => draft.change({ invite: text, parts })}
@@ -83,7 +83,7 @@ interface WithoutInvitationProps {
 function WithoutInvitation({ parts, change }: WithoutInvitationProps) {
   return (
     <details>
-      <summary>There is no invitation, only an address and fingerprints</summary>
+      <summary>There is no invite, only an address and fingerprints</summary>
       <Field
         label="Address of a member"
         value={parts.address}

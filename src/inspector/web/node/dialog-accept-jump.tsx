@@ -1,7 +1,7 @@
 /** The dialog for accepting a parked version whose number is far ahead. The operator has to type the number. */
 import { useState } from 'preact/hooks';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
-import { ChangeDialog } from './change-dialog.tsx';
 
 export function AcceptJumpDialog() {
   const [number, setNumber] = useState('');

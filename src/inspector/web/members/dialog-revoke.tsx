@@ -1,9 +1,10 @@
-/** Removing a member, with what the removal does not end. Loaded with the dialogs about leaders, since it can sign a recovery. */
+/** Revoking a member, with what that does not end. Loaded with the dialogs about leaders, since it can sign a recovery. */
 import { useState } from 'preact/hooks';
-import { type Member, rollout, status, succession } from '../data/node.ts';
+import { olderProgram } from '../../contract.ts';
+import { type Member, membersPageQuery, status, succession } from '../data/node.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
+import { RecoveryKeyField, recoveryParams, recoveryProblem } from '../node/recovery-key.tsx';
 import { Tick } from '../parts/tick.tsx';
-import { ChangeDialog } from './change-dialog.tsx';
-import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-key.tsx';
 
 const olderNamedMax = 10;
 
@@ -12,35 +13,35 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
   const [key, setKey] = useState('');
   const [isDestroyed, setDestroyed] = useState(false);
   const right = succession.value?.can_still_lead?.find((known) => known.fingerprint === fingerprint);
-  const older = (rollout.value?.members ?? [])
-    .filter((other) => other.is_older === true && other.fingerprint !== fingerprint)
-    .map((other) => other.label);
+  const older = membersPageQuery({ program: olderProgram, limit: olderNamedMax }).value.value;
+  const others = older?.rows.filter((other) => other.fingerprint !== fingerprint) ?? [];
+  const more = older === null ? 0 : older.matching - older.rows.length;
   return (
     <ChangeDialog
-      title={`Remove ${label}`}
+      title={`Revoke ${label}`}
       method="/grove/revoke"
       params={() => ({
         fingerprint,
         ...recoveryParams(key, status.value?.own_fp ?? ''),
         ...(isDestroyed ? { destroyed: true } : {}),
       })}
-      submit={`Remove ${label}`}
+      submit={`Revoke ${label}`}
       dangerous
       disabled={recoveryProblem(key) !== null}
-      said={(seq) => `${label} is removed, as of version ${seq}.`}
+      said={(seq) => `${label} is revoked, as of version ${seq}.`}
     >
       <p>
         Every member closes its links with <strong>{label}</strong> and refuses it from then on. It keeps the
-        parameters it has, and gets no new ones. To let it in again it has to be invited again.
+        params it has, and gets no new ones. To let it in again it has to be invited again.
       </p>
       <p>
         <code class="wrap">{fingerprint}</code>
       </p>
-      {older.length > 0 && (
+      {others.length > 0 && (
         <p class="warning">
-          Members with an older program may still send it new parameters until they are upgraded:{' '}
-          {older.slice(0, olderNamedMax).join(', ')}
-          {older.length > olderNamedMax && ` and ${older.length - olderNamedMax} more`}.
+          Members with an older program may still send it new params until they are upgraded:{' '}
+          {others.map((other) => other.label).join(', ')}
+          {more > 0 && ` and ${more} more`}.
         </p>
       )}
       {right !== undefined && (

@@ -1,9 +1,8 @@
-/** A node in no grove: it founds one, or joins one with an invitation for its fingerprint. */
+/** A node in no grove: it founds one, or joins one with an invite for its fingerprint. */
 import type { GroveStatus } from '../../contract.ts';
 import { can, server } from '../data/node.ts';
+import { openDialog } from '../grove/dialog-state.ts';
 import { CopyButton } from '../parts/copy.tsx';
-import { openDialog } from './dialog-state.ts';
-import { DebugBundle } from './summary.tsx';
 
 export function Outside({ status }: { readonly status: GroveStatus }) {
   const isJoining = status.state === 'joining';
@@ -21,7 +20,7 @@ export function Outside({ status }: { readonly status: GroveStatus }) {
         <div>
           <h3>Join a grove</h3>
           <p>
-            Give the fingerprint to the operator of the leader. The invitation that comes back is pasted here.
+            Give the fingerprint to the operator of the leader. The invite that comes back is pasted here.
           </p>
           <button
             type="button"
@@ -29,12 +28,12 @@ export function Outside({ status }: { readonly status: GroveStatus }) {
             disabled={isJoining || !can('/grove/join')}
             onClick={() => (openDialog.value = { kind: 'join' })}
           >
-            Join with an invitation…
+            Join with an invite…
           </button>
         </div>
         <div>
           <h3>Found a grove</h3>
-          <p>This node becomes the leader: it alone decides who is a member and what the parameters are.</p>
+          <p>This node becomes the leader: it alone decides who is a member and what the params are.</p>
           <button
             type="button"
             disabled={isJoining || !can('/grove/init')}
@@ -44,7 +43,6 @@ export function Outside({ status }: { readonly status: GroveStatus }) {
           </button>
         </div>
       </div>
-      <DebugBundle />
     </section>
   );
 }

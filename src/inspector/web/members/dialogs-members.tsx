@@ -1,9 +1,9 @@
 /** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
-import { about, type Member, members, status } from '../data/node.ts';
+import { about, type Member, status } from '../data/node.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
-import { ChangeDialog } from './change-dialog.tsx';
 import { LabelField, labelHint, useReplacement } from './label-field.tsx';
 
 /** Accepts upper case and separators; the node normalises the fingerprint. */
@@ -33,7 +33,7 @@ export function LeaveDialog() {
   const [sure, setSure] = useState(false);
   const known = status.value;
   const isLeader = known?.is_member === true && known.role === 'leader';
-  const others = members.value.length - 1;
+  const others = known?.is_member === true ? known.members_count - 1 : 0;
   return (
     <ChangeDialog
       title="Leave the grove"
@@ -46,8 +46,8 @@ export function LeaveDialog() {
       said={() => 'This node left the grove.'}
     >
       <p>
-        This node closes its links and forgets the grove's parameters. Apps keep the values they have. To come
-        back it needs a new invitation.
+        This node closes its links and forgets the grove's params. Apps keep the values they have. To come
+        back it needs a new invite.
       </p>
       {isLeader && (
         <>

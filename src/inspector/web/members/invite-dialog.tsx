@@ -5,13 +5,13 @@ import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { Member } from '../data/node.ts';
 import { request } from '../data/request.ts';
+import { useBasis } from '../grove/basis.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm, Refusal } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
-import { useBasis } from './basis.ts';
-import { closeDialog } from './dialog-state.ts';
 import { fingerprintPattern } from './dialogs-members.tsx';
 import { LabelField, useReplacement } from './label-field.tsx';
 
@@ -65,7 +65,7 @@ export function InviteDialog() {
   );
 }
 
-/** Shows a member's invitation again, in case its operator never received the first copy. */
+/** Shows a member's invite again, in case its operator never received the first copy. */
 export function InvitationDialog({ member }: { readonly member: Member }) {
   const { fingerprint, label } = member;
   const [invited, setInvited] = useState<Invited | null>(null);
@@ -78,7 +78,7 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   }, [fingerprint, label]);
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
-    <Dialog title={`The invitation of ${label}`} close={closeDialog}>
+    <Dialog title={`The invite of ${label}`} close={closeDialog}>
       {refusal === null ? <p>Asking the node…</p> : <Refusal refusal={refusal} />}
     </Dialog>
   );
@@ -90,8 +90,8 @@ function Invitation({ label, invited }: { readonly label: string; readonly invit
     <Dialog title={`${label} is invited`} close={closeDialog}>
       {invite === null ? (
         <p>
-          No address of this node can be reached from elsewhere, so there is no invitation to copy. Start the
-          node with <code>--listen ADDR:PORT</code>, then join with the address and the fingerprints.
+          No address of this node can be reached from elsewhere, so there is no invite to copy. Start the node
+          with <code>--listen ADDR:PORT</code>, then join with the address and the fingerprints.
         </p>
       ) : (
         <>
@@ -99,7 +99,7 @@ function Invitation({ label, invited }: { readonly label: string; readonly invit
             Give this line to the operator of {label}: for its page, or for the command line there. It is no
             secret.
           </p>
-          <textarea class="invite mono" readOnly rows={5} value={invite} aria-label="Invitation" />
+          <textarea class="invite mono" readOnly rows={5} value={invite} aria-label="Invite" />
           <div class="form-actions">
             <button
               type="button"
@@ -107,8 +107,8 @@ function Invitation({ label, invited }: { readonly label: string; readonly invit
             >
               <Icon name="copy" /> Copy as command
             </button>
-            <button type="button" class="primary" onClick={() => copyText(invite, 'the invitation')}>
-              <Icon name="copy" /> Copy the invitation
+            <button type="button" class="primary" onClick={() => copyText(invite, 'the invite')}>
+              <Icon name="copy" /> Copy the invite
             </button>
           </div>
           <Code text={invite} />
@@ -133,7 +133,7 @@ function Code({ text }: { readonly text: string }) {
   return (
     <div class="code">
       {path !== null && (
-        <svg viewBox={`0 0 ${path.size} ${path.size}`} role="img" aria-label="The invitation as a QR code">
+        <svg viewBox={`0 0 ${path.size} ${path.size}`} role="img" aria-label="The invite as a QR code">
           <path d={path.data} />
         </svg>
       )}

@@ -4,28 +4,36 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryFileText, signerOfSeed, termsVersion } from '../../../protocol/index.ts';
+import type { PeerStatus } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
-import { can, isStandby, type Member, members, nameOf, peers, status, succession } from '../data/node.ts';
-import { momentText } from '../data/standing.ts';
+import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { ChangeDialog, type ChangeDialogProps } from '../grove/change-dialog.tsx';
+import { closeDialog, openDialog, type SuccessionDialog } from '../grove/dialog-state.ts';
+import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
+import { RevokeDialog } from '../members/dialog-revoke.tsx';
 import { ActionForm } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Tick } from '../parts/tick.tsx';
-import { ChangeDialog, type ChangeDialogProps } from './change-dialog.tsx';
-import { RevokeDialog } from './dialog-revoke.tsx';
-import { closeDialog, openDialog, type SuccessionDialog } from './dialog-state.ts';
-import { leads } from './leader-only.tsx';
+import { momentText } from '../parts/time.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-key.tsx';
+
+const linksQuery = query<readonly PeerStatus[]>('/page/links');
 
 // w[impl view.dangerous]
 export function SuccessionDialogs() {
   const open = openDialog.value as SuccessionDialog;
+  // What these dialogs offer depends on the standbys.
+  if (succession.value === null && open.kind !== 'found-again') return null;
   switch (open.kind) {
-    case 'leaders':
-      return <LeadersDialog />;
+    case 'choose-standby':
+      return <ChooseStandbyDialog />;
+    case 'take-back':
+      return <TakeBackDialog />;
     case 'standby':
       return <StandbyDialog member={open.member} />;
     case 'no-standby':
@@ -43,84 +51,10 @@ export function SuccessionDialogs() {
   }
 }
 
-/** Shows the leader and the standbys, with a button for each change of leadership. */
-function LeadersDialog() {
-  const known = status.value;
-  if (known?.is_member !== true) return null;
-  const isLeader = leads(known);
-  const standbys = succession.value?.standbys ?? [];
-  const hasKey = (succession.value?.recovery_key ?? null) !== null;
-  const others = members.value.filter(
-    ({ fingerprint }) =>
-      fingerprint !== known.leader_fp && !standbys.some((standby) => standby.fingerprint === fingerprint),
-  );
-  return (
-    <Dialog title="Leader and standbys" close={closeDialog}>
-      <p>
-        <strong>{nameOf(known.leader_fp)}</strong> leads the grove.{' '}
-        {standbys.length === 0
-          ? 'No member may take over if it is lost.'
-          : 'If it is lost, these may take over, the first before the others:'}
-      </p>
-      {standbys.length > 0 && (
-        <ol class="numbered">
-          {standbys.map(({ fingerprint }) => (
-            <li key={fingerprint}>
-              {nameOf(fingerprint)} <code>{fingerprint.slice(0, 8)}</code>
-            </li>
-          ))}
-        </ol>
-      )}
-      <p>
-        {hasKey
-          ? 'The grove has a recovery key: with it, any member can take over.'
-          : 'The grove has no recovery key, with which any member could take over.'}
-      </p>
-      {isLeader && others.length > 0 && (
-        <p class="hint">
-          To add or remove a standby, or to hand the grove over, unfold the member in the list.
-        </p>
-      )}
-      <div class="form-actions">
-        {isLeader && (
-          <>
-            <Open kind="no-standby" method="/grove/standby/none" text="Nobody is to take over…" />
-            {!hasKey && (
-              <Open kind="recovery-key" method="/grove/recovery-key/create" text="Create a recovery key…" />
-            )}
-          </>
-        )}
-        {known.role !== 'leader' && (
-          <>
-            <Open kind="join-instead" method="/grove/join" text="Join another grove instead…" />
-            <Open kind="found-again" method="/grove/found-again" text="Found the grove again…" />
-            <Open kind="take-over" method="/grove/take-over" text="Take over…" />
-          </>
-        )}
-      </div>
-    </Dialog>
-  );
-}
-
-interface OpenProps {
-  readonly kind: 'no-standby' | 'recovery-key' | 'join-instead' | 'found-again' | 'take-over';
-  readonly method: string;
-  readonly text: string;
-}
-
-function Open({ kind, method, text }: OpenProps) {
-  if (!can(method)) return null;
-  return (
-    <button type="button" onClick={() => (openDialog.value = { kind })}>
-      {text}
-    </button>
-  );
-}
-
 /** Members whose program cannot follow another leader stay behind, and the operator has to say that this is meant. */
 function LeaderChangeDialog({ children, ...props }: ChangeDialogProps) {
   const [leavesBehind, setLeavesBehind] = useState(false);
-  const outdated = peers.value.filter(
+  const outdated = (linksQuery.value.value ?? []).filter(
     ({ protocol_version: version }) => typeof version === 'number' && version < termsVersion,
   );
   const isBlocked = outdated.length > 0 && !leavesBehind;
@@ -134,8 +68,8 @@ function LeaderChangeDialog({ children, ...props }: ChangeDialogProps) {
       {outdated.length > 0 && (
         <>
           <p class="warning">
-            The program on {outdated.map(({ fingerprint }) => nameOf(fingerprint)).join(', ')} cannot follow
-            another leader: upgrade it first.
+            The program on {outdated.map(({ label }) => label).join(', ')} cannot follow another leader:
+            upgrade it first.
           </p>
           <Tick text="Go on, and leave them behind" value={leavesBehind} change={setLeavesBehind} />
         </>
@@ -184,7 +118,7 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
 function NoStandbyDialog() {
   return (
     <ChangeDialog
-      title="Nobody is to take over"
+      title="Have no standby"
       method="/grove/standby/none"
       submit="Have no standby"
       dangerous
@@ -226,13 +160,35 @@ function HandOverDialog({ member: { fingerprint, label } }: { readonly member: M
   );
 }
 
+// w[impl view.take-back]
+function TakeBackDialog() {
+  return (
+    <LeaderChangeDialog
+      title="Take back the hand-over"
+      method="/grove/take-over"
+      submit="Keep the grove here"
+      dangerous
+      expects={false}
+      said={(seq) => `This node leads the grove again, as of version ${seq}.`}
+    >
+      <p>
+        This node leads again and can publish. If the other member has begun to lead meanwhile, without a link
+        to this node, it follows this node when it is back, and what only it had published is set aside.
+      </p>
+    </LeaderChangeDialog>
+  );
+}
+
 function TakeOverDialog() {
   const [althoughRemoved, setAlthoughRemoved] = useState(false);
   const [key, setKey] = useState('');
   const known = status.value;
   if (known?.is_member !== true) return null;
   const leader = nameOf(known.leader_fp);
-  const peer = peers.value.find(({ fingerprint }) => fingerprint === known.leader_fp);
+  const links = linksQuery.value.value;
+  if (links === null) return null;
+  const leads = known.role === 'leader';
+  const peer = links.find(({ fingerprint }) => fingerprint === known.leader_fp);
   const seen = peer?.last_seen_at ?? null;
   const isNext = isStandby(known.own_fp);
   return (
@@ -256,15 +212,15 @@ function TakeOverDialog() {
       </p>
       {(known.state === 'revoked' || known.state === 'suspected-revoked') && (
         <>
-          <p class="warning">This node was removed. A takeover undoes that, and every change since.</p>
+          <p class="warning">This node was revoked. A takeover undoes that, and every change since.</p>
           <Tick
-            text="Take over although this node was removed"
+            text="Take over although this node was revoked"
             value={althoughRemoved}
             change={setAlthoughRemoved}
           />
         </>
       )}
-      {peer?.connected === true ? (
+      {leads ? null : peer?.connected === true ? (
         <p class="warning">
           {leader} counts as linked with this node, as a machine does for half a minute after it lost its
           power. If it runs, use “Hand over…” on its page instead.
@@ -275,7 +231,7 @@ function TakeOverDialog() {
           {seen === null ? '.' : `, and was last heard at ${momentText(seen)}.`}
         </p>
       )}
-      {!isNext && (
+      {!isNext && !leads && (
         <p class="warning">
           This node is no standby. Unless it led the grove before, it can take over with the recovery key
           only.
@@ -315,7 +271,7 @@ function FoundAgainDialog() {
       >
         <p>
           For a grove whose leader is lost, without a standby, a recovery key or a backup. This node leaves it
-          and leads a new grove with the same parameters and secrets, and all members but the lost leader.
+          and leads a new grove with the same params and secrets, and all members but the lost leader.
         </p>
         <p class="warning">
           This cannot be undone: the history begins anew, and every other member has to join the new grove.
@@ -329,7 +285,7 @@ function FoundedDialog({ members_count: count, invite, secrets_to_set: secrets }
   const command = `seedling-ctl grove join --instead ${invite}`;
   return (
     <Dialog title="This node leads the new grove" close={closeDialog}>
-      <p>It has {count} members and all parameters. The other members have to join it.</p>
+      <p>It has {count} members and all params. The other members have to join it.</p>
       {secrets.length > 0 && (
         <p class="warning">
           When they have, set these secrets anew, because this node could not pass them on to all of their
@@ -338,14 +294,14 @@ function FoundedDialog({ members_count: count, invite, secrets_to_set: secrets }
       )}
       {invite === null ? (
         <p class="warning">
-          No address of this node can be reached from elsewhere, so there is no invitation. Start the node
-          with <code>--listen ADDR:PORT</code>; “Invitation…” in a member's row then shows it.
+          No address of this node can be reached from elsewhere, so there is no invite. Start the node with{' '}
+          <code>--listen ADDR:PORT</code>; “Show the invite…” in a member's row then shows it.
         </p>
       ) : (
         <>
           <p>
-            Run this line on each of them, or paste it on its page under “Leader and standbys…”, “Join another
-            grove instead…”. “Invitation…” in a member's row shows the invitation again.
+            Run this line on each of them, or paste it on its page under “This node”, “Join another grove
+            instead…”. “Show the invite…” in a member's row shows the invite again.
           </p>
           <textarea
             class="invite mono"

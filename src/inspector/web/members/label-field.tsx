@@ -13,7 +13,7 @@ interface Replacement {
   readonly holder: Member | null;
   readonly isMeant: boolean;
   readonly mean: (isMeant: boolean) => void;
-  /** The request's parameters. */
+  /** The request's params. */
   readonly params: { readonly replace?: true };
 }
 
@@ -60,7 +60,7 @@ export function LabelField({ value, change, replacement: { holder, isMeant, mean
             another one, or replace that machine.
           </p>
           <Tick
-            text={`Remove ${shortFingerprint(holder.fingerprint)} from the grove in the same version`}
+            text={`Revoke ${shortFingerprint(holder.fingerprint)} in the same version`}
             value={isMeant}
             change={mean}
             required

@@ -1,20 +1,20 @@
 /** The node's problems, the removal of the node before all others, and advice for a healthy node. */
-import type { GroveStatus, ProblemCode } from '../../contract.ts';
-import { can } from '../data/node.ts';
+import type { GroveStatus, Advice as NodeAdvice, ProblemCode } from '../../contract.ts';
+import { addressOf, type View } from '../app/route.ts';
+import { Advice } from '../grove/advice.tsx';
+import type { Membership } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
-import { Sentence, WithCommands } from '../parts/sentence.tsx';
-import { openDialog } from './dialog-state.ts';
 
 /** A short title for each problem code. The problem's message contains the advice. */
 const titles: { readonly [Code in ProblemCode]: string } = {
   'loopback-only': 'Nobody can reach this node',
-  'store-degraded': 'The disk does not take the newest payload',
-  revoked: 'This node was removed from the grove',
-  'removed-key-can-lead': 'A removed key can still lead',
+  'store-degraded': 'The newest version cannot be stored',
+  revoked: 'This node was revoked',
+  'removed-key-can-lead': 'A revoked key can still lead',
   'key-mismatch': 'This node has another key than its grove knows',
-  'suspected-revoked': 'This node was perhaps removed from the grove',
+  'suspected-revoked': 'This node was perhaps revoked',
   'created-in-future': 'The clocks of the leader and a member differ',
-  'seq-jump': 'A payload is far ahead',
+  'seq-jump': 'A version is far ahead',
   fork: 'The leader signed one version twice',
   'changes-undone': 'The grove went on without some changes',
   'unlisted-members': 'Nodes that the backup does not list dial this leader',
@@ -24,16 +24,16 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'network-disk': 'The database is on a network disk',
   'events-unreadable': 'The log of events cannot be read',
   'store-unreadable': 'The database cannot be read',
-  'app-failing': 'An app does not know its newest values',
-  'app-held': 'An app is not tried again',
+  'app-failing': 'An app fails',
+  'app-held': 'An app takes no change',
   'app-rolled-back': 'An app undid a change',
-  'file-differs': 'A file is not as its app says',
+  'file-differs': 'A file of an app was changed',
   'file-shared': 'Two apps write one file',
-  'definition-refused': 'An app could not be taken from its file',
+  'definition-refused': 'The file of an app was refused',
   'install-failed': 'An app could not be installed',
   'mapping-incompatible': 'A value does not fit its app',
   'param-missing': 'An app follows a param that does not exist',
-  'param-unfit': 'A parameter does not fit its kind',
+  'param-unfit': 'A param does not fit its kind',
   'upgrade-needed': 'This node needs an upgrade',
   'keys-unconfirmed': 'A restore brought operator keys back',
   'keys-file': 'A line of authorized_keys cannot be used',
@@ -73,13 +73,8 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
           <div>
             <h2>{titles[code] ?? code}</h2>
             <p>
-              <Sentence text={message} />
+              <Advice text={message} />
             </p>
-            {code === 'seq-jump' && can('/grove/accept-jump') && (
-              <button type="button" onClick={() => (openDialog.value = { kind: 'accept-jump' })}>
-                Take that payload…
-              </button>
-            )}
           </div>
         </div>
       ))}
@@ -87,23 +82,35 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
   );
 }
 
+/** For advice that names no command: where it is followed. */
+const places: { readonly [Code in NodeAdvice['code']]?: readonly [View, string] } = {
+  'secrets-exposed': ['params', 'Change the secrets'],
+  'room-low': ['params', 'Review the params'],
+  'single-hub': ['members', 'Review the members'],
+};
+
 // w[impl view.advice]
 /** What is worth doing while nothing is wrong. */
-export function Advice({ status }: { readonly status: GroveStatus }) {
-  const advice = status.is_member ? (status.advice ?? []) : [];
+export function Advices({ status: { advice = [] } }: { readonly status: Membership }) {
   if (advice.length === 0) return null;
   return (
-    <ul class="advice" aria-label="Advice">
-      {advice.map(({ code, message }) => (
-        <li key={code} data-advice={code}>
-          <strong>Advice:</strong> <WithCommands text={message} />.{' '}
-          {code === 'no-standby' && can('/grove/standby/add') && (
-            <button type="button" class="link" onClick={() => (openDialog.value = { kind: 'leaders' })}>
-              Leader and standbys…
-            </button>
-          )}
-        </li>
-      ))}
-    </ul>
+    <section class="card" aria-labelledby="advice-title">
+      <h2 id="advice-title">Advice</h2>
+      <ul class="advice">
+        {advice.map(({ code, message }) => {
+          const place = places[code];
+          return (
+            <li key={`${code} ${message}`} data-advice={code}>
+              <Advice text={message} />{' '}
+              {place !== undefined && (
+                <a class="button inline" href={addressOf(place[0])}>
+                  {place[1]}
+                </a>
+              )}
+            </li>
+          );
+        })}
+      </ul>
+    </section>
   );
 }

@@ -1,0 +1,47 @@
+/** `/page/standing`: the verdict on the whole grove, in a size that does not grow with its members. */
+import type { MemberStanding, NodeControl, Rollout } from '../../operator/index.ts';
+import { type GroveStanding, type SharedTrouble, type Stand, stands } from '../contract.ts';
+import { countStands, rowOf, standOf } from './member-rows.ts';
+import { type Recent, recentVersions } from './recent-versions.ts';
+
+const troublesMax = 5;
+
+/** Members in these states are held up by an app or by the version itself. */
+const troubled: ReadonlySet<Stand> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
+
+export function createStanding(control: NodeControl): (rollout: Rollout) => Promise<GroveStanding> {
+  // Reading the history is slow, and it changes only with the version.
+  let known: { readonly version: string; readonly recent: Recent } | null = null;
+  return async ({ seq, published_at, is_complete, sentences, members }) => {
+    const version = `${seq} ${published_at} ${is_complete}`;
+    if (known?.version !== version) known = { version, recent: await recentVersions(control) };
+    const told = new Set(sentences.map(({ fingerprint }) => fingerprint));
+    const named = members.filter(
+      (member) => member.is_self || member.is_leader || told.has(member.fingerprint),
+    );
+    return {
+      ...{ seq, published_at, is_complete, sentences, ...known.recent },
+      counts: countStands(members),
+      named: named.map(rowOf),
+      troubles: sharedTroubles(members),
+    };
+  };
+}
+
+function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrouble[] {
+  const troubles = new Map<string, SharedTrouble>();
+  for (const member of members) {
+    const stand = standOf(member);
+    if (!troubled.has(stand)) continue;
+    const { label, text, reason } = member;
+    const app = member.troubles?.[0]?.app ?? null;
+    const key = `${stand} ${app} ${reason}`;
+    const first = troubles.get(key) ?? { stand, app, text, label, count: 0 };
+    troubles.set(key, { ...first, count: first.count + 1 });
+  }
+  return [...troubles.values()]
+    .sort(
+      (left, right) => stands.indexOf(left.stand) - stands.indexOf(right.stand) || right.count - left.count,
+    )
+    .slice(0, troublesMax);
+}

@@ -1,0 +1,92 @@
+/** `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows that it shows. */
+import type { MemberStanding, NodeControl, Rollout } from '../../operator/index.ts';
+import { foldForSearch, naturalOrder } from '../../text/index.ts';
+import { type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
+import { countEach, countStands, groupsOf, programOf, rowOf, standOf } from './member-rows.ts';
+import type { Wanted } from './read-query.ts';
+
+// w[impl view.members]
+export function createMembersPage(control: NodeControl): (rollout: Rollout, wanted: Wanted) => MembersPage {
+  // Sorting thousands of labels is the largest cost here, and they change seldom.
+  let places: ReadonlyMap<string, number> = new Map();
+  return ({ members }, wanted) => {
+    if (members.some(({ label }) => !places.has(label))) {
+      const labels = members.map(({ label }) => label).sort(naturalOrder);
+      places = new Map(labels.map((label, place) => [label, place]));
+    }
+    const found = members.filter(matcherOf(wanted));
+    const matching = found
+      .filter((member) => wanted.state === null || standOf(member) === wanted.state)
+      .map((member) => ({
+        member,
+        rank: stands.indexOf(standOf(member)),
+        place: places.get(member.label) ?? 0,
+      }))
+      .sort((left, right) => left.rank - right.rank || left.place - right.place);
+    const { limit } = wanted;
+    const lastOffset = Math.floor(Math.max(0, matching.length - 1) / Math.max(1, limit)) * limit;
+    const offset = Math.min(wanted.offset, lastOffset);
+    const current = members.filter(({ state }) => state !== 'revoked');
+    return {
+      counts: countStands(found),
+      matching: matching.length,
+      offset,
+      rows: withPeers(
+        control,
+        matching.slice(offset, offset + limit).map(({ member }) => rowOf(member)),
+      ),
+      programs: counted(current.flatMap((member) => programOf(member) ?? [])),
+      groups: counted(current.flatMap(groupsOf)),
+    };
+  };
+}
+
+function counted(names: readonly string[]): MembersPage['groups'] {
+  return [...countEach(names)].sort(([left], [right]) => naturalOrder(left, right));
+}
+
+/** Fewer digits would find members by chance. */
+const fingerprintDigitsMin = 6;
+
+// w[impl view.find]
+function matcherOf({ find, group, program }: Wanted): (member: MemberStanding) => boolean {
+  const words = foldForSearch(find).split(/\s+/).filter(Boolean);
+  const hasWords = (member: MemberStanding): boolean => {
+    const text = searchedText(member);
+    const begins = (word: string) =>
+      word.length >= fingerprintDigitsMin && member.fingerprint.startsWith(word);
+    return words.every((word) => text.includes(word) || begins(word));
+  };
+  return (member) =>
+    (group === '' || groupsOf(member).includes(group)) &&
+    (program === '' || programOf(member) === program) &&
+    (words.length === 0 || hasWords(member));
+}
+
+/** A member that undid a change is found as one that fails too, and a lost one as off. */
+function searchedText(member: MemberStanding): string {
+  const { label, text, state, is_leader } = member;
+  const alike = state === 'failing' || state === 'off' ? standWords[state] : [];
+  const role = is_leader ? 'leader' : '';
+  const parts = [
+    label,
+    text,
+    state,
+    role,
+    programOf(member),
+    ...groupsOf(member),
+    ...standWords[standOf(member)],
+  ];
+  return foldForSearch([...parts, ...alike].join(' '));
+}
+
+function withPeers(control: NodeControl, rows: readonly MemberRow[]): readonly MemberRow[] {
+  const listed = rows.length === 0 ? null : control.peers();
+  const peers = new Map(listed?.ok === true ? listed.value.map((peer) => [peer.fingerprint, peer]) : []);
+  return rows.map((row) => {
+    const peer = peers.get(row.fingerprint);
+    if (peer === undefined) return row;
+    const { connected, addresses, last_error, carrier = null } = peer;
+    return { ...row, peer: { connected, addresses, last_error, carrier } };
+  });
+}

@@ -1,0 +1,72 @@
+/** The queries of one page, with the answer that it was sent last for each. */
+import { type FeedFrame, type Json, type OperatorRequest, queriesMax } from '../contract.ts';
+import { makePatch } from './make-patch.ts';
+import type { ReadQuery, Rounds, RoundTaker } from './rounds.ts';
+
+export interface PageSocket {
+  send(frame: FeedFrame): void;
+  /** The page has not read what it was sent before. */
+  isFull(): boolean;
+  fail(): void;
+}
+
+interface Asked {
+  readonly query: OperatorRequest;
+  sent: Json;
+}
+
+const tooMany = { code: 'invalid_request', message: `a page has at most ${queriesMax} queries at once` };
+
+export class PageQueries implements RoundTaker {
+  readonly #rounds: Rounds;
+  readonly #socket: PageSocket;
+  readonly #asked = new Map<number, Asked>();
+  #refresh = 0;
+
+  constructor(rounds: Rounds, socket: PageSocket) {
+    this.#rounds = rounds;
+    this.#socket = socket;
+  }
+
+  add(id: number, { method, params = {} }: OperatorRequest): void {
+    if (this.#asked.size >= queriesMax) {
+      this.#socket.send({ type: 'answer', id, patch: { is: { error: tooMany } } });
+      return;
+    }
+    this.#asked.set(id, { query: { method, params }, sent: null });
+    this.#rounds.serve(this);
+  }
+
+  forget(id: number): void {
+    this.#asked.delete(id);
+    if (this.#asked.size === 0) this.close();
+  }
+
+  refresh(id: number): void {
+    this.#refresh = id;
+    this.#rounds.serve(this);
+  }
+
+  close(): void {
+    this.#asked.clear();
+    this.#rounds.leave(this);
+  }
+
+  fail(): void {
+    this.#socket.fail();
+  }
+
+  // w[impl feed.queries]
+  /** A page that reads slowly is left out of the round, and so learns that its data is old. */
+  async take(read: ReadQuery): Promise<(now: number, nextMs: number) => void> {
+    if (this.#socket.isFull()) return () => {};
+    const refreshed = this.#refresh;
+    for (const [id, asked] of [...this.#asked]) {
+      const answer = (await read(asked.query)) as Json;
+      const patch = makePatch(asked.sent, answer);
+      asked.sent = answer;
+      if (patch !== null && this.#asked.get(id) === asked) this.#socket.send({ type: 'answer', id, patch });
+    }
+    return (now, nextMs) => this.#socket.send({ type: 'round', now, next_ms: nextMs, refreshed });
+  }
+}

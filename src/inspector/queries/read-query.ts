@@ -1,0 +1,97 @@
+/** Answers a query: with a method of the operator interface that reads, or with one of the page's own summaries. */
+import * as z from 'zod';
+import type { PeerStatus, Rollout } from '../../operator/index.ts';
+import { printable, termsVersion } from '../../protocol/index.ts';
+import { isTimeZone } from '../../text/index.ts';
+import {
+  findCharactersMax,
+  type OperatorAnswer,
+  type OperatorRequest,
+  type PageQuery,
+  type RequestActor,
+  stands,
+} from '../contract.ts';
+import { methodsHere } from '../read-only.ts';
+import { createStanding } from './grove-standing.ts';
+import { createMembersPage } from './members-page.ts';
+import type { ReadQuery, RoundsOptions } from './rounds.ts';
+import { type ListedToken, tokenRowsOf } from './token-rows.ts';
+
+/** Reads are not recorded, and all pages share them. */
+const reader: RequestActor = { kind: 'web', id: 'web', display: 'web page' };
+
+/** It collects for seconds, which would hold up the round. */
+const notQueried = '/server/debug';
+
+/** More than a grove has members. */
+const rowsMax = 10_000;
+
+const wantedSchema = z.strictObject({
+  // A browser may know a zone that the node does not: times are then in the node's own.
+  time_zone: z.string().max(64).default(''),
+  find: z.string().max(findCharactersMax).default(''),
+  state: z.enum(stands).nullable().default(null),
+  group: z.string().max(256).default(''),
+  program: z.string().max(256).default(''),
+  offset: z.int().min(0).default(0),
+  limit: z.int().min(0).max(rowsMax).default(50),
+});
+export type Wanted = z.infer<typeof wantedSchema>;
+
+/** Gives a function that begins a round. Within a round, each query is read and the members are judged once. */
+export function createReader(node: RoundsOptions['node']): () => ReadQuery {
+  const { control } = node;
+  const standingOf = createStanding(control);
+  const membersPageOf = createMembersPage(control);
+  const queried = new Set(methodsHere(true).filter((method) => method !== notQueried));
+
+  async function readMethod(query: OperatorRequest): Promise<OperatorAnswer> {
+    if (!queried.has(query.method)) return invalid(`${printable(query.method, 128)} cannot be queried`);
+    const outcome = await node.answer(Buffer.from(JSON.stringify(query)), reader);
+    return outcome.ok ? { result: outcome.value } : { error: outcome.reason };
+  }
+
+  return () => {
+    const rollouts = new Map<string, Rollout>();
+    const rolloutFor = ({ time_zone: zone }: Wanted) =>
+      remember(rollouts, zone, () => control.rollout(isTimeZone(zone) ? zone : undefined));
+    const summaries: { readonly [query in PageQuery]: (wanted: Wanted) => unknown } = {
+      '/page/standing': async (wanted) => ({ result: await standingOf(rolloutFor(wanted)) }),
+      '/page/members': (wanted) => ({ result: membersPageOf(rolloutFor(wanted), wanted) }),
+      '/page/tokens': async (wanted) => {
+        const listed = await readMethod({ method: '/grove/token/list' });
+        if ('error' in listed) return listed;
+        return { result: tokenRowsOf(listed.result as unknown as ListedToken[], rolloutFor(wanted)) };
+      },
+      // What a change of leaders depends on: the link to the leader, and linked members that could not follow another.
+      '/page/links': () => {
+        const [peers, status] = [control.peers(), control.status()];
+        const matters = ({ fingerprint, protocol_version: version }: PeerStatus) =>
+          (status.is_member && fingerprint === status.leader_fp) || (version ?? termsVersion) < termsVersion;
+        return { result: peers.ok ? peers.value.filter(matters) : [] };
+      },
+      '/page/names': () => {
+        const members = control.members();
+        return { result: members.ok ? members.value : [] };
+      },
+    };
+    async function read(query: OperatorRequest): Promise<OperatorAnswer> {
+      if (!Object.hasOwn(summaries, query.method)) return readMethod(query);
+      const wanted = wantedSchema.safeParse(query.params);
+      if (!wanted.success) return invalid(z.prettifyError(wanted.error));
+      return (await summaries[query.method as PageQuery](wanted.data)) as OperatorAnswer;
+    }
+    const answers = new Map<string, Promise<OperatorAnswer>>();
+    return (query) => remember(answers, JSON.stringify(query), () => read(query));
+  };
+}
+
+function remember<Value>(known: Map<string, Value>, key: string, make: () => Value): Value {
+  const value = known.get(key) ?? make();
+  known.set(key, value);
+  return value;
+}
+
+function invalid(message: string): OperatorAnswer {
+  return { error: { code: 'invalid_request', message } };
+}

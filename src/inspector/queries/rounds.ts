@@ -1,0 +1,120 @@
+/**
+ * Reads the queries of all open pages in rounds, each query once however many pages show it. A verdict on a member changes with
+ * time and with reports that cause no event, so rounds go on while nothing happens. The pause between them grows with their cost.
+ */
+import type { Clock } from '../../ports/index.ts';
+import { type OperatorAnswer, type OperatorRequest, routineEventTypes } from '../contract.ts';
+import type { InspectedNode } from '../inspected-node.ts';
+import {
+  busyMs,
+  busyPauseFactor,
+  busyRoundMsMin,
+  idlePauseFactor,
+  idleRoundMsMin,
+  roundMsMax,
+} from '../limits.ts';
+import { createReader } from './read-query.ts';
+
+export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
+
+/** A page with at least one query. */
+export interface RoundTaker {
+  /** Reads the page's queries and sends what changed. The returned function ends the round for this page. */
+  take(read: ReadQuery): Promise<(now: number, nextMs: number) => void>;
+  fail(): void;
+}
+
+export interface RoundsOptions {
+  readonly node: Pick<InspectedNode, 'control' | 'answer' | 'fingerprint'>;
+  readonly clock: Clock;
+  readonly failed: (error: unknown) => void;
+}
+
+/** A page asks for several things when a view opens: they are read in one round. */
+const gatherMs = 10;
+
+export class Rounds {
+  readonly #options: RoundsOptions;
+  readonly #beginRound: () => ReadQuery;
+  readonly #takers = new Set<RoundTaker>();
+  #events: { close(): void } | null = null;
+  #timer: unknown = null;
+  /** Times by the monotonic clock. */
+  #dueMs = Number.POSITIVE_INFINITY;
+  #endedMs = 0;
+  #busyUntilMs = 0;
+  #costMs = 0;
+  #isRunning = false;
+
+  constructor(options: RoundsOptions) {
+    this.#options = options;
+    this.#beginRound = createReader(options.node);
+  }
+
+  /** The page is served in a round that begins at once, and in all later ones. */
+  serve(taker: RoundTaker): void {
+    this.#takers.add(taker);
+    this.#events ??= this.#options.node.control.subscribe(null, (delivery) => {
+      // Links come and go all day in a large grove. The next round shows them soon enough.
+      if (delivery.kind === 'event' && !routineEventTypes.has(delivery.event.type)) this.#changed();
+      return true;
+    });
+    this.#plan(this.#options.clock.monotonicMs() + gatherMs);
+  }
+
+  /** Without a page there is no timer and no subscription. */
+  leave(taker: RoundTaker): void {
+    this.#takers.delete(taker);
+    if (this.#takers.size > 0) return;
+    this.#events?.close();
+    this.#events = null;
+    this.#options.clock.clearTimeout(this.#timer);
+    this.#dueMs = Number.POSITIVE_INFINITY;
+  }
+
+  #changed(): void {
+    this.#busyUntilMs = this.#options.clock.monotonicMs() + busyMs;
+    if (!this.#isRunning) this.#plan(this.#endedMs + this.#pauseMs());
+  }
+
+  // w[impl feed.paced]
+  #pauseMs(): number {
+    const isBusy = this.#options.clock.monotonicMs() < this.#busyUntilMs;
+    const pauseMs = isBusy
+      ? Math.max(busyRoundMsMin, this.#costMs * busyPauseFactor)
+      : Math.max(idleRoundMsMin, this.#costMs * idlePauseFactor);
+    return Math.round(Math.min(pauseMs, roundMsMax));
+  }
+
+  /** Keeps an earlier plan. A round that runs starts the timer when it ends. */
+  #plan(atMs: number): void {
+    const { clock } = this.#options;
+    this.#dueMs = Math.min(this.#dueMs, atMs);
+    if (this.#isRunning) return;
+    clock.clearTimeout(this.#timer);
+    this.#timer = clock.setTimeout(() => void this.#run(), Math.max(0, this.#dueMs - clock.monotonicMs()));
+  }
+
+  async #run(): Promise<void> {
+    const { clock, failed } = this.#options;
+    this.#isRunning = true;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    const beganMs = clock.monotonicMs();
+    const read = this.#beginRound();
+    const ends = [];
+    for (const taker of [...this.#takers]) {
+      try {
+        ends.push(await taker.take(read));
+      } catch (error) {
+        failed(error);
+        taker.fail();
+      }
+    }
+    this.#endedMs = clock.monotonicMs();
+    this.#costMs = this.#endedMs - beganMs;
+    this.#isRunning = false;
+    const pauseMs = this.#pauseMs();
+    for (const end of ends) end(clock.now(), pauseMs);
+    if (this.#takers.size > 0) this.#plan(this.#endedMs + pauseMs);
+  }
+}

@@ -1,0 +1,90 @@
+/** The state of the grove in a few words and one colour, for the header, the tab's title and the strip. */
+import {
+  type GroveStanding,
+  type GroveStatus,
+  type Stand,
+  type StandCounts,
+  stands,
+  standWords,
+} from '../../contract.ts';
+import { stateWords, type Tone } from './plain-words.ts';
+
+export interface Verdict {
+  readonly word: string;
+  readonly tone: Tone;
+}
+
+export const standTones: { readonly [stand in Stand]: Tone } = {
+  lost: 'bad',
+  undid: 'bad',
+  failing: 'bad',
+  behind: 'bad',
+  off: 'warn',
+  silent: 'warn',
+  probation: 'busy',
+  applying: 'busy',
+  invited: 'quiet',
+  unknown: 'quiet',
+  follows: 'good',
+  revoked: 'quiet',
+};
+
+/** "44 follow", "1 undid it". */
+export function countWords(stand: Stand, count: number): string {
+  return `${count.toLocaleString('en')} ${standWords[stand][count === 1 ? 0 : 1]}`;
+}
+
+/** The way of a version: those that have it first, and those that it cannot reach last. */
+const told: readonly Stand[] = [
+  'follows',
+  'probation',
+  'applying',
+  'undid',
+  'failing',
+  'lost',
+  'behind',
+  'silent',
+  'off',
+  'invited',
+  'unknown',
+];
+
+/** The states that have members, in the order of the strip. */
+export function countsInOrder(counts: StandCounts): readonly (readonly [Stand, number])[] {
+  return told.flatMap((stand) => (counts[stand] === undefined ? [] : [[stand, counts[stand]] as const]));
+}
+
+export function worstStand(counts: StandCounts): Stand {
+  return stands.find((stand) => counts[stand] !== undefined) ?? 'follows';
+}
+
+// w[impl view.header]
+/** Green only when both answers are there and fresh, every member follows, and the node has no problem. */
+export function groveVerdict(
+  status: GroveStatus | null,
+  standing: GroveStanding | null,
+  isStale: boolean,
+): Verdict {
+  if (isStale) return { word: 'no answer', tone: 'bad' };
+  if (status === null || standing === null) return { word: 'loading', tone: 'quiet' };
+  const own = stateWords(status);
+  if (own.tone !== 'good') return own;
+  const verdict = standing.is_complete ? membersVerdict(standing.counts) : ownVerdict(standing);
+  const { length } = status.problems;
+  if (length === 0 || verdict.tone === 'bad' || verdict.tone === 'warn') return verdict;
+  return { word: length === 1 ? '1 problem' : `${length} problems`, tone: 'warn' };
+}
+
+function membersVerdict(counts: StandCounts): Verdict {
+  const worst = worstStand(counts);
+  if (worst === 'follows') return { word: 'up to date', tone: 'good' };
+  const word = countWords(worst, counts[worst] ?? 0).replace(/ it$/, ' a change');
+  return { word, tone: standTones[worst] };
+}
+
+function ownVerdict({ sentences: [first] }: GroveStanding): Verdict {
+  if (first?.mood === 'good') return { word: 'up to date', tone: 'good' };
+  return first?.mood === 'working'
+    ? { word: 'catching up', tone: 'busy' }
+    : { word: 'needs attention', tone: 'bad' };
+}

@@ -1,0 +1,152 @@
+/** "Add machines": makes a token, gives the line to paste on each new machine, and shows who arrives. */
+import '../styles/members.css';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { membersMax } from '../../../protocol/index.ts';
+import { plainLabel } from '../../../text/index.ts';
+import { status } from '../data/node.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ActionForm } from '../parts/action-form.tsx';
+import { copyText } from '../parts/copy.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { Field } from '../parts/field.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { sentence } from '../parts/sentence.tsx';
+import { momentText } from '../parts/time.tsx';
+import { GroupField } from './group-field.tsx';
+import { Arrivals, tokensQuery } from './tokens.tsx';
+
+interface Created {
+  readonly id: string;
+  readonly token: string;
+  readonly expires_at: string;
+}
+
+const lifetimes: { readonly [text: string]: number } = {
+  '2 hours': 2 * 3_600,
+  '1 day': 86_400,
+  '7 days': 7 * 86_400,
+  '30 days': 30 * 86_400,
+  '1 year': 365 * 86_400,
+};
+
+// w[impl view.add-machines]
+export function AddMachinesDialog() {
+  const [created, setCreated] = useState<Created | null>(null);
+  return (
+    <Dialog title="Add machines" close={closeDialog}>
+      {created === null ? <TokenForm done={setCreated} /> : <Paste created={created} />}
+    </Dialog>
+  );
+}
+
+function TokenForm({ done }: { readonly done: (created: Created) => void }) {
+  const [uses, setUses] = useState('10');
+  const [lifetime, setLifetime] = useState('2 hours');
+  const [prefix, setPrefix] = useState('');
+  const [group, setGroup] = useState('');
+  const params = () => ({
+    uses: Number(uses),
+    expires_secs: lifetimes[lifetime] ?? 0,
+    ...(prefix.trim() === '' ? {} : { label_prefix: prefix.trimStart() }),
+    ...(group.trim() === '' ? {} : { groups: [plainLabel(group)] }),
+  });
+  return (
+    <ActionForm<Created>
+      method="/grove/token/create"
+      params={params}
+      submit="Create the token"
+      cancel={closeDialog}
+      done={done}
+    >
+      <p>A machine that starts with the token becomes a member by itself.</p>
+      <div class="pair">
+        <Field
+          label="How many machines"
+          value={uses}
+          change={setUses}
+          pattern="\s*[1-9][0-9]*\s*"
+          hint={`1 to ${membersMax.toLocaleString('en')}.`}
+          required
+        />
+        <Field
+          label="Valid for"
+          kind="choice"
+          choices={Object.keys(lifetimes)}
+          value={lifetime}
+          change={setLifetime}
+        />
+      </div>
+      <Field
+        label="Label prefix"
+        value={prefix}
+        change={setPrefix}
+        hint="Optional. With clinic- they are called clinic-1, clinic-2 and so on; without it, by their host names."
+      />
+      <GroupField
+        value={group}
+        change={setGroup}
+        hint="Optional. They join this group, and have its values from the start."
+      />
+    </ActionForm>
+  );
+}
+
+const lines = {
+  'Started by hand': (token: string) => `seedlingd --listen '[::]:7891' --join ${token}`,
+  'Installed as a package': (token: string) =>
+    `(umask 077; echo SEEDLING_JOIN=${token} >> /etc/default/seedlingd) && systemctl restart seedlingd`,
+} as const;
+
+function Paste({ created }: { readonly created: Created }) {
+  const [way, setWay] = useState<keyof typeof lines>('Started by hand');
+  const line = lines[way](created.token);
+  const copy = useRef<HTMLButtonElement>(null);
+  // The button that had the focus is gone with the form.
+  useLayoutEffect(() => copy.current?.focus(), []);
+  const unreachable = status.value?.problems.find(({ code }) => code === 'loopback-only');
+  return (
+    <>
+      <fieldset class="ways" aria-label="How Grove runs on the new machines">
+        {(Object.keys(lines) as (keyof typeof lines)[]).map((name) => (
+          <label key={name} class="tick">
+            <input type="radio" name="way" checked={way === name} onChange={() => setWay(name)} />
+            <span>{name}</span>
+          </label>
+        ))}
+      </fieldset>
+      <div class="field">
+        <label for="join-line">
+          Paste this line on each new machine{way === 'Installed as a package' && ', as root'}
+        </label>
+        <textarea
+          id="join-line"
+          class="invite mono"
+          readOnly
+          rows={4}
+          value={line}
+          onFocus={(event) => event.currentTarget.select()}
+        />
+        <p class="hint">
+          Keep it secret: until {momentText(created.expires_at)} any machine with it can join. It is shown
+          only now.
+        </p>
+      </div>
+      {unreachable !== undefined && <p class="warning">{sentence(unreachable.message)}</p>}
+      <Loaded of={tokensQuery} what="the arrivals">
+        {(tokens) => {
+          const token = tokens.find(({ id }) => id === created.id);
+          return token !== undefined && <Arrivals token={token} />;
+        }}
+      </Loaded>
+      <div class="form-actions">
+        <button type="button" onClick={closeDialog}>
+          Done
+        </button>
+        <button ref={copy} type="button" class="primary" onClick={() => copyText(line, 'the line')}>
+          <Icon name="copy" /> Copy the line
+        </button>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,63 @@
+/** Adds members to a group or takes them out of one, in one version. */
+import { useState } from 'preact/hooks';
+import { plainLabel } from '../../../text/index.ts';
+import type { MemberRow } from '../../contract.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
+import { Field } from '../parts/field.tsx';
+import { GroupField } from './group-field.tsx';
+
+interface GroupsDialogProps {
+  readonly members: readonly MemberRow[];
+  readonly done?: (() => void) | undefined;
+}
+
+// w[impl view.groups]
+export function GroupsDialog({ members, done }: GroupsDialogProps) {
+  const present = [...new Set(members.flatMap(({ groups }) => groups))];
+  const [adds, setAdds] = useState(true);
+  const [joined, setJoined] = useState('');
+  const [left, setLeft] = useState(present[0] ?? '');
+  const group = adds ? plainLabel(joined) : left;
+  const concerned = adds ? members : members.filter(({ groups }) => groups.includes(left));
+  const who = (list: readonly MemberRow[]) => (list.length === 1 ? list[0]?.label : `${list.length} members`);
+  const way = (value: boolean, text: string) => (
+    <label class="tick">
+      <input type="radio" name="way" checked={adds === value} onChange={() => setAdds(value)} />
+      <span>{text}</span>
+    </label>
+  );
+  return (
+    <ChangeDialog
+      title={`Groups of ${who(members)}`}
+      method={adds ? '/grove/groups/add' : '/grove/groups/remove'}
+      params={() => ({ group, members: concerned.map(({ fingerprint }) => fingerprint) })}
+      submit={adds ? 'Add to the group' : 'Remove from the group'}
+      said={(seq) =>
+        `${who(concerned)} ${adds ? 'added to' : 'removed from'} ${group}, as of version ${seq}.`
+      }
+      done={done}
+    >
+      {present.length > 0 && (
+        <fieldset class="ways" aria-label="What to change">
+          {way(true, 'Add to a group')}
+          {way(false, 'Remove from a group')}
+        </fieldset>
+      )}
+      {adds ? (
+        <GroupField
+          value={joined}
+          change={setJoined}
+          hint="A group that exists, or the name of a new one."
+          required
+        />
+      ) : (
+        <Field label="Group" kind="choice" choices={present} value={left} change={setLeft} />
+      )}
+      <p class="note">
+        {adds
+          ? 'Members get the values of their group in place of the grove’s, and their apps run if a value changes.'
+          : 'Members that leave a group get the grove’s values again, and their apps run if a value changes.'}
+      </p>
+    </ChangeDialog>
+  );
+}

@@ -1,0 +1,196 @@
+/** One member in the list: how it stands, and, unfolded, why, its addresses and its actions. */
+import { useState } from 'preact/hooks';
+import type { MemberRow } from '../../contract.ts';
+import { route } from '../app/route.ts';
+import { can, isStandby } from '../data/node.ts';
+import { standTones } from '../data/verdict.ts';
+import { Advice } from '../grove/advice.tsx';
+import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
+import { leads, type Membership } from '../grove/leader-only.tsx';
+import { ShortHex } from '../parts/copy.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Ago } from '../parts/time.tsx';
+import { type Chosen, withChoice } from './selection.tsx';
+
+interface MemberProps {
+  readonly member: MemberRow;
+  readonly status: Membership;
+}
+
+interface MemberLineProps extends MemberProps {
+  /** Null where members cannot be changed. */
+  readonly chosen: Chosen | null;
+  readonly choose: (chosen: Chosen) => void;
+}
+
+export function MemberLine({ member, status, chosen, choose }: MemberLineProps) {
+  const { fingerprint, label, stand, text, groups, program } = member;
+  const [isOpen, setOpen] = useState(() => fingerprint.startsWith(route.peek().options.open ?? '-'));
+  return (
+    <li data-member={label}>
+      <div class="member">
+        {chosen !== null && (
+          <input
+            type="checkbox"
+            aria-label={`Select ${label}`}
+            disabled={stand === 'revoked'}
+            checked={chosen.has(fingerprint)}
+            onChange={(event) => choose(withChoice(chosen, [member], event.currentTarget.checked))}
+          />
+        )}
+        <span class="member-who">
+          <button
+            type="button"
+            class="unfold"
+            aria-expanded={isOpen}
+            aria-label={`More about ${label}`}
+            onClick={() => setOpen(!isOpen)}
+          >
+            <Icon name="more" />
+            <bdi class="member-name">{label}</bdi>
+          </button>
+          {fingerprint === status.leader_fp && <span class="tag">leader</span>}
+          {isStandby(fingerprint) && <span class="tag plain-tag">standby</span>}
+          {fingerprint === status.own_fp && <span class="tag plain-tag">this node</span>}
+        </span>
+        <span class={`member-state ${standTones[stand]}`}>
+          <span class={`dot ${standTones[stand]}`} /> {text}
+        </span>
+        <span class="member-groups">
+          {groups.map((group) => (
+            <bdi key={group} class="chip">
+              {group}
+            </bdi>
+          ))}
+        </span>
+        <span class="member-program faint">
+          {program !== null && (
+            <>
+              <span class="unseen">program </span>
+              {program}
+            </>
+          )}
+        </span>
+      </div>
+      {isOpen && <Details member={member} status={status} />}
+    </li>
+  );
+}
+
+function Details({ member, status }: MemberProps) {
+  const { fingerprint, label, seq, heard_at, reason, next, peer, text } = member;
+  return (
+    <div class="unfolded">
+      <dl class="details">
+        {reason !== null && !text.includes(reason) && (
+          <>
+            <dt>Why</dt>
+            <dd>{reason}</dd>
+          </>
+        )}
+        {next !== null && (
+          <>
+            <dt>What to do</dt>
+            <dd>
+              <Advice text={next} member={member} />
+            </dd>
+          </>
+        )}
+        <dt>Has</dt>
+        <dd>
+          {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
+        </dd>
+        <dt>Last heard</dt>
+        <dd>
+          <Ago time={heard_at} />
+        </dd>
+        <dt>Fingerprint</dt>
+        <dd>
+          <ShortHex hex={fingerprint} what={`the fingerprint of ${label}`} />
+        </dd>
+        {peer !== undefined && (
+          <>
+            <dt>Link</dt>
+            <dd class="wrap">
+              {peer.connected
+                ? `linked with this node over ${peer.carrier === 'tcp' ? 'TCP' : 'QUIC'}`
+                : 'not linked with this node'}
+              {!peer.connected && peer.last_error !== null && <span class="faint">: {peer.last_error}</span>}
+            </dd>
+            <dt>Addresses</dt>
+            <dd>
+              <code class="wrap">{peer.addresses.join(', ') || 'none known'}</code>
+            </dd>
+          </>
+        )}
+      </dl>
+      {member.stand !== 'revoked' && (
+        <div class="unfolded-actions">
+          <Actions member={member} status={status} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Actions({ member, status }: MemberProps) {
+  const { label, fingerprint } = member;
+  const isOther = fingerprint !== status.own_fp;
+  const address = isOther && can('/grove/peers/add') && (
+    <Act
+      dialog={{ kind: 'add-address', member }}
+      name={`Add an address of ${label}`}
+      text="Add an address…"
+    />
+  );
+  if (!leads(status)) return <>{address}</>;
+  const isNext = isStandby(fingerprint);
+  return (
+    <>
+      <Act dialog={{ kind: 'groups', members: [member] }} name={`Groups of ${label}`} text="Groups…" />
+      <Act dialog={{ kind: 'rename', member }} name={`Rename ${label}`} text="Rename…" />
+      {address}
+      {isOther && (
+        <>
+          <Act
+            dialog={{ kind: 'invitation', member }}
+            name={`Show the invite of ${label}`}
+            text="Show the invite…"
+          />
+          <Act
+            dialog={{ kind: 'standby', member }}
+            name={isNext ? `Remove the standby ${label}` : `Make ${label} a standby`}
+            text={isNext ? 'Remove the standby…' : 'Make it a standby…'}
+          />
+          <Act
+            dialog={{ kind: 'hand-over', member }}
+            name={`Hand over to ${label}`}
+            text="Hand over…"
+            isDangerous
+          />
+          <Act dialog={{ kind: 'revoke', member }} name={`Revoke ${label}`} text="Revoke…" isDangerous />
+        </>
+      )}
+    </>
+  );
+}
+
+interface ActProps {
+  readonly dialog: OpenDialog;
+  readonly name: string;
+  readonly text: string;
+  readonly isDangerous?: boolean;
+}
+
+function Act({ dialog, name, text, isDangerous = false }: ActProps) {
+  return (
+    <button
+      type="button"
+      class={isDangerous ? 'quiet-danger' : ''}
+      aria-label={name}
+      onClick={() => (openDialog.value = dialog)}
+    >
+      {text}
+    </button>
+  );
+}

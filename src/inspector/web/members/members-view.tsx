@@ -1,0 +1,193 @@
+/** The members, a screenful at a time: the node searches, counts and sorts them, and the address keeps what is asked for. */
+import '../styles/members.css';
+import { useState } from 'preact/hooks';
+import { type MembersPage, type MembersWanted, stands } from '../../contract.ts';
+import { route, setOptions } from '../app/route.ts';
+import { membersPageQuery } from '../data/node.ts';
+import { countWords, standTones } from '../data/verdict.ts';
+import { openDialog } from '../grove/dialog-state.ts';
+import { Find, findText } from '../grove/find.tsx';
+import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Loaded, useLast } from '../parts/loaded.tsx';
+import { InGrove, View } from '../parts/view.tsx';
+import { MemberLine } from './member-line.tsx';
+import { type Chosen, Selection } from './selection.tsx';
+import { Tokens } from './tokens.tsx';
+
+const rowsPerPage = 25;
+
+export function MembersView() {
+  return <InGrove title="Members">{(status) => <Members status={status} />}</InGrove>;
+}
+
+/** What the address asks for. It may have been typed by hand. */
+function filterOf(): MembersWanted {
+  const { state, group = '', program = '' } = route.value.options;
+  const stand = stands.find((name) => name === state);
+  return {
+    find: findText(),
+    group: group.slice(0, 256),
+    program: program.slice(0, 256),
+    ...(stand === undefined ? {} : { state: stand }),
+  };
+}
+
+// w[impl view.members]
+function Members({ status }: { readonly status: Membership }) {
+  const filter = filterOf();
+  const number = Math.max(1, Number.parseInt((route.value.options.page ?? '').slice(0, 6), 10) || 1);
+  const reading = useLast(
+    membersPageQuery({ ...filter, offset: (number - 1) * rowsPerPage, limit: rowsPerPage }),
+  );
+  return (
+    <View
+      title="Members"
+      count={status.members_count.toLocaleString('en')}
+      actions={
+        <LeaderOnly status={status} what="Members are invited and revoked">
+          <button type="button" onClick={() => (openDialog.value = { kind: 'invite' })}>
+            Invite…
+          </button>
+          <button type="button" class="primary" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
+            <Icon name="plus" /> Add machines…
+          </button>
+        </LeaderOnly>
+      }
+    >
+      <div class="filters">
+        <Find placeholder="Find a label, group or state" />
+        <Choice name="group" label="Group" all="All groups" choices={reading.value?.groups ?? []} />
+        <Choice name="program" label="Program" all="All programs" choices={reading.value?.programs ?? []} />
+      </div>
+      <Loaded of={reading} what="the members">
+        {(page) => (
+          <>
+            <States page={page} />
+            <List page={page} filter={filter} status={status} />
+          </>
+        )}
+      </Loaded>
+      {status.role === 'leader' && <Tokens />}
+    </View>
+  );
+}
+
+interface ChoiceProps {
+  readonly name: 'group' | 'program';
+  readonly label: string;
+  readonly all: string;
+  readonly choices: MembersPage['groups'];
+}
+
+function Choice({ name, label, all, choices }: ChoiceProps) {
+  const chosen = route.value.options[name] ?? '';
+  const isListed = chosen === '' || choices.some(([choice]) => choice === chosen);
+  return (
+    <select
+      aria-label={label}
+      value={chosen}
+      onChange={(event) => setOptions({ [name]: event.currentTarget.value, page: null })}
+    >
+      <option value="">{all}</option>
+      {[...choices, ...(isListed ? [] : [[chosen, 0] as const])].map(([choice, count]) => (
+        <option key={choice} value={choice}>
+          {choice} ({count})
+        </option>
+      ))}
+    </select>
+  );
+}
+
+/** The counts are the filter. */
+function States({ page: { counts } }: { readonly page: MembersPage }) {
+  const chosen = filterOf().state;
+  const choose = (state: string | null) => setOptions({ state, page: null });
+  return (
+    <fieldset class="states" aria-label="Members by state">
+      <button type="button" aria-pressed={chosen === undefined} onClick={() => choose(null)}>
+        All
+      </button>
+      {stands
+        .filter((stand) => counts[stand] !== undefined || stand === chosen)
+        .map((stand) => (
+          <button
+            key={stand}
+            type="button"
+            aria-pressed={stand === chosen}
+            onClick={() => choose(stand === chosen ? null : stand)}
+          >
+            <span class={`dot ${standTones[stand]}`} /> {countWords(stand, counts[stand] ?? 0)}
+          </button>
+        ))}
+    </fieldset>
+  );
+}
+
+interface ListProps {
+  readonly page: MembersPage;
+  readonly filter: MembersWanted;
+  readonly status: Membership;
+}
+
+function List({ page, filter, status }: ListProps) {
+  const [chosen, choose] = useState<Chosen>(new Map());
+  const mayChoose = leads(status);
+  return (
+    <div class={`card member-list ${mayChoose ? 'choosing' : ''}`}>
+      {mayChoose && <Selection page={page} filter={filter} chosen={chosen} choose={choose} />}
+      {page.rows.length === 0 ? (
+        <p class="empty" role="status">
+          No member matches.{' '}
+          <button
+            type="button"
+            class="link"
+            onClick={() => setOptions({ find: null, state: null, group: null, program: null })}
+          >
+            Show all members
+          </button>
+        </p>
+      ) : (
+        <ul class="members" aria-label="Members, worst first">
+          {page.rows.map((member) => (
+            <MemberLine
+              key={member.fingerprint}
+              member={member}
+              status={status}
+              chosen={mayChoose ? chosen : null}
+              choose={choose}
+            />
+          ))}
+        </ul>
+      )}
+      <Pages page={page} />
+    </div>
+  );
+}
+
+function Pages({ page: { offset, rows, matching } }: { readonly page: MembersPage }) {
+  if (matching <= rowsPerPage) return null;
+  const number = offset / rowsPerPage + 1;
+  // Not `disabled`, which would take the keyboard's focus away on the last page.
+  const turn = (to: number, text: string) => {
+    const isThere = to >= 1 && (to - 1) * rowsPerPage < matching;
+    return (
+      <button
+        type="button"
+        aria-disabled={!isThere}
+        onClick={() => isThere && setOptions({ page: to === 1 ? null : `${to}` })}
+      >
+        {text}
+      </button>
+    );
+  };
+  return (
+    <nav class="pages" aria-label="Pages of members">
+      <span class="faint tabular" role="status">
+        {offset + 1}–{offset + rows.length} of {matching.toLocaleString('en')}
+      </span>
+      {turn(number - 1, 'Previous')}
+      {turn(number + 1, 'Next')}
+    </nav>
+  );
+}

@@ -1,0 +1,101 @@
+/** Who leads the grove and who may when the leader is lost, with a button for each change of that. */
+import { can, isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
+import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
+import type { Membership } from '../grove/leader-only.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+
+export function Leaders({ status }: { readonly status: Membership }) {
+  return (
+    <section class="card" aria-labelledby="leaders-title">
+      <h2 id="leaders-title">Leader and standbys</h2>
+      <Loaded of={successionQuery} what="the standbys">
+        {(succession) => (
+          <>
+            <Who status={status} succession={succession} />
+            <div class="card-actions">
+              {status.role === 'leader' ? <OfLeader status={status} succession={succession} /> : <OfMember />}
+            </div>
+          </>
+        )}
+      </Loaded>
+    </section>
+  );
+}
+
+interface LeadersProps {
+  readonly status: Membership;
+  readonly succession: Succession;
+}
+
+function Who({ status, succession: { standbys, recovery_key } }: LeadersProps) {
+  return (
+    <dl class="details">
+      <dt>Leader</dt>
+      <dd>
+        <bdi>{nameOf(status.leader_fp)}</bdi>
+        {status.leader_fp === status.own_fp && <span class="faint"> (this node)</span>}
+      </dd>
+      <dt>Standbys</dt>
+      <dd>
+        {standbys.length === 0 && 'None: no member may take over if the leader is lost.'}
+        <ol>
+          {standbys.map(({ fingerprint, rank }) => (
+            <li key={fingerprint}>
+              <bdi>{nameOf(fingerprint)}</bdi> <code class="faint">{fingerprint.slice(0, 8)}</code>
+              {rank === 0 && ' (the grove is handed over to it)'}
+            </li>
+          ))}
+        </ol>
+      </dd>
+      <dt>Recovery key</dt>
+      <dd>{recovery_key === null ? 'None yet.' : 'The grove has one: with it, any member can take over.'}</dd>
+    </dl>
+  );
+}
+
+function OfLeader({ status, succession }: LeadersProps) {
+  if (isHandedOver())
+    return <Open dialog={{ kind: 'take-back' }} method="/grove/take-over" text="Take back the hand-over…" />;
+  return (
+    <>
+      {status.members_count > 1 && (
+        <Open dialog={{ kind: 'choose-standby' }} method="/grove/standby/add" text="Choose a standby…" />
+      )}
+      <Open dialog={{ kind: 'no-standby' }} method="/grove/standby/none" text="Have no standby…" />
+      {succession.recovery_key === null && (
+        <Open
+          dialog={{ kind: 'recovery-key' }}
+          method="/grove/recovery-key/create"
+          text="Create a recovery key…"
+        />
+      )}
+    </>
+  );
+}
+
+function OfMember() {
+  return (
+    <>
+      <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Take over…" />
+      <Open dialog={{ kind: 'join-instead' }} method="/grove/join" text="Join another grove instead…" />
+      <Open dialog={{ kind: 'found-again' }} method="/grove/found-again" text="Found the grove again…" />
+    </>
+  );
+}
+
+function Open({
+  dialog,
+  method,
+  text,
+}: {
+  readonly dialog: OpenDialog;
+  readonly method: string;
+  readonly text: string;
+}) {
+  if (!can(method)) return null;
+  return (
+    <button type="button" onClick={() => (openDialog.value = dialog)}>
+      {text}
+    </button>
+  );
+}

@@ -1,0 +1,104 @@
+/** This node: what it is, who leads its grove now and next, its apps, and what happened on it. */
+import '../styles/node.css';
+import type { ComponentChildren } from 'preact';
+import { addressOf } from '../app/route.ts';
+import { AppsSection } from '../apps/apps-section.tsx';
+import { can, othersCount, ownName, type ServerStatus, serverQuery } from '../data/node.ts';
+import { stateWords } from '../data/plain-words.ts';
+import { openDialog } from '../grove/dialog-state.ts';
+import { Find } from '../grove/find.tsx';
+import { Problems } from '../overview/problems.tsx';
+import { ShortHex } from '../parts/copy.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { durationText } from '../parts/time.tsx';
+import { View } from '../parts/view.tsx';
+import { Activity } from './activity.tsx';
+import { Leaders } from './leaders.tsx';
+
+export function NodeView() {
+  return (
+    <View title="This node">
+      <Loaded of={serverQuery} what="this node">
+        {(server) => (
+          <>
+            <Problems status={server.grove} />
+            <div class="node-top">
+              <Facts server={server} />
+              {server.grove.is_member && <Leaders status={server.grove} />}
+            </div>
+            <Find placeholder="Find an app or an event" />
+            <AppsSection />
+            <Activity />
+          </>
+        )}
+      </Loaded>
+    </View>
+  );
+}
+
+function Facts({ server }: { readonly server: ServerStatus }) {
+  const { grove, version, hostname, uptime_secs, listen } = server;
+  const { word, tone } = stateWords(grove);
+  return (
+    <section class="card" aria-label="This node">
+      <header class="card-head">
+        <h2>
+          <bdi>{ownName()}</bdi>
+        </h2>
+        <span class={`chip ${tone === 'good' ? 'quiet' : tone}`}>{word}</span>
+      </header>
+      <dl class="details">
+        <Fact name="Program">
+          Grove {version} on {hostname}, up {durationText(uptime_secs * 1_000)}
+        </Fact>
+        <Fact name="Fingerprint">
+          <ShortHex hex={grove.own_fp} what="this node's fingerprint" />
+        </Fact>
+        <Fact name="Listens on">
+          <code class="wrap">{listen.join(', ')}</code>
+        </Fact>
+        {grove.is_member && (
+          <>
+            <Fact name="Links">
+              with {grove.connected_peers} of {othersCount(grove)} other members ·{' '}
+              <a href={addressOf('convergence')}>How a publish spreads</a>
+            </Fact>
+            <Fact name={`Version ${grove.current_seq}`}>
+              <ShortHex hex={grove.payload_hash} what="the hash of the version" />
+            </Fact>
+            <Fact name="Grove">
+              <ShortHex hex={grove.grove_id} what="the grove's id" />
+            </Fact>
+          </>
+        )}
+      </dl>
+      <div class="card-actions">
+        {can('/server/debug') && (
+          <a
+            class="button"
+            href="/api/debug-bundle"
+            download
+            title="For a bug report: states, events and addresses, and no values of params"
+          >
+            <Icon name="save" /> Save a debug bundle
+          </a>
+        )}
+        {grove.is_member && can('/grove/leave') && (
+          <button type="button" class="quiet-danger" onClick={() => (openDialog.value = { kind: 'leave' })}>
+            Leave the grove…
+          </button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
+  return (
+    <>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </>
+  );
+}

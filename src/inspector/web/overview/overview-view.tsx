@@ -1,0 +1,130 @@
+/** The first view: how the grove stands, what needs an operator, and the newest versions. */
+import type { GroveStanding } from '../../contract.ts';
+import { addressOf } from '../app/route.ts';
+import { nameOf, serverQuery, standingQuery } from '../data/node.ts';
+import { openDialog } from '../grove/dialog-state.ts';
+import { leads, type Membership } from '../grove/leader-only.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { Ago } from '../parts/time.tsx';
+import { Outside } from './outside.tsx';
+import { Advices, Problems } from './problems.tsx';
+import { Standing } from './standing.tsx';
+
+export function OverviewView() {
+  return (
+    <div class="view">
+      <h1 class="unseen">Overview</h1>
+      <Loaded of={serverQuery} what="this node">
+        {({ grove }) =>
+          grove.is_member ? (
+            <Loaded of={standingQuery} what="how the grove stands">
+              {(standing) => <Overview status={grove} standing={standing} />}
+            </Loaded>
+          ) : (
+            <>
+              <Problems status={grove} />
+              <Outside status={grove} />
+            </>
+          )
+        }
+      </Loaded>
+    </div>
+  );
+}
+
+interface OverviewProps {
+  readonly status: Membership;
+  readonly standing: GroveStanding;
+}
+
+function Overview({ status, standing }: OverviewProps) {
+  return (
+    <div class="overview">
+      <div class="overview-main">
+        {/* A revoked node has its problem first, which says what to do. */}
+        {status.state !== 'revoked' && <Standing standing={standing} />}
+        <Problems status={status} />
+        <Advices status={status} />
+      </div>
+      <div class="overview-side">
+        <Facts status={status} />
+        <Recent standing={standing} />
+      </div>
+    </div>
+  );
+}
+
+function Facts({ status }: { readonly status: Membership }) {
+  return (
+    <section class="card" aria-label="The grove">
+      <div class="figures">
+        <Figure href={addressOf('members')} count={status.members_count} what="member" />
+        <Figure href={addressOf('params')} count={status.params_count} what="param" />
+        <a href={addressOf('history')}>
+          <strong>{status.current_seq}</strong> version
+        </a>
+      </div>
+      {leads(status) ? (
+        <div class="card-actions">
+          <a class="button primary" href={addressOf('params')}>
+            Change a param
+          </a>
+          <button type="button" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
+            <Icon name="plus" /> Add machines…
+          </button>
+        </div>
+      ) : (
+        status.role !== 'leader' && (
+          <p class="note">
+            Changes are made on the leader,{' '}
+            <strong>
+              <bdi>{nameOf(status.leader_fp)}</bdi>
+            </strong>
+            .
+          </p>
+        )
+      )}
+    </section>
+  );
+}
+
+function Figure({
+  href,
+  count,
+  what,
+}: {
+  readonly href: string;
+  readonly count: number;
+  readonly what: string;
+}) {
+  return (
+    <a href={href}>
+      <strong>{count.toLocaleString('en')}</strong> {count === 1 ? what : `${what}s`}
+    </a>
+  );
+}
+
+function Recent({ standing: { recent } }: { readonly standing: GroveStanding }) {
+  return (
+    <section class="card" aria-labelledby="recent-title">
+      <header class="card-head">
+        <h2 id="recent-title">Newest versions</h2>
+        <a href={addressOf('history')}>All versions</a>
+      </header>
+      <ol class="recent">
+        {recent.map(({ seq, text, created_at, author }, place) => (
+          // A row is a place: a new version changes what the rows say, and moves none of them.
+          <li key={place}>
+            <strong class="tabular">{seq}</strong>
+            <bdi title={text}>{text}</bdi>
+            <span class="faint">
+              <Ago time={created_at} />
+              {author !== null && ` by ${author}`}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}

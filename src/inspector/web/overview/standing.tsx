@@ -1,0 +1,83 @@
+/** The verdict at the top of the overview, and the members that need an operator, each with its next step. */
+import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
+import { addressOf } from '../app/route.ts';
+import { Undo } from '../app/strip.tsx';
+import { standTones, worstStand } from '../data/verdict.ts';
+import { Advice, isForElsewhere } from '../grove/advice.tsx';
+import { Counts, StandBar } from '../parts/counts.tsx';
+
+const moodTones = { good: 'good', working: 'busy', bad: 'bad' } as const;
+
+// w[impl view.standing]
+export function Standing({ standing }: { readonly standing: GroveStanding }) {
+  const { sentences, counts, named, is_complete } = standing;
+  const [first, ...rest] = sentences;
+  if (first === undefined) return null;
+  const tone = is_complete ? standTones[worstStand(counts)] : moodTones[first.mood];
+  return (
+    <section class={`card standing ${tone}`} aria-label="How the grove stands">
+      <p class="standing-first" role="status">
+        {first.text}
+      </p>
+      {first.next !== null && (
+        <p class="next">
+          <Advice text={first.next} />
+        </p>
+      )}
+      {is_complete && (
+        <>
+          <StandBar counts={counts} />
+          <p>
+            <Counts counts={counts} />
+          </p>
+        </>
+      )}
+      {rest.length > 0 && (
+        <ul>
+          {rest.map((line) => (
+            <Line
+              key={line.fingerprint ?? line.text}
+              line={line}
+              member={named.find(({ fingerprint }) => fingerprint === line.fingerprint)}
+              standing={standing}
+            />
+          ))}
+        </ul>
+      )}
+    </section>
+  );
+}
+
+interface LineProps {
+  readonly line: RolloutSentence;
+  readonly member: MemberRow | undefined;
+  readonly standing: GroveStanding;
+}
+
+/** What has to be typed on the member's own machine is left to its row in the list of members. */
+function Line({ line: { text, next, mood }, member, standing }: LineProps) {
+  const label = member !== undefined && text.startsWith(member.label) ? member.label : '';
+  const isBroken = member?.stand === 'undid' || member?.stand === 'failing';
+  return (
+    <li class={member === undefined ? moodTones[mood] : standTones[member.stand]}>
+      <p>
+        {member !== undefined && label !== '' && (
+          <a
+            href={addressOf('members', {
+              options: { find: member.fingerprint.slice(0, 12), open: member.fingerprint.slice(0, 12) },
+            })}
+          >
+            <bdi>{label}</bdi>
+          </a>
+        )}
+        {text.slice(label.length)}
+      </p>
+      {next !== null && !isForElsewhere(next) && (
+        <p class="next">
+          <Advice text={next} member={member} />
+        </p>
+      )}
+      {isBroken && <Undo standing={standing} />}
+    </li>
+  );
+}

@@ -1,0 +1,48 @@
+/** Shows the answer of a query once it is there. Until then it says so, and an answer that could not be refreshed has its age. */
+import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
+import { type Query, type Reading, silentSince } from '../data/query.ts';
+import { sentence } from './sentence.tsx';
+import { Age } from './time.tsx';
+
+interface LoadedProps<Value> {
+  readonly of: Query<Value> | Reading<Value>;
+  /** For the messages: `the params`. */
+  readonly what: string;
+  readonly children: (value: Value) => ComponentChildren;
+}
+
+// w[impl view.loaded]
+export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
+  const { value, refusal, staleSince } = 'staleSince' in of ? of : of.value;
+  if (value === null) {
+    const waiting =
+      silentSince.value === null ? `Loading ${what}…` : `Could not load ${what}: the node does not answer.`;
+    return (
+      <p class="empty" role="status">
+        {refusal === null ? waiting : `Could not load ${what}. ${sentence(refusal.message)}`}
+      </p>
+    );
+  }
+  // When the whole node is silent, the frame says so once for all.
+  const isOld = refusal !== null && staleSince !== null;
+  return (
+    <>
+      {isOld && (
+        <p class="warning" role="alert">
+          Could not refresh {what}: {refusal.message}. <Age since={staleSince} />
+        </p>
+      )}
+      <div class={isOld ? 'loaded stale' : 'loaded'}>{children(value)}</div>
+    </>
+  );
+}
+
+/** While a query with other params loads, the previous answer stays on the screen. */
+export function useLast<Value>(of: Query<Value> | Reading<Value>): Reading<Value> {
+  const reading = 'staleSince' in of ? of : of.value;
+  const last = useRef(reading);
+  if (reading.value !== null || reading.refusal !== null || silentSince.value !== null)
+    last.current = reading;
+  return last.current;
+}
