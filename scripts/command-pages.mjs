@@ -3,11 +3,13 @@
 /**
  * @typedef {import('commander').Command} Command
  * @typedef {{ readonly word: string, readonly text: string }} Choice
- * @typedef {{ readonly path: string, readonly commands: readonly Choice[], readonly options: readonly Choice[] }} Place
+ * @typedef {{ readonly path: string, readonly commands: readonly Choice[], readonly options: readonly Choice[], readonly takesNames: boolean }} Place
  */
 
 /** Options of this kind of argument are completed with names of files. */
 const filePlaceholder = /^[<[](?:file|dir|path)\b/;
+/** These are completed with what `PROGRAM __complete WORDS…` prints: names that only the running node knows. */
+const namePlaceholder = /^[<[]?(?:param|grove_param|app_param|app|member|group|key|role)\b/;
 
 /**
  * The manual page of a program in roff's man macros, with every command, option and example.
@@ -48,12 +50,16 @@ export function bashCompletion(program) {
   const places = placesOf(program);
   const words = (/** @type {Place} */ { commands, options }) =>
     [...commands, ...options].map(({ word }) => word).join(' ');
+  const nameOptions = optionsLike(program, namePlaceholder);
+  const ifNames = onlyWithNames(places);
   return `# Completion of ${name} for bash.
 ${own}() {
   local current=\${COMP_WORDS[COMP_CWORD]} previous=\${COMP_WORDS[COMP_CWORD - 1]} path='' word words=''
   local -i at
+  COMPREPLY=()
   case $previous in
-    ${alternatives(fileOptions(program))}) COMPREPLY=(); return ;;
+    ${alternatives(fileOptions(program))}) return ;;
+${ifNames(`    ${alternatives(nameOptions)}) ${own}_names; return ;;\n`)}    ${alternatives(optionsWithValue(program))}) return ;;
   esac
   for ((at = 1; at < COMP_CWORD; at++)); do
     word=\${COMP_WORDS[at]}
@@ -65,13 +71,54 @@ ${own}() {
       ${alternatives(places.slice(1).map(({ path }) => path))}) path="\${path:+$path }$word" ;;
     esac
   done
-  case $path in
+${ifNames(`  case $path in
+    ${alternatives(placesWithNames(places))}) [[ $current == -* ]] || { ${own}_names; return; } ;;
+  esac\n`)}  case $path in
 ${places.map((place) => `    ${quoted(place.path)}) words=${quoted(words(place))} ;;`).join('\n')}
   esac
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
 }
-complete -o default -F ${own} ${name}
+${ifNames(bashNames(own))}complete -o default -F ${own} ${name}
 `;
+}
+
+/**
+ * Names are data of the grove, so they never pass through `compgen -W`, which would expand them.
+ *
+ * @param {string} own
+ */
+function bashNames(own) {
+  return `${own}_names() {
+  local -a before=()
+  local typed=\${COMP_WORDS[COMP_CWORD]} glue='' quote='' start='' word name
+  # Bash cuts words at : and =, as in --host 192.0.2.7:7891.
+  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+    if [[ \${#before[@]} -gt 0 && ( -n $glue || $word =~ ^[:=]+$ ) ]]; then before[-1]+=$word; else before+=("$word"); fi
+    if [[ $word =~ ^[:=]+$ ]]; then glue=yes; else glue=''; fi
+  done
+  if [[ $typed == [\\"\\']* ]]; then quote=\${typed:0:1} typed=\${typed:1}; else typed=\${typed//\\\\/}; fi
+  if [[ $previous == --try-on && $typed == *,* ]]; then start=\${typed%,*},; fi
+  while IFS= read -r name; do
+    name=$start$name
+    [[ $name == "$typed"* ]] || continue
+    if [[ -z $quote ]]; then
+      [[ $name =~ ^[[:alnum:],._-]+$ ]] || printf -v name %q "$name"
+    elif [[ $name == *[\\"\\'\\$\\\`\\\\!]* ]]; then
+      continue
+    fi
+    COMPREPLY+=("$name")
+  done < <("\${COMP_WORDS[0]/#\\~/$HOME}" __complete "\${before[@]}" 2>/dev/null)
+}
+`;
+}
+
+/**
+ * Returns a function that drops text from the scripts of programs whose commands take no names.
+ *
+ * @param {readonly Place[]} places
+ */
+function onlyWithNames(places) {
+  return (/** @type {string} */ text) => (placesWithNames(places).length === 0 ? '' : text);
 }
 
 /** @param {Command} program */
@@ -80,13 +127,20 @@ export function zshCompletion(program) {
   const places = placesOf(program);
   const list = (/** @type {readonly Choice[]} */ choices) =>
     choices.map(({ word, text }) => quoted(`${word.replaceAll(':', '\\:')}:${text}`)).join(' ');
+  const names = `names=(\${(f)"$(\${(Q)words[1]} __complete "\${(@Q)words[2,CURRENT-1]}" 2>/dev/null)"})`;
+  const ifNames = onlyWithNames(places);
   return `#compdef ${name}
 # Completion of ${name} for zsh.
 local place='' word
 local -i at
-local -a commands options
+local -a commands options names
 case \${words[CURRENT - 1]} in
   ${alternatives(fileOptions(program))}) _files; return ;;
+${ifNames(`  ${alternatives(optionsLike(program, namePlaceholder))})
+    [[ \${words[CURRENT - 1]} == --try-on ]] && compset -P '*,'
+    ${names}
+    compadd -a names
+    return ;;\n`)}  ${alternatives(optionsWithValue(program))}) return ;;
 esac
 for ((at = 2; at < CURRENT; at++)); do
   word=\${words[at]}
@@ -111,7 +165,9 @@ if [[ \${words[CURRENT]} == -* ]]; then
 elif (( \${#commands} )); then
   _describe command commands
 else
-  _files
+${ifNames(`  case $place in
+    ${alternatives(placesWithNames(places))}) ${names} ;;
+  esac\n`)}  if (( \${#names} )); then compadd -a names; else _files; fi
 fi
 `;
 }
@@ -127,14 +183,23 @@ export function fishCompletion(program) {
     list.length === 0 ? "''" : list.map(fishQuoted).join(' ');
   const files = new Set(fileOptions(program));
   const valued = new Set(optionsWithValue(program));
-  const lines = places.flatMap(({ path, commands, options }) => {
+  const named = new Set(optionsLike(program, namePlaceholder));
+  const names = `-a '(${own}_names)'`;
+  const lines = places.flatMap(({ path, commands, options, takesNames }) => {
     const condition = `-n ${fishQuoted(`test "$(${own})" = "${path}"`)}`;
     return [
+      ...(takesNames ? [`complete -c ${name} -f ${condition} ${names}`] : []),
       ...commands.map(
         ({ word, text }) => `complete -c ${name} -f ${condition} -a ${word} -d ${fishQuoted(text)}`,
       ),
       ...options.map(({ word, text }) => {
-        const argument = files.has(word) ? '-r -F ' : valued.has(word) ? '-x ' : '';
+        const argument = files.has(word)
+          ? '-r -F '
+          : named.has(word)
+            ? `-x ${names} `
+            : valued.has(word)
+              ? '-x '
+              : '';
         return `complete -c ${name} ${condition} -l ${word.slice(2)} ${argument}-d ${fishQuoted(text)}`;
       }),
     ];
@@ -162,7 +227,10 @@ function ${own}
   end
   string join ' ' -- $place
 end
-${lines.join('\n')}
+${onlyWithNames(places)(`function ${own}_names
+  set -l before (commandline -opc)
+  $before[1] __complete $before[2..] 2>/dev/null
+end\n`)}${lines.join('\n')}
 `;
 }
 
@@ -190,6 +258,7 @@ function placesOf(program) {
   return everyCommand(program).map(({ command, path }) => ({
     path,
     commands: command.commands.map((one) => ({ word: one.name(), text: firstSentence(one.description()) })),
+    takesNames: command.registeredArguments.some((argument) => namePlaceholder.test(argument.name())),
     options: [
       ...[...new Set([...command.options, ...program.options])].flatMap(({ long, description }) =>
         long ? [{ word: long, text: firstSentence(description) }] : [],
@@ -211,8 +280,24 @@ function optionsWithValue(program) {
 
 /** @param {Command} program */
 function fileOptions(program) {
-  const isFile = (/** @type {string} */ flags) => filePlaceholder.test(flags.replace(/^[^<[]*/, ''));
-  return wordsOf(allOptions(program).filter(({ flags }) => isFile(flags)));
+  return optionsLike(program, filePlaceholder);
+}
+
+/**
+ * @param {Command} program
+ * @param {RegExp} placeholder
+ */
+function optionsLike(program, placeholder) {
+  return wordsOf(allOptions(program).filter(({ flags }) => placeholder.test(flags.replace(/^[^<[]*/, ''))));
+}
+
+/**
+ * The commands with an argument that is a name.
+ *
+ * @param {readonly Place[]} places
+ */
+function placesWithNames(places) {
+  return places.flatMap(({ path, takesNames }) => (takesNames ? [path] : []));
 }
 
 /** @param {readonly import('commander').Option[]} options */

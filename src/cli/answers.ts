@@ -167,7 +167,7 @@ export const paramsAnswer = () =>
       name: z.string(),
       kind: z.string(),
       value: z.string(),
-      version_seq: z.number(),
+      version_seq: z.number().nullable(),
       ...sourceAnswer().shape,
       followers: z.number().optional(),
       followers_unknown: z.number().optional(),
@@ -273,11 +273,16 @@ export const historyAnswer = () =>
   );
 
 const kindAndValue = { name: z.string(), kind: z.string(), value: z.string() };
+const places = () => z.array(sourceAnswer().extend({ name: z.string() })).default([]);
 export const revertAnswer = () =>
   z.object({
     seq: z.number(),
     set: z.array(z.object(kindAndValue)),
     unset: z.array(z.string()),
+    changes: changesAnswer().optional(),
+    secrets_changed: places(),
+    secrets_restored: places(),
+    secrets_unreadable: places(),
   });
 /** The params of a payload, among its other fields. */
 export const paramsOfPayload = () => z.object({ params: z.array(z.object(kindAndValue)) });

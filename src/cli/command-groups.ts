@@ -1,9 +1,10 @@
 /**
- * The commands in the order of the help, in groups whose code is loaded together. A call of one command loads the code of
+ * The commands in the order of the manual page, in groups whose code is loaded together. A call of one command loads the code of
  * that group alone: on a small machine this is most of the time that the command takes.
  */
 import type { Command } from 'commander';
 import type { Run } from './help.ts';
+import { listByTask } from './overview.ts';
 
 interface CommandGroup {
   /** The parent command of this group. Absent: they stand by themselves. */
@@ -15,6 +16,14 @@ interface CommandGroup {
 
 /** Exported for the test that compares it with what the groups declare. */
 export const commandGroups: readonly CommandGroup[] = [
+  {
+    names: ['set', 'get', 'unset', 'params'],
+    load: async () => (await import('./commands/params.ts')).addDailyParamCommands,
+  },
+  { names: ['members'], load: async () => (await import('./commands/grove.ts')).addMembersCommand },
+  { names: ['rollout'], load: async () => (await import('./commands/rollout.ts')).addRolloutCommand },
+  { names: ['history'], load: async () => (await import('./commands/history.ts')).addHistoryCommand },
+  { names: ['version'], load: async () => (await import('./commands/version.ts')).addVersionCommand },
   {
     names: ['ping', 'status', 'reload', 'audit', 'fingerprint'],
     load: async () => (await import('./commands/server.ts')).addServerCommands,
@@ -31,18 +40,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ['debug'], load: async () => (await import('./commands/debug.ts')).addDebugCommands },
   {
     below: 'grove',
-    names: [
-      'init',
-      'status',
-      'members',
-      'peers',
-      'invite',
-      'rename',
-
-      'join',
-      'leave',
-      'accept-jump',
-    ],
+    names: ['init', 'status', 'members', 'peers', 'invite', 'rename', 'join', 'leave', 'accept-jump'],
     load: async () => (await import('./commands/grove.ts')).addGroveCommands,
   },
   {
@@ -103,48 +101,34 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ['apps'], load: async () => (await import('./commands/apps.ts')).addAppsCommands },
 ];
 
-/**
- * Declares the group of the command that was given. Without a command it declares the first level, for the help; with an
- * unknown one all commands, to suggest a similar name.
- */
+/** Declares the group of the command that was given. The help of the program needs none. For an unknown command it declares all. */
 export async function addCommands(program: Command, run: Run, argv: readonly string[]): Promise<void> {
   const [first, second] = commandWords(program, argv);
-  const firstLevel = commandGroups.filter(({ below }) => below === undefined);
-  const inGrove = commandGroups.filter(({ below }) => below === 'grove');
-  const has = (name: string | undefined) => (group: CommandGroup) => group.names.includes(name ?? '');
-  if (first === undefined) {
-    await declare(program, run, commandGroups, ({ below }) => below === undefined);
-  } else if (first === 'grove') {
-    await declare(program, run, inGrove.some(has(second)) ? inGrove.filter(has(second)) : inGrove);
-  } else if (firstLevel.some(has(first))) {
-    await declare(program, run, firstLevel.filter(has(first)));
-  } else {
-    await addAllCommands(program, run);
-  }
+  if (first === undefined) return;
+  const [below, name = ''] = first === 'grove' ? [first, second] : [undefined, first];
+  const level = commandGroups.filter((group) => group.below === below);
+  const named = level.filter(({ names }) => names.includes(name));
+  await declare(program, run, named.length > 0 ? named : below === undefined ? commandGroups : level);
 }
 
 export function addAllCommands(program: Command, run: Run): Promise<void> {
   return declare(program, run, commandGroups);
 }
 
-/** Groups other than the requested one get only their parent command, without subcommands. */
-async function declare(
-  program: Command,
-  run: Run,
-  groups: readonly CommandGroup[],
-  isWanted: (group: CommandGroup) => boolean = () => true,
-): Promise<void> {
+async function declare(program: Command, run: Run, groups: readonly CommandGroup[]): Promise<void> {
   let grove: Command | null = null;
-  const declarations = await Promise.all(groups.map((group) => (isWanted(group) ? group.load() : null)));
+  const declarations = await Promise.all(groups.map((group) => group.load()));
   for (const [index, { below }] of groups.entries()) {
     if (below === 'grove')
-      grove ??= program.command('grove').description('the grove this node is in, or is to be in');
+      grove ??= listByTask(
+        program.command('grove').description('the grove that this node is in, or is to join'),
+      );
     declarations[index]?.(below === 'grove' && grove !== null ? grove : program, run);
   }
 }
 
 /** The words of a command line that are neither global options nor their values. */
-function commandWords(program: Command, argv: readonly string[]): readonly string[] {
+export function commandWords(program: Command, argv: readonly string[]): readonly string[] {
   const words: string[] = [];
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';

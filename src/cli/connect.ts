@@ -23,8 +23,17 @@ import { usageError } from './exit.ts';
 import { dataDirectoryOf } from './local-files.ts';
 import { systemUser } from './system-user.ts';
 
+interface Timeouts {
+  readonly connectTimeoutMs?: number;
+  readonly answerTimeoutMs?: number;
+}
+
 /** Throws `OperatorError` when there is no node to talk to, `CtlError` for wrong usage. */
-export function connect(io: CtlIo, options: GlobalOptions): Promise<ClosableOperatorClient> {
+export function connect(
+  io: CtlIo,
+  options: GlobalOptions,
+  timeouts: Timeouts = {},
+): Promise<ClosableOperatorClient> {
   if (options.dataDir === '') throw usageError('--data-dir names no directory');
   if (options.host === undefined) {
     if (options.fingerprint !== undefined || options.acceptNew === true) {
@@ -32,14 +41,18 @@ export function connect(io: CtlIo, options: GlobalOptions): Promise<ClosableOper
         '--fingerprint and --accept-new go with --host: a node on this machine is known by its files',
       );
     }
-    return connectLocally(dataDirectoryOf(io, options), io.env);
+    return connectLocally(dataDirectoryOf(io, options), io.env, timeouts);
   }
   if (options.dataDir !== undefined) throw usageError('give --data-dir or --host, not both');
-  return connectToHost(io, options.host, options);
+  return connectToHost(io, options.host, options, timeouts);
 }
 
 // i[impl local.access]
-async function connectLocally(directory: string, env: Environment): Promise<ClosableOperatorClient> {
+async function connectLocally(
+  directory: string,
+  env: Environment,
+  timeouts: Timeouts,
+): Promise<ClosableOperatorClient> {
   const addresses = readNodeAddresses(directory);
   const fingerprint = readNodeFingerprint(directory);
   const identity = readLocalOperatorKey(directory);
@@ -47,7 +60,14 @@ async function connectLocally(directory: string, env: Environment): Promise<Clos
   let failure: unknown;
   for (const address of addresses) {
     try {
-      return await connectOperator({ address, fingerprint, identity, user, connectTimeoutMs: 2_000 });
+      return await connectOperator({
+        address,
+        fingerprint,
+        identity,
+        user,
+        connectTimeoutMs: 2_000,
+        ...timeouts,
+      });
     } catch (error) {
       failure = error;
     }
@@ -62,6 +82,7 @@ async function connectToHost(
   io: CtlIo,
   host: string,
   options: GlobalOptions,
+  timeouts: Timeouts,
 ): Promise<ClosableOperatorClient> {
   // i[impl hosts.names]
   const address = normalisePeerAddress(host);
@@ -72,10 +93,12 @@ async function connectToHost(
   const identity = loadUserKey(io.env);
   const hosts = openKnownHosts(join(userStateDirectory(io.env), knownHostsFileName));
   const known = hosts.find(address);
-  const fingerprint = given ?? known ?? (await askAbout(io, address, options.acceptNew === true));
-  const client = await connectOperator({ address, fingerprint, identity }).catch((error: unknown) => {
-    throw given === undefined && known !== null ? explainMismatch(error, address, known) : error;
-  });
+  const fingerprint = given ?? known ?? (await askAbout(io, address, options.acceptNew === true, timeouts));
+  const client = await connectOperator({ address, fingerprint, identity, ...timeouts }).catch(
+    (error: unknown) => {
+      throw given === undefined && known !== null ? explainMismatch(error, address, known) : error;
+    },
+  );
   // i[impl hosts.remember]
   if (known !== fingerprint) {
     try {
@@ -90,8 +113,8 @@ async function connectToHost(
 }
 
 // i[impl hosts.ask]
-async function askAbout(io: CtlIo, address: string, accept: boolean): Promise<string> {
-  const fingerprint = await probeFingerprint(address);
+async function askAbout(io: CtlIo, address: string, accept: boolean, timeouts: Timeouts): Promise<string> {
+  const fingerprint = await probeFingerprint(address, timeouts.connectTimeoutMs);
   if (accept) return fingerprint;
   const first = `${address} has not been met before. It shows the fingerprint\n  ${fingerprint}\n`;
   if (io.stdin.isTTY !== true) {

@@ -1,5 +1,6 @@
 /** Values that begin with a dash: `-5 °C`, `-h` and `-----BEGIN CERTIFICATE-----` are values where a value is due, and no options. */
 import type { Command } from 'commander';
+import { optionOf } from './command-line.ts';
 import { usageError } from './exit.ts';
 import { safe } from './output.ts';
 
@@ -49,14 +50,4 @@ const help = '--help';
 /** Two dashes and a name. The first line of a certificate has more dashes, and a sentence has blanks. */
 function looksLikeOption(word: string): boolean {
   return /^--(?!-)[^\s=]*(?:=|$)/.test(word);
-}
-
-/** Options of a command work below it too. */
-function optionOf(command: Command | null, word: string) {
-  const [flag = ''] = word.startsWith('--') ? word.split('=', 1) : [word];
-  for (let at = command; at !== null; at = at.parent) {
-    const found = at.options.find(({ long, short }) => long === flag || short === flag);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }

@@ -2,13 +2,15 @@
 import { Command, CommanderError } from 'commander';
 import { type ClosableOperatorClient, OperatorError, packageVersion } from '../operator/index.ts';
 import { ChangesUnderWay } from './changes-under-way.ts';
-import { addAllCommands, addCommands } from './command-groups.ts';
+import { addAllCommands, addCommands, commandWords } from './command-groups.ts';
+import { positionAfter } from './command-line.ts';
 import { type CommandContext, type CtlIo, type GlobalOptions, requestOrFail } from './context.ts';
 import { protectDashedValue } from './dashed-values.ts';
-import { CtlError, type ExitCode, exitCodes } from './exit.ts';
+import { CtlError, type ExitCode, exitCodes, usageError } from './exit.ts';
 import { withFlagName } from './flag-words.ts';
 import { example, type Run } from './help.ts';
 import { createOutput, type Output } from './output.ts';
+import { listByTask } from './overview.ts';
 import { withSecretAdvice } from './secret-advice.ts';
 
 /** Runs one command line (without the program's name) and resolves with its exit code. Never rejects. */
@@ -51,15 +53,41 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
       .catch(() => {});
   io.signal?.addEventListener('abort', hangUp);
   try {
-    const program = createProgram(io);
-    await addCommands(program, run, argv);
-    await program.parseAsync([...protectDashedValue(program, argv)], { from: 'user' });
+    await parse(argv, io, run);
   } catch (error) {
     failure = error;
   }
   io.signal?.removeEventListener('abort', hangUp);
   await disposeOf(client);
   return failure === null ? exitCodes.done : await report(failure, io, argv);
+}
+
+async function parse(argv: readonly string[], io: CtlIo, run: Run): Promise<void> {
+  const program = createProgram(io);
+  if (argv[0] === '__complete')
+    return (await import('./completion.ts')).printCompletions(program, argv.slice(1), io);
+  const isHelp = commandWords(program, argv)[0] === 'help';
+  // `help grove invite` is `grove invite --help`.
+  const words = isHelp ? [...argv.toSpliced(argv.indexOf('help'), 1), '--help'] : argv;
+  await addCommands(program, run, words);
+  const { command, operands } = positionAfter(program, words);
+  try {
+    await program.parseAsync([...protectDashedValue(program, words)], { from: 'user' });
+    // Without a command none was declared, so commander misses none.
+    if (command === program) throw new CommanderError(exitCodes.usage, 'commander.help', '');
+  } catch (error) {
+    if (!(error instanceof CommanderError) || error.exitCode === 0) throw error;
+    if (operands.length > 0) {
+      const mistyped = (await import('./nearest-command.ts')).unknownCommand(await describeCtl(io), words);
+      throw mistyped === null ? error : usageError(mistyped, { cause: error });
+    }
+    if (isCommandMissing(error) && !words.includes('--json')) command.outputHelp();
+    throw error;
+  }
+}
+
+function isCommandMissing(error: unknown): boolean {
+  return error instanceof CommanderError && error.code === 'commander.help';
 }
 
 function createContext(
@@ -98,19 +126,23 @@ export async function describeCtl(io: CtlIo): Promise<Command> {
 
 /** The program with its global options and no commands yet. */
 function createProgram(io: CtlIo): Command {
-  const program = new Command('seedling-ctl');
+  const program = listByTask(new Command('seedling-ctl'));
   program
-    .description('operates a grove node')
+    .description('operates a Grove node; every command has its own --help')
     .option('--data-dir <dir>', 'the node on this machine with this data directory')
     .option('--host <addr:port>', 'a node elsewhere, by address or name, with your own key')
     .option('--fingerprint <hex>', 'with --host: the fingerprint the node must have')
-    .option('--accept-new', 'with --host: take the fingerprint of a node not met before unseen')
+    .option('--accept-new', 'with --host: trust a new node without comparing its fingerprint')
     .option('--json', "print the node's answer as JSON, and errors as JSON on stderr")
     .version(packageVersion(), '--version', 'print the version and end')
     .helpOption('-h, --help', 'what a command does, with an example')
     .addHelpText(
       'after',
-      example('seedling-ctl status', 'seedling-ctl --host 192.0.2.7:7891 --json grove peers'),
+      example(
+        'seedling-ctl set greeting "kia ora" --wait',
+        'seedling-ctl set release 1.6.0 --try-on 2 --bake 10m --promote --wait',
+        'seedling-ctl --host 192.0.2.7:7891 --json members',
+      ),
     )
     .exitOverride()
     .configureOutput({
@@ -130,6 +162,8 @@ function outputFor(io: CtlIo, json: boolean): Output {
 // i[impl ctl.exit-codes]
 async function report(failure: unknown, io: CtlIo, argv: readonly string[]): Promise<ExitCode> {
   if (failure instanceof CommanderError && failure.exitCode === 0) return exitCodes.done;
+  // The help was printed in place of a message.
+  if (isCommandMissing(failure) && !argv.includes('--json')) return exitCodes.usage;
   const error = await asCtlError(failure, io, argv);
   outputFor(io, argv.includes('--json')).error(error);
   return error.exitCode;
@@ -157,9 +191,8 @@ async function unauthorizedHint(io: CtlIo, argv: readonly string[]): Promise<str
 
 /** Commander starts its messages with `error: `, and shows the help instead of one when a subcommand is missing. */
 function usageErrorOf(error: CommanderError): CtlError {
-  const message =
-    error.code === 'commander.help'
-      ? 'a command is missing: see seedling-ctl --help'
-      : `${error.message.replace(/^error: /, '')}\nsee --help of the command`;
+  const message = isCommandMissing(error)
+    ? 'a command is missing: see seedling-ctl --help'
+    : `${error.message.replace(/^error: /, '')}\nsee --help of the command`;
   return new CtlError(exitCodes.usage, 'usage', message, { cause: error });
 }

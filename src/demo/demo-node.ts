@@ -82,12 +82,12 @@ export class DemoNode {
 
   /** Resolves with the moment this node had `seq` or something newer, in monotonic milliseconds. */
   applied(seq: number): Promise<number> {
-    return this.#inTime(this.#watched().applied(seq), `has not applied seq ${seq}`);
+    return this.#inTime(this.#watched().applied(seq), `has not applied version ${seq}`);
   }
 
   /** Resolves with what the command of the node's app wrote last, once it was told of `seq`. */
   async told(seq: number): Promise<string> {
-    await this.#inTime(this.#watched().told(seq), `has not told its app of seq ${seq}`);
+    await this.#inTime(this.#watched().told(seq), `has not run its app with version ${seq}`);
     return this.signLines.at(-1) ?? '';
   }
 

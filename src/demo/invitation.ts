@@ -17,9 +17,9 @@ export function invitationLines(
     `  node ${quoted(script)} --data-dir ${quoted(dataDir)} ${words}`;
   return [
     'The nodes keep running. In another terminal, in this directory, change something on the leader:',
-    ctl(leader.dataDir, 'grove param set greeting "ata mārie"'),
+    ctl(leader.dataDir, 'set greeting "ata mārie"'),
     'look at it elsewhere:',
-    ctl(third.dataDir, 'grove params'),
+    ctl(third.dataDir, 'params'),
     'see that the app on a member followed it:',
     ctl(second.dataDir, 'apps show sign'),
     `  tail ${quoted(relative(workingDirectory, second.signFile))}`,

@@ -54,7 +54,7 @@ export function createReport({ write, colours }: ReportOptions): Report {
       const text = words.map(shownWord).join(' ');
       const gap = ' '.repeat(Math.max(2, commandColumns - prompt.length - text.length));
       const nodes = reached === 1 ? '1 node ' : `${reached} nodes`;
-      const outcome = `${dim(`seq ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
+      const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
       line(`  ${dim(prompt)} ${strong(text)}${gap}${outcome}`);
     },
     told: ({ name }, command, wrote) => {
@@ -73,7 +73,7 @@ export function createReport({ write, colours }: ReportOptions): Report {
       line();
       for (const { name, seq, params } of members) {
         const held = Object.entries(params).map(([param, value]) => `${param} = ${value}`);
-        line(`  ${strong(name)}  ${good('holds')} seq ${seq}, ${held.join(', ')}`);
+        line(`  ${strong(name)}  ${good('holds')} version ${seq}, ${held.join(', ')}`);
       }
     },
     invitation: (lines) => {
@@ -83,7 +83,7 @@ export function createReport({ write, colours }: ReportOptions): Report {
     seen: (seq, paramsChanged, ms) => {
       const what = paramsChanged.length === 0 ? 'members changed' : paramsChanged.map(shownWord).join(', ');
       line(
-        `seq ${seq}  ${what}  ${good(`all nodes have it, the last ${milliseconds(ms).trim()} after the first`)}`,
+        `version ${seq}  ${what}  ${good(`all nodes have it, the last ${milliseconds(ms).trim()} after the first`)}`,
       );
     },
   };

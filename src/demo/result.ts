@@ -43,9 +43,9 @@ export async function readMember(node: DemoNode): Promise<Member> {
 export function checkConverged({ members }: StoryResult): void {
   if (new Set(members.map(({ payloadHash }) => payloadHash)).size === 1) return;
   const held = members.map(
-    ({ name, seq, payloadHash }) => `${name} seq ${seq} (${payloadHash.slice(0, 12)})`,
+    ({ name, seq, payloadHash }) => `${name} version ${seq} (${payloadHash.slice(0, 12)})`,
   );
-  throw new DemoError(`the nodes do not hold the same payload: ${held.join(', ')}`);
+  throw new DemoError(`the nodes do not hold the same version: ${held.join(', ')}`);
 }
 
 export interface Spread {

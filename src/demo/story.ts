@@ -105,7 +105,7 @@ async function missAChange({ leader, second, third }: Cast, report: Report): Pro
 }
 
 function setGreeting(value: string): readonly string[] {
-  return ['grove', 'param', 'set', 'greeting', value];
+  return ['set', 'greeting', value];
 }
 
 /** Runs one command, shows it, and resolves with the answer once `reached` have the result. */

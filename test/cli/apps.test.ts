@@ -206,7 +206,7 @@ describe('a command of apps', () => {
     };
     node.control.apps.bound = { ok: true, value: [{ ...mapping, state: 'in-sync' }] };
     expect(await text('grove', 'mappings')).toBe(
-      'APP  PARAM     FOLLOWS  STATE    SEQ  REMARK\nweb  greeting  hail     in-sync  4\n',
+      'APP  PARAM     FOLLOWS  STATE    VERSION  REMARK\nweb  greeting  hail     in-sync  4\n',
     );
   });
 });

@@ -46,10 +46,9 @@ describe('the groups of commands', () => {
   });
 
   it.each([[[]], [['--json']], [['--help', 'status']]])(
-    'shows the same help after %j as with all commands',
+    'declares no command for the help after %j',
     async (argv) => {
-      const { program } = await declaredFor(...argv);
-      expect(program.helpInformation()).toBe(everything.helpInformation());
+      expect((await declaredFor(...argv)).names).toEqual([]);
     },
   );
 

@@ -119,18 +119,18 @@ describe('for a person', () => {
     expect(await text('grove', 'params')).toBe(
       'NAME      KIND  SINCE  VALUE\ngreeting  text  3      kia ora\n',
     );
-    expect(await text('grove', 'param', 'set', 'greeting', 'hello')).toBe('set greeting, seq 4\n');
-    expect(await text('grove', 'param', 'unset', 'greeting')).toBe('unset greeting, seq 5\n');
+    expect(await text('grove', 'param', 'set', 'greeting', 'hello')).toBe('set greeting, version 4\n');
+    expect(await text('grove', 'param', 'unset', 'greeting')).toBe('unset greeting, version 5\n');
     expect(await text('grove', 'history', '--limit', '2')).toBe(
-      'seq 5  2026-05-07T12:34:56Z\n  - greeting\nseq 4  2026-05-07T12:34:56Z\n  ~ greeting: kia ora → hello\n',
+      'version 5  2026-05-07T12:34:56Z\n  - greeting\nversion 4  2026-05-07T12:34:56Z\n  ~ greeting: kia ora → hello\n',
     );
-    expect(await text('status')).toContain('node         clinic-1, seedling 0.1.0, up 1d 1h\n');
-    expect(await text('grove', 'status')).toContain('holds   2 members, 0 params\n');
+    expect(await text('status')).toContain('node         clinic-1, Grove 0.1.0, up 1d 1h\n');
+    expect(await text('grove', 'status')).toContain('holds    2 members, 0 params\n');
     expect(await text('grove', 'members')).toContain(`${other}  clinic-7  `);
     expect(await text('grove', 'peers')).toContain('LABEL');
     expect(await text('grove', 'payload')).toContain('leader key');
     expect(await text('grove', 'revoke', other)).toBe(
-      `revoked ${other.slice(0, 12)}: 1 member left, seq 6\n`,
+      `revoked ${other.slice(0, 12)}: 1 member left, version 6\n`,
     );
     expect(await text('keys', 'authorise', other, 'Ana')).toBe(`authorised Ana (${other.slice(0, 12)})\n`);
     expect(await text('keys', 'list')).toContain(`${other}  database  Ana\n`);
@@ -140,14 +140,16 @@ describe('for a person', () => {
 
   it('members go by their labels, in commands and in the history', async () => {
     await lead();
-    expect(await text('grove', 'rename', 'clinic-7', 'Nelson')).toBe('renamed clinic-7 to Nelson, seq 4\n');
+    expect(await text('grove', 'rename', 'clinic-7', 'Nelson')).toBe(
+      'renamed clinic-7 to Nelson, version 4\n',
+    );
     expect(await text('grove', 'invite', 'nelson')).toMatch(
       /^nelson is a member already: .*\n.*\n {2}seedling-ctl grove join grove1:/,
     );
     expect(await text('grove', 'history', '--limit', '1')).toContain(
       `  ~ member clinic-7 → Nelson (${other.slice(0, 12)})\n`,
     );
-    expect(await text('grove', 'revoke', 'Nelson')).toBe('revoked Nelson: 1 member left, seq 5\n');
+    expect(await text('grove', 'revoke', 'Nelson')).toBe('revoked Nelson: 1 member left, version 5\n');
   });
 
   // i[verify ctl.param-get]
@@ -178,9 +180,11 @@ describe('for a person', () => {
     const dry = ['grove', 'revert', '4', '--dry-run'] as const;
     expect(await text(...dry)).toBe('~ greeting: kia ora → hello\n- banner (was mōrena)\n');
     expect(await text('grove', 'revert', '4', 'greeting')).toBe(
-      '~ greeting: kia ora → hello\npublished 1 change as seq 7\n',
+      '~ greeting: kia ora → hello\npublished 1 change as version 7\n',
     );
-    expect(await text('grove', 'revert', '4')).toBe('- banner (was mōrena)\npublished 1 change as seq 8\n');
+    expect(await text('grove', 'revert', '4')).toBe(
+      '- banner (was mōrena)\npublished 1 change as version 8\n',
+    );
     expect(await text('grove', 'revert', '4')).toBe('nothing differs\n');
     expect((await run(['grove', 'apply', '-'], { stdin: JSON.stringify(asJson) })).exitCode).toBe(0);
   });
@@ -188,7 +192,7 @@ describe('for a person', () => {
   it('an invite is shown as the command to run', async () => {
     await result('/grove/init', { label: 'clinic-1' });
     expect(await text('grove', 'invite', other, 'clinic-7')).toMatch(
-      /^invited clinic-7 .*: 2 members, seq 2\non the new node run:\n {2}seedling-ctl grove join grove1:\S+\n$/,
+      /^invited clinic-7 .*: 2 members, version 2\non the new node run:\n {2}seedling-ctl grove join grove1:\S+\n$/,
     );
   });
 

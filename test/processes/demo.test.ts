@@ -157,7 +157,7 @@ describe('the demo, run by a script', () => {
     process.kill(pids[2] ?? 0, 'SIGSTOP');
     const { exitCode, stderr } = await demo.ended;
     expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/clinic-3 has not applied seq \d+ within 8 s/);
+    expect(stderr).toMatch(/clinic-3 has not applied version \d+ within 8 s/);
     expect(pids.map(isRunning)).toEqual([false, false, false]);
     expect(readdirSync(temporary)).toEqual([]);
   });
@@ -183,7 +183,7 @@ describe('the demo, run by a person', () => {
     const commands = told.split('\n').filter((line) => line.startsWith('  node '));
     const [set = '', params = '', sign = '', peers = ''] = commands;
     for (const [command, shown] of [
-      [set, 'set greeting, seq 8'],
+      [set, 'set greeting, version 8'],
       [params, 'ata mārie'],
       [sign, 'follows greeting'],
       [peers, 'clinic-3'],
@@ -191,7 +191,7 @@ describe('the demo, run by a person', () => {
       const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
       expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
     }
-    await demo.shows(/seq 8 {2}greeting {2}all nodes have it/);
+    await demo.shows(/version 8 {2}greeting {2}all nodes have it/);
 
     const pids = demo.pids();
     expect(pids.map(isRunning)).toEqual([true, true, true]);

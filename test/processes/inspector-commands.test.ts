@@ -148,7 +148,7 @@ it('the history says who asked for a change, where it was asked for', async () =
     );
   expect(await actors(leader)).toEqual(Array(3).fill(expect.objectContaining({ kind: 'ctl' })));
   expect(await actors(member)).toEqual([null, null]);
-  expect((await leader.ctl('grove', 'history', '--limit', '1')).stdout).toMatch(/^seq 3 .* by .+$/m);
+  expect((await leader.ctl('grove', 'history', '--limit', '1')).stdout).toMatch(/^version 3 .* by .+$/m);
 });
 
 describe('grove-sim --inspect', () => {

@@ -17,9 +17,12 @@ param
   .argument('<name>')
   .description('takes it away')
   .addHelpText('after', '\n.dots and \\n');
+program.command('revoke').argument('<member>').option('--try-on <member,...>');
 
 function completed(...words: readonly string[]): readonly string[] {
   const script = `${bashCompletion(program)}
+    # Stands for the program: its names, and the words that it was given.
+    grove-test() { printf '%s\\n' clinic-1 'clinic $(exit 7)' "words:$*"; }
     COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
     _grove_test
     printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -38,6 +41,19 @@ describe('completion in bash', () => {
     ['commands after an option whose value looks like one', ['--data-dir', 'param', 'pa'], ['param']],
     ['nothing of its own where a file is wanted', ['--data-dir', ''], []],
   ])('offers %s', (_title, words, expected) => {
+    expect(completed(...words)).toEqual(expected);
+  });
+
+  // i[verify ctl.completion]
+  it.each([
+    ['as text that the shell does not run', ['revoke', 'cl'], ['clinic-1', 'clinic\\ \\$\\(exit\\ 7\\)']],
+    ['after a comma', ['revoke', '--try-on', 'a,clinic-'], ['a,clinic-1']],
+    [
+      'for the node that the line names',
+      ['--data-dir', '=', 'a', ':', 'b', 'revoke', 'w'],
+      ['words:__complete\\ --data-dir=a:b\\ revoke'],
+    ],
+  ])('offers the names of the node %s', (_title, words, expected) => {
     expect(completed(...words)).toEqual(expected);
   });
 });

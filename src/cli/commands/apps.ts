@@ -70,7 +70,7 @@ function addReadingCommands(apps: Command, run: Run): void {
   apps
     .command('show')
     .description('one app: its params, their values, and what was run')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText(
       'after',
       example('seedling-ctl apps show web', 'seedling-ctl --json apps show web > web.json'),
@@ -82,13 +82,13 @@ function addChangingCommands(apps: Command, run: Run): void {
   apps
     .command('install')
     .description('run the install command of an app')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps install web'))
     .action(run(installApp));
   apps
     .command('remove')
     .description('forget an app, with its values and mappings; nothing is run')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps remove web'))
     .action(run(removeApp));
   const param = apps.command('param').description('set or unset one param of an app');
@@ -96,7 +96,7 @@ function addChangingCommands(apps: Command, run: Run): void {
     .command('set')
     .description('set a param of an app on this node')
     .argument('<app>')
-    .argument('<name>')
+    .argument('<app_param>')
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'read the value from a file')
     .addHelpText('after', `${example('seedling-ctl apps param set web greeting "kia ora"')}\n\n${valueHelp}`);
@@ -105,7 +105,7 @@ function addChangingCommands(apps: Command, run: Run): void {
     .command('unset')
     .description('take the value of a param away: it falls back to its default')
     .argument('<app>')
-    .argument('<name>')
+    .argument('<app_param>')
     .addHelpText('after', example('seedling-ctl apps param unset web greeting'))
     .action(run(unsetParam));
 }

@@ -143,7 +143,7 @@ function report(restored: Restored, directory: string, isRestarted: boolean): re
   const standing =
     membership === null
       ? 'in no grove'
-      : `${membership.role} of grove ${safe(membership.groveId)} at seq ${membership.current.seq}`;
+      : `${membership.role} of grove ${safe(membership.groveId)} at version ${membership.current.seq}`;
   const earlier =
     replaced === null ? [] : [`the files that were there before are in ${safe(replaced, pathCharactersMax)}`];
   const publishing =

@@ -38,19 +38,19 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
   apps
     .command('diff')
     .description('how the files of an app differ from what they ought to be; secrets are not shown')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps diff web'))
     .action(run(diffApp));
   apps
     .command('run')
     .description('write the files of an app and run what runs on a change, now')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps run web'))
     .action(run((context: CommandContext, name: string) => ask(context, 'run', name)));
   apps
     .command('retry')
     .description('try again what failed or was undone, without waiting for its time')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps retry web'))
     .action(run((context: CommandContext, name: string) => ask(context, 'retry', name)));
   apps
@@ -58,13 +58,13 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .description(
       'end what runs for an app; it is not tried again until a newer value comes, or you ask for it',
     )
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps cancel web'))
     .action(run(cancelApp));
   apps
     .command('hold')
     .description('change nothing of an app and repair none of its files, until apps resume')
-    .argument('<name>')
+    .argument('<app>')
     .option('--last-good', 'first undo a change that is on probation or has failed')
     .option('--for <time>', 'end the hold after this time, such as 30m or 6h')
     .addHelpText(
@@ -75,19 +75,19 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
   apps
     .command('resume')
     .description('end the hold of an app: it takes the newest values, and its files are repaired')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps resume web'))
     .action(run(resumeApp));
   apps
     .command('logs')
     .description('what the commands of an app printed, the newest last')
-    .argument('<name>')
+    .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps logs web'))
     .action(run(logs));
   apps
     .command('overwritten')
     .description('what people had written into the files of an app before the node wrote them anew')
-    .argument('<name>')
+    .argument('<app>')
     .argument('[copy]', 'print this one')
     .addHelpText('after', example('seedling-ctl apps overwritten web'))
     .action(run(overwritten));

@@ -13,7 +13,7 @@ export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
     ['state', status.state],
     ['role', status.role],
     ['leader', status.leader_fp],
-    ['seq', `${status.current_seq}, published ${status.created_at}`],
+    ['version', `${status.current_seq}, published ${status.created_at}`],
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],
     ...(status.room === undefined ? [] : [['room', roomText(status.room)] as const]),
     ['linked', count(status.connected_peers, 'peer')],

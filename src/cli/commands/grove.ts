@@ -19,7 +19,7 @@ import {
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import { example, type Run, withExamples } from '../help.ts';
 import { count, fields, named, naturalOrder, safe, short, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
@@ -81,11 +81,7 @@ export function addGroveCommands(grove: Command, run: Run): void {
     .description('how the node stands in its grove')
     .addHelpText('after', example('seedling-ctl grove status'))
     .action(run(status));
-  grove
-    .command('members')
-    .description('who is in the grove')
-    .addHelpText('after', example('seedling-ctl grove members'))
-    .action(run(members));
+  addMembersCommand(grove, run);
   const peersCommand = grove
     .command('peers')
     .description('the other members as this node reaches them')
@@ -108,6 +104,13 @@ export function addGroveCommands(grove: Command, run: Run): void {
     )
     .action(run(addPeerAddress));
   addMembershipCommands(grove, run);
+}
+
+export function addMembersCommand(parent: Command, run: Run): void {
+  const command = parent
+    .command('members')
+    .description('the members of the grove, their groups, and how each stands');
+  withExamples(command, '').action(run(members));
 }
 
 /** How every command names a member. */
@@ -245,7 +248,7 @@ async function peers({ request, output }: CommandContext): Promise<void> {
     peer.addresses[0] ?? '-',
     peer.connected ? '' : unlinkedRemark(peer),
   ]);
-  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'LINK', 'SEQ', 'ADDRESS', 'REMARK'], rows));
+  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'LINK', 'VERSION', 'ADDRESS', 'REMARK'], rows));
 }
 
 /** Reports of other members about this member precede the reason why this node failed to reach it. */
@@ -296,7 +299,7 @@ async function inviteMember(
   output.line(
     already_member
       ? `${named(member)} is a member already: nothing published`
-      : `invited ${label === undefined ? `${named(member)} again` : `${safe(label)} (${short(member)})`}: ${count(members_count, 'member')}, seq ${seq}`,
+      : `invited ${label === undefined ? `${named(member)} again` : `${safe(label)} (${short(member)})`}: ${count(members_count, 'member')}, version ${seq}`,
   );
   if (invite === null)
     return output.note('the node could not make an invite: join with ADDR INVITER_FP LEADER_FP');
@@ -320,7 +323,7 @@ async function renameMember(
   output.result(answer);
   if (output.json) return;
   output.line(
-    `renamed ${named(member)} to ${safe(plainLabel(label))}, seq ${read(countedAnswer, answer).seq}`,
+    `renamed ${named(member)} to ${safe(plainLabel(label))}, version ${read(countedAnswer, answer).seq}`,
   );
 }
 
@@ -344,7 +347,7 @@ async function join(
   output.line(
     already_member === true
       ? `this node is in grove ${safe(grove_id)} already: it dials its members at these addresses now`
-      : `joined grove ${safe(grove_id)} at seq ${seq}, led by ${short(leader_fp)}`,
+      : `joined grove ${safe(grove_id)} at version ${seq}, led by ${short(leader_fp)}`,
   );
   await warnIfUnreachable(context);
 }
@@ -377,5 +380,5 @@ async function acceptJump({ request, output }: CommandContext, seq: number): Pro
   const answer = await request('/grove/accept-jump', { seq });
   output.result(answer);
   if (output.json) return;
-  output.line(`accepted: the grove is at seq ${read(seqAnswer, answer).seq}`);
+  output.line(`accepted: the grove is at version ${read(seqAnswer, answer).seq}`);
 }

@@ -5,19 +5,22 @@ import type { Json } from '../../protocol/types.ts';
 import { historyAnswer, payloadAnswer, read } from '../answers.ts';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
+import { example, type Run, withExamples } from '../help.ts';
 import { type Output, safe, sentenceCharactersMax, short } from '../output.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 
-export function addHistoryCommands(grove: Command, run: Run): void {
-  grove
+export function addHistoryCommand(parent: Command, run: Run): void {
+  const command = parent
     .command('history')
     .description('the published versions, newest first, and what each changed')
     .addOption(new Option('--limit <n>', 'at most this many').argParser(wholeNumber))
-    .addOption(new Option('--before <seq>', 'only versions before this one').argParser(wholeNumber))
-    .addHelpText('after', example('seedling-ctl grove history --limit 5'))
-    .action(run(history));
+    .addOption(new Option('--before <seq>', 'only versions before this one').argParser(wholeNumber));
+  withExamples(command, '--limit 5').action(run(history));
+}
+
+export function addHistoryCommands(grove: Command, run: Run): void {
+  addHistoryCommand(grove, run);
   grove
     .command('payload')
     .description('a signed payload as it was published')
@@ -46,7 +49,7 @@ export function showVersion(output: Output, version: Version): void {
   const { seq, created_at, actor, user, changes, set_aside_by, hash, message } = version;
   const asked = user ?? actor?.display ?? null;
   const who = asked === null ? '' : `  by ${safe(asked)}`;
-  output.line(`${output.style.strong(`seq ${seq}`)}  ${safe(created_at)}${who}`);
+  output.line(`${output.style.strong(`version ${seq}`)}  ${safe(created_at)}${who}`);
   if (message !== undefined) output.line(`  "${safe(message, sentenceCharactersMax)}"`);
   const named =
     hash === undefined ? '' : ` as ${safe(hash.slice(0, Math.max(12, hash.search(/[a-f]/) + 1)))}`;

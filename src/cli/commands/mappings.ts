@@ -10,15 +10,15 @@ export function addMappingCommands(grove: Command, run: Run): void {
     .command('map')
     .description('let a param of an app on this node follow a param of the grove')
     .argument('<app>')
-    .argument('<param>', "the app's")
+    .argument('<app_param>', "the app's")
     .argument('<grove_param>', "the grove's")
     .addHelpText('after', example('seedling-ctl grove map web greeting greeting'))
     .action(run(map));
   grove
     .command('unmap')
-    .description('let a param of an app go its own way; its value stays')
+    .description("stop following the grove's param; the app keeps its value")
     .argument('<app>')
-    .argument('<param>')
+    .argument('<app_param>')
     .addHelpText('after', example('seedling-ctl grove unmap web greeting'))
     .action(run(unmap));
   grove
@@ -62,5 +62,5 @@ async function mappings({ request, output }: CommandContext): Promise<void> {
     mapping.applied_seq === null ? '-' : String(mapping.applied_seq),
     mapping.last_error ?? '',
   ]);
-  output.line(table(output.style, ['APP', 'PARAM', 'FOLLOWS', 'STATE', 'SEQ', 'REMARK'], rows));
+  output.line(table(output.style, ['APP', 'PARAM', 'FOLLOWS', 'STATE', 'VERSION', 'REMARK'], rows));
 }

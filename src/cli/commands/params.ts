@@ -1,26 +1,51 @@
-/** `grove params`, `grove param set|unset`. */
+/** `params`, `get`, `set` and `unset`, at the top and below `grove`. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { isParamKind, isSecretKind, kindOfValue, paramKinds } from '../../protocol/index.ts';
-import type { Json } from '../../protocol/types.ts';
-import { secretIn } from '../../text/index.ts';
+import * as z from 'zod';
+import { findNamed } from '../../operator/index.ts';
 import {
+  isParamKind,
+  isSealed,
+  isSecretKind,
+  kindOfValue,
+  paramKinds,
+  payloadView,
+  valuesOf,
+} from '../../protocol/index.ts';
+import type { Json, Payload } from '../../protocol/types.ts';
+import { plainLabel, secretIn } from '../../text/index.ts';
+import {
+  groveStatusAnswer,
   type ParamAnswer,
   paramsAnswer,
   paramsOfPayload,
   payloadAnswer,
+  publishedAnswer,
   read,
   readersAnswer,
+  type SourceAnswer,
   seqAnswer,
+  type ValueAnswer,
+  valuesAnswer,
 } from '../answers.ts';
+import { levelText, showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
-import { count, safe, showWarnings, table, terminalText } from '../output.ts';
+import { type Run, withExamples } from '../help.ts';
+import {
+  count,
+  named,
+  type Output,
+  safe,
+  showWarnings,
+  table,
+  terminalText,
+  withWarnings,
+} from '../output.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readValue } from '../read-input.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+import { finishPublish } from './rollout.ts';
 
 /** Help text on values, shared by `grove param set` and `apps param set`. */
 export const valueHelp = `A value is kept as it is, blanks too. CRLF becomes LF; a value of one line is kept without its line end, except
@@ -30,7 +55,15 @@ of kind multiline. After the name a word that begins with a dash is the value; b
 /** Enough for 256 labels. */
 const readersCharactersMax = 20_000;
 
-interface SetOptions extends ChangeOptions, WaitOptions {
+interface LevelOption {
+  readonly on?: string;
+}
+
+interface UnsetOptions extends PublishOptions, LevelOption {
+  readonly dryRun?: true;
+}
+
+interface SetOptions extends UnsetOptions {
   readonly kind?: string;
   readonly file?: string;
   readonly for?: readonly string[];
@@ -38,35 +71,63 @@ interface SetOptions extends ChangeOptions, WaitOptions {
 }
 
 export function addParamCommands(grove: Command, run: Run): void {
-  grove
-    .command('params')
-    .description('the params of the grove')
-    .addHelpText('after', example('seedling-ctl grove params'))
-    .action(run(params));
+  addList(grove, run);
   const param = grove.command('param').description('get, set or unset one param');
-  param
+  for (const add of [addGet, addSet, addUnset]) add(param, run);
+}
+
+// i[impl ctl.daily]
+export function addDailyParamCommands(program: Command, run: Run): void {
+  for (const add of [addSet, addGet, addUnset, addList]) add(program, run);
+}
+
+/** An empty variable in a script must not turn a change for one member into a change for everybody. */
+function levelOption(description: string): Option {
+  return new Option('--on <member|group>', description).argParser((text, earlier: string | undefined) => {
+    if (earlier !== undefined)
+      throw new InvalidArgumentError('It can be given once: for several members, make a group.');
+    if (text.trim() === '') throw new InvalidArgumentError('It must name a member or a group.');
+    return text;
+  });
+}
+
+function addList(parent: Command, run: Run): void {
+  const command = parent
+    .command('params')
+    .description("the params with this node's values, and where each value comes from")
+    .addOption(levelOption('the values of this member or group'))
+    .addOption(
+      new Option('--all', 'the values of the grove, of every group and member, and of the trial').conflicts(
+        'on',
+      ),
+    );
+  withExamples(command, '', '--on clinic-7', '--all').action(run(listParams));
+}
+
+function addGet(parent: Command, run: Run): void {
+  const command = parent
     .command('get')
     .description('print the value of a param, whole and as it is')
-    .argument('<name>')
+    .argument('<param>')
+    .addOption(levelOption("the value of this member or group (default: this node's)"))
     .addOption(
       new Option(
         '--seq <n>',
         'as it was at this version; a set-aside one also by its hash (default: now)',
       ).argParser(versionName),
-    )
-    .addHelpText(
-      'after',
-      example(
-        'seedling-ctl grove param get ca-bundle > ca.pem',
-        'seedling-ctl grove param get greeting --seq 12',
-      ),
-    )
-    .action(run(getParam));
-  const set = param
+    );
+  withExamples(command, 'ca-bundle > ca.pem', 'ntp-server --on clinic-1', 'greeting --seq 12').action(
+    run(getParam),
+  );
+}
+
+function addSet(parent: Command, run: Run): void {
+  const set = parent
     .command('set')
-    .description('set a param for the whole grove (leader only)')
-    .argument('<name>', 'letters, digits and hyphens')
+    .description('set a param for the whole grove, a group or a member (leader only)')
+    .argument('<param>', 'letters, digits and hyphens')
     .argument('[value]', 'the value; - reads it from standard input')
+    .addOption(levelOption('only for this member or group'))
     .addOption(
       new Option(
         '--kind <kind>',
@@ -78,25 +139,34 @@ export function addParamCommands(grove: Command, run: Run): void {
       new Option(
         '--for <member>',
         'only this member can read the secret; may be given again (default: its present readers, else all)',
-      ).argParser((member: string, others: readonly string[] = []) => [...others, member]),
+      )
+        .argParser((member: string, others: readonly string[] = []) => [...others, member])
+        .conflicts('on'),
     )
-    .addOption(new Option('--for-all', 'every member can read the secret from now on').conflicts('for'))
-    .addHelpText(
-      'after',
-      `${example(
-        'seedling-ctl grove param set greeting "kia ora"',
-        'seedling-ctl grove param set ca-bundle --kind multiline --file ca.pem',
-        'seedling-ctl grove param set smtp-password --kind password --file password.txt --for clinic-7',
-        'date | seedling-ctl grove param set checked-on -',
-      )}\n\n${valueHelp}`,
-    );
-  takesValueAfter(addWaitOptions(addChangeOptions(set)), 1).action(run(setParam));
-  const unset = param
+    .addOption(
+      new Option('--for-all', 'every member can read the secret from now on').conflicts(['for', 'on']),
+    )
+    .option('--dry-run', 'show what would change and publish nothing');
+  withExamples(
+    set,
+    'greeting "kia ora"',
+    'ntp-server 192.0.2.9 --on north',
+    'release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m --promote --wait',
+    'ca-bundle --kind multiline --file ca.pem',
+    'tls-key --kind password --file 7.key --on clinic-7',
+    'checked-on - < date.txt',
+  ).addHelpText('after', `\n${valueHelp}`);
+  takesValueAfter(addPublishOptions(set), 1).action(run(setParam));
+}
+
+function addUnset(parent: Command, run: Run): void {
+  const unset = parent
     .command('unset')
-    .description('take a param out of the grove (leader only)')
-    .argument('<name>')
-    .addHelpText('after', example('seedling-ctl grove param unset greeting'));
-  addWaitOptions(addChangeOptions(unset)).action(run(unsetParam));
+    .description('remove the value that the grove, a group or a member has for a param (leader only)')
+    .argument('<param>')
+    .addOption(levelOption("the value of this member or group (default: the grove's)"))
+    .option('--dry-run', 'show what would change and publish nothing');
+  addPublishOptions(withExamples(unset, 'greeting', 'ntp-server --on north')).action(run(unsetParam));
 }
 
 function kindNamed(text: string): string {
@@ -105,27 +175,91 @@ function kindNamed(text: string): string {
   throw new InvalidArgumentError(`There are ${paramKinds.join(', ')}.`);
 }
 
-async function params({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/params');
+// i[impl ctl.levels]
+async function listParams(
+  context: CommandContext,
+  { on, all }: LevelOption & { readonly all?: true },
+): Promise<void> {
+  const { request, output } = context;
+  if (all === true) return listValues(context);
+  const answer = await request('/grove/params', { on });
   output.result(answer);
   if (output.json) return;
   const known = read(paramsAnswer, answer);
+  const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
   // i[impl ctl.followers]
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
+  const ifLevels = (cell: string) =>
+    on !== undefined || others > 0 || !known.every(isOfGrove) ? [cell] : [];
   const rows = known.map((param) => {
-    const { name, kind, value, version_seq, readers, followers = 0, followers_unknown: unknown = 0 } = param;
+    const { name, kind, version_seq, followers = 0, followers_unknown: unknown = 0 } = param;
     return [
       name,
       kind,
-      String(version_seq),
+      String(version_seq ?? '-'),
       ...ifCounted(unknown === 0 ? String(followers) : `${followers} to ${followers + unknown}`),
-      readers === undefined ? value : `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`,
+      ...ifLevels(sourceCell(param)),
+      valueCell(param),
     ];
   });
-  output.line(table(output.style, ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), 'VALUE'], rows));
+  output.line(
+    table(
+      output.style,
+      ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), ...ifLevels('FROM'), 'VALUE'],
+      rows,
+    ),
+  );
+  if (others > 0)
+    output.note(
+      `the grove has ${count(others, 'more value')} that this node does not get: see seedling-ctl params --all`,
+    );
 }
 
-function readersEnding({ for_all, reader_labels }: ParamAnswer): string {
+async function listValues({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/grove/values');
+  output.result(answer);
+  if (output.json) return;
+  const rows = read(valuesAnswer, answer).map((value) => [
+    value.name,
+    value.kind,
+    sourceCell(value),
+    String(value.members_count ?? '-'),
+    value.unset === true ? '(unset)' : valueCell(value),
+  ]);
+  output.line(table(output.style, ['NAME', 'KIND', 'FROM', 'MEMBERS', 'VALUE'], rows));
+}
+
+/** The values of all levels. Null from a released node, which has the grove's level only. */
+async function allValues(
+  request: CommandContext['request'],
+  name?: string,
+): Promise<readonly ValueAnswer[] | null> {
+  try {
+    return read(valuesAnswer, await request('/grove/values', { name }));
+  } catch (error) {
+    // The request that follows reports a bad name in the words of a change.
+    if (error instanceof CtlError && ['unknown_method', 'invalid_request', 'not_found'].includes(error.code))
+      return null;
+    throw error;
+  }
+}
+
+function isOfGrove({ group, member, tried }: SourceAnswer): boolean {
+  return group === undefined && member === undefined && tried !== true;
+}
+
+function sourceCell(source: SourceAnswer): string {
+  return `${levelText(source).replace(/^the /, '')}${source.tried === true ? ', on trial' : ''}`;
+}
+
+function valueCell(param: ValueAnswer): string {
+  const { readers, value } = param;
+  return readers === undefined
+    ? value
+    : `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
+}
+
+function readersEnding({ for_all, reader_labels }: ValueAnswer): string {
   if (for_all === true) return ', open to all';
   return reader_labels === undefined ? '' : `: ${reader_labels.join(', ')}`;
 }
@@ -134,12 +268,16 @@ function readersEnding({ for_all, reader_labels }: ParamAnswer): string {
 async function getParam(
   { request, output, io }: CommandContext,
   name: string,
-  { seq }: { readonly seq?: VersionName },
+  { seq, on }: LevelOption & { readonly seq?: VersionName },
 ): Promise<void> {
-  const param = (await paramsAt(request, seq)).find((known) => known.name === name);
+  const param = (await valuesAt(request, seq, on)).find((known) => known.name === name);
   if (param === undefined) {
     const when = seq === undefined ? '' : ` at version ${seq}`;
-    const message = `the grove has no param ${name}${when}: see grove params`;
+    const isOnOthers = seq === undefined && ((await allValues(request, name)) ?? []).length > 0;
+    const message =
+      on === undefined && !isOnOthers
+        ? `the grove has no param ${name}${when}: see seedling-ctl params`
+        : `${on ?? 'this node'} has no value for ${name}${when}: see seedling-ctl params --all`;
     throw new CtlError(exitCodes.refused, 'not_found', message, { details: { name } });
   }
   const { readers, ...shown } = param;
@@ -147,12 +285,62 @@ async function getParam(
     const message = `${name} is a secret: its value goes to apps that follow it, and is not shown`;
     throw new CtlError(exitCodes.refused, 'requirements_invalid', message, { details: { name } });
   }
-  output.result(shown);
+  output.result(shown as Json);
   if (output.json) return;
   const { kind, value } = param;
   // Of a value of one line the line end is no part; a multiline value has to come back byte for byte from a file.
   const end = value.endsWith('\n') || (kind === 'multiline' && io.stdout.isTTY !== true) ? '' : '\n';
   io.stdout.write(io.stdout.isTTY === true ? `${terminalText(value)}${end}` : `${value}${end}`);
+  // Standard output is the value alone, for scripts.
+  if (on !== undefined || !isOfGrove(param))
+    output.note(`from ${levelText(param)}${param.tried === true ? ', on trial' : ''}`);
+}
+
+/** The values of a member or a group, by default of this node. */
+async function valuesAt(
+  request: CommandContext['request'],
+  seq: VersionName | undefined,
+  on: string | undefined,
+): Promise<readonly ValueAnswer[]> {
+  if (seq === undefined) return read(paramsAnswer, await request('/grove/params', { on }));
+  const stored = read(payloadAnswer, await request('/grove/payload', versionParams(seq)));
+  const payload = payloadView(stored.payload as { readonly [field: string]: Json });
+  const level = on === undefined ? await ownFingerprint(request) : levelNamed(payload, on);
+  return valuesOf(payload, level).map((value) => {
+    const member = payload.members.find(({ fp }) => fp === value.on);
+    const source =
+      member !== undefined
+        ? { source: 'member', member: { fingerprint: member.fp, label: member.label } }
+        : value.on === undefined
+          ? { source: 'grove' }
+          : { source: 'group', group: value.on };
+    const content = isSealed(value) ? { value: '', readers: [] } : { value: value.value };
+    return {
+      name: value.name,
+      kind: value.kind,
+      ...content,
+      ...source,
+      ...(value.isTried ? { tried: true } : {}),
+    };
+  });
+}
+
+async function ownFingerprint(request: CommandContext['request']): Promise<string> {
+  const status = read(groveStatusAnswer, await request('/grove/status'));
+  return status.is_member ? status.own_fp : '';
+}
+
+/** A group's name or a member's fingerprint, by the names of that version. */
+function levelNamed({ groups = [], members }: Payload, text: string): string {
+  const group = groups.find(({ name }) => name.toLowerCase() === plainLabel(text).toLowerCase());
+  if (group !== undefined) return group.name;
+  const found = findNamed(
+    text,
+    members.map(({ fp, label }) => ({ fingerprint: fp, label })),
+    '`grove history`',
+  );
+  if (found.ok) return found.value.fingerprint;
+  throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
 }
 
 interface ShownParam {
@@ -179,9 +367,14 @@ async function setParam(
   options: SetOptions,
 ): Promise<void> {
   const { request, output, io } = context;
+  const { on, dryRun } = options;
+  const publishing = await publishParams(context, options);
   const value = await readValue(io, given, options.file);
-  const present = await paramNamed(request, name);
-  const kind = options.kind ?? present?.kind ?? kindOfValue(value);
+  // The kind of any level counts: a new value of another member's secret must not be published as text.
+  const known =
+    (await allValues(request, name)) ??
+    read(paramsAnswer, await request('/grove/params')).filter((param) => param.name === name);
+  const kind = options.kind ?? known[0]?.kind ?? kindOfValue(value);
   const isSecret = isParamKind(kind) && isSecretKind(kind);
   const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
   if (flag !== null && !isSecret)
@@ -190,23 +383,44 @@ async function setParam(
     name,
     kind,
     value,
-    ...(isSecret ? wantedReaders(options, present) : {}),
-    ...changeParams(options),
+    on,
+    ...(isSecret && on === undefined ? wantedReaders(options, known.find(isOfGrove)) : {}),
+    dry_run: dryRun,
+    ...publishing,
   });
-  const { seq } = read(seqAnswer, answer);
-  output.line(`set ${safe(name)}, seq ${seq}`);
+  const warnings = isSecret ? emptyWarnings(name, value) : secretWarnings(name, value);
+  if (dryRun === true) return showPreview(output, answer, warnings);
+  const { seq, overridden = 0 } = read(setAnswer, answer);
+  output.line(`set ${safe(name)}${onLevel(on)}, version ${seq}`);
+  if (overridden > 0)
+    output.line(
+      `${count(overridden, 'member')} will not get it, because of a value of a group or their own: see seedling-ctl params --all`,
+    );
   const readers = readersText(read(readersAnswer, answer));
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
-  const warnings = isSecret ? emptyWarnings(name, value) : secretWarnings(name, value);
   showWarnings(output, warnings);
   await finishPublish(context, answer, seq, options, warnings);
+}
+
+const setAnswer = () => seqAnswer().extend({ overridden: z.number().optional() });
+
+function onLevel(on: string | undefined): string {
+  return on === undefined ? '' : ` for ${named(on)}`;
+}
+
+function showPreview(output: Output, answer: Json, warnings: readonly string[]): void {
+  const { changes } = read(publishedAnswer, answer);
+  output.result(withWarnings(answer, warnings));
+  showChanges(output, changes);
+  if (changes.length === 0) output.line('nothing differs');
+  showWarnings(output, warnings);
 }
 
 // g[impl secret.keeps-readers]
 /** A node of an earlier release, whose list has no labels, opens a secret to all unless its readers are named again. */
 function wantedReaders(
   options: SetOptions,
-  present: ParamAnswer | undefined,
+  present: ValueAnswer | undefined,
 ): { readonly [key: string]: Json } {
   if (options.for !== undefined) return { for: [...options.for] };
   if (present?.for_all !== false) return {};
@@ -240,23 +454,17 @@ export function secretWarnings(name: string, value: string): readonly string[] {
   ];
 }
 
-async function paramNamed(
-  request: CommandContext['request'],
-  name: string,
-): Promise<ParamAnswer | undefined> {
-  return read(paramsAnswer, await request('/grove/params')).find((param) => param.name === name);
-}
-
-async function unsetParam(
-  context: CommandContext,
-  name: string,
-  options: ChangeOptions & WaitOptions,
-): Promise<void> {
-  const warnings = followerWarnings(await paramNamed(context.request, name));
-  showWarnings(context.output, warnings);
-  const answer = await context.request('/grove/params/unset', { name, ...changeParams(options) });
+async function unsetParam(context: CommandContext, name: string, options: UnsetOptions): Promise<void> {
+  const { request, output } = context;
+  const { on, dryRun } = options;
+  const publishing = await publishParams(context, options);
+  const own = on === undefined ? read(paramsAnswer, await request('/grove/params')) : [];
+  const warnings = followerWarnings(own.find((param) => param.name === name));
+  if (dryRun !== true) showWarnings(output, warnings);
+  const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
+  if (dryRun === true) return showPreview(output, answer, warnings);
   const { seq } = read(seqAnswer, answer);
-  context.output.line(`unset ${safe(name)}, seq ${seq}`);
+  output.line(`unset ${safe(name)}${onLevel(on)}, version ${seq}`);
   await finishPublish(context, answer, seq, options, warnings);
 }
 

@@ -59,7 +59,7 @@ async function revokeMember(
     revokedAnswer,
     answer,
   );
-  output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, seq ${seq}`);
+  output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, version ${seq}`);
   if (recovered)
     output.line('recovered the grove: no former leader and no earlier standby can lead it any more');
   if (can_still_lead !== undefined && !is_destroyed) {

@@ -6,7 +6,7 @@ import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer } from '../ans
 import type { CommandContext } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import { type Run, withExamples } from '../help.ts';
 import {
   labelList,
   naturalOrder,
@@ -49,15 +49,11 @@ export function addWaitOptions(command: Command): Command {
 
 type RolloutMember = RolloutAnswer['members'][number];
 
-export function addRolloutCommand(grove: Command, run: Run): void {
-  const rollout = grove
+export function addRolloutCommand(parent: Command, run: Run): void {
+  const rollout = parent
     .command('rollout')
-    .description('who has the newest version, whose apps follow it, who is behind, since when and why')
-    .addHelpText(
-      'after',
-      example('seedling-ctl grove rollout', 'seedling-ctl grove rollout --wait --all --timeout 30'),
-    );
-  addWaitOptions(rollout).action(run(showRollout));
+    .description('which members follow the newest version, and which are behind, since when and why');
+  addWaitOptions(withExamples(rollout, '', '--wait --all --timeout 30')).action(run(showRollout));
 }
 
 async function showRollout(context: CommandContext, options: WaitOptions): Promise<void> {

@@ -60,7 +60,7 @@ async function status(context: CommandContext): Promise<void> {
   const node = read(serverStatusAnswer, answer);
   output.line(
     fields([
-      ['node', `${node.hostname}, seedling ${node.version}, up ${duration(node.uptime_secs)}`],
+      ['node', `${node.hostname}, Grove ${node.version}, up ${duration(node.uptime_secs)}`],
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],

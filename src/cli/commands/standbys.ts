@@ -71,7 +71,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   const answer = await request('/grove/standby/add', { member, ...changeParams(options) });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} may take over: seq ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} may take over: version ${read(seqAnswer, answer).seq}`);
   output.line('if this machine is lost, run there: seedling-ctl grove take-over');
 }
 
@@ -80,7 +80,7 @@ async function removeStandby(context: CommandContext, member: string, options: C
   const answer = await request('/grove/standby/remove', { member, ...changeParams(options) });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} cannot take over any more: seq ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} cannot take over any more: version ${read(seqAnswer, answer).seq}`);
   await tellUnheard(context, 'if it took over among them meanwhile, what it published there is undone');
 }
 
@@ -126,7 +126,7 @@ async function handOverTo(
   });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} leads as soon as it has heard of it: seq ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} leads as soon as it has heard of it: version ${read(seqAnswer, answer).seq}`);
   if (recovery === undefined)
     output.line(
       'the key of this node can still take the grove back; if it may be stolen, use --recovery-key FILE',

@@ -113,7 +113,7 @@ async function takeOver(
   output.result(answer);
   if (output.json) return;
   const { grove_id, seq } = read(joinedAnswer, answer);
-  output.line(`this node leads grove ${safe(grove_id)} from seq ${seq} on`);
+  output.line(`this node leads grove ${safe(grove_id)} from version ${seq} on`);
   showTrusted(output, answer);
   showUnreviewed(output, answer);
   output.line('next: seedling-ctl grove standby add MEMBER, so that another one can take over from it');

@@ -2,14 +2,15 @@
 import { type Command, Option } from 'commander';
 import * as z from 'zod';
 import { paramsAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
+import { levelText, showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe } from '../output.ts';
+import { count, type Output, safe, showWarnings } from '../output.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { showDifference } from './apply.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { paramsAt } from './params.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+import { finishPublish } from './rollout.ts';
 
 export function addUndoCommands(grove: Command, run: Run): void {
   grove
@@ -32,12 +33,17 @@ export function addUndoCommands(grove: Command, run: Run): void {
       versionName,
     )
     .argument('[param...]', 'only these (default: all; params that came later are unset)')
+    .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
     .addHelpText(
       'after',
-      example('seedling-ctl grove revert 12 --dry-run', 'seedling-ctl grove revert 12 greeting'),
+      example(
+        'seedling-ctl grove revert 12 --dry-run',
+        'seedling-ctl grove revert 12 greeting',
+        'seedling-ctl grove revert 12 --secrets --wait',
+      ),
     );
-  addWaitOptions(addChangeOptions(revert)).action(run(revertParams));
+  addPublishOptions(revert).action(run(revertParams));
   grove
     .command('undone')
     .description('changes that members held, and that were lost in a takeover or a restore (leader only)')
@@ -66,7 +72,8 @@ async function exportParams(
   io.stdout.write(writeApplyFile(params));
 }
 
-interface RevertOptions extends ChangeOptions, WaitOptions {
+interface RevertOptions extends PublishOptions {
+  readonly secrets?: true;
   readonly dryRun?: true;
 }
 
@@ -82,14 +89,46 @@ async function revertParams(
     ...versionParams(version),
     names: names.length === 0 ? undefined : names,
     dry_run: options.dryRun,
-    ...changeParams(options),
+    secrets: options.secrets,
+    ...(await publishParams(context, options)),
   });
-  const { seq, set, unset } = read(revertAnswer, answer);
-  if (!output.json) showDifference(output, { set, unset }, current);
+  const reverted = read(revertAnswer, answer);
+  const { seq, set, unset, changes } = reverted;
+  // A released node answers without `changes`.
+  if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
+  else showChanges(output, changes);
+  showSecretsLeft(output, reverted, version);
   if (options.dryRun === true) return output.result(answer);
-  if (set.length + unset.length > 0)
-    output.line(`published ${count(set.length + unset.length, 'change')} as seq ${seq}`);
+  const published =
+    changes?.filter(({ change }) => !change.startsWith('trial-')).length ?? set.length + unset.length;
+  if (published > 0) output.line(`published ${count(published, 'change')} as version ${seq}`);
   await finishPublish(context, answer, seq, options);
+}
+
+// i[impl ctl.revert-secrets]
+/** A certificate that goes back without its key breaks a site, so every secret that stays is named. */
+function showSecretsLeft(
+  output: Output,
+  answer: z.infer<ReturnType<typeof revertAnswer>>,
+  version: VersionName,
+): void {
+  const [changed = [], restored = [], unreadable = []] = [
+    answer.secrets_changed,
+    answer.secrets_restored,
+    answer.secrets_unreadable,
+  ].map((places) => places.map((place) => `${place.name} of ${levelText(place)}`));
+  const advice = (secret: string) =>
+    unreadable.includes(secret)
+      ? 'this node cannot open its earlier value: set it again'
+      : '--secrets reverts it too';
+  const left = changed.filter((secret) => !restored.includes(secret));
+  showWarnings(
+    output,
+    left.map(
+      (secret) =>
+        `the secret ${secret} changed since version ${version}, and stays as it is now; ${advice(secret)}`,
+    ),
+  );
 }
 
 const labelled = () => z.array(z.object({ label: z.string() }).transform(({ label }) => label));
@@ -113,7 +152,7 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
   const versions = read(undoneAnswer, answer);
   if (versions.length === 0) output.line('no change is known to be undone');
   for (const { seq, hash, is_verified, members_back, members_lost, params, secrets } of versions) {
-    output.line(`${output.style.strong(`seq ${seq}`)}  ${safe(hash)}`);
+    output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
     if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
     for (const label of members_back) output.line(`  removed, and a member again: ${safe(label)}`);
     for (const label of members_lost) output.line(`  invited or renamed: ${safe(label)}`);

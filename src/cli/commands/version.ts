@@ -1,0 +1,39 @@
+/** `version`: of this program, of the node's program, and of the grove's settings. */
+import type { Command } from 'commander';
+import { OperatorError, packageVersion } from '../../operator/index.ts';
+import { read, serverStatusAnswer } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { example, type Run } from '../help.ts';
+import { fields, safe, sentenceCharactersMax } from '../output.ts';
+
+export function addVersionCommand(program: Command, run: Run): void {
+  program
+    .command('version')
+    .description(
+      "the version of this program; with a running node also the node's, and that of the grove's settings",
+    )
+    .addHelpText('after', example('seedling-ctl version'))
+    .action(run(version));
+}
+
+// i[impl ctl.version]
+async function version({ request, output }: CommandContext): Promise<void> {
+  const node = await request('/server/status').then(
+    (answer) => read(serverStatusAnswer, answer),
+    (error: unknown) => {
+      if (!(error instanceof OperatorError)) throw error;
+      return error;
+    },
+  );
+  const known = node instanceof OperatorError ? null : node;
+  const seq = known?.grove.is_member === true ? known.grove.current_seq : null;
+  output.result({ version: packageVersion(), node_version: known?.version ?? null, seq });
+  output.line(
+    fields([
+      ['seedling-ctl', `Grove ${packageVersion()}`],
+      ['seedlingd', known === null ? 'not reached' : `Grove ${known.version}`],
+      ...(seq === null ? [] : [['settings', `version ${seq}`] as const]),
+    ]),
+  );
+  if (node instanceof OperatorError) output.note(safe(node.message, sentenceCharactersMax));
+}

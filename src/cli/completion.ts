@@ -1,0 +1,91 @@
+/**
+ * The names that a shell offers for the next word: params, members, groups and apps, as the node has them now. The scripts of
+ * `scripts/command-pages.mjs` call this as `seedling-ctl __complete WORDS…`. The placeholder of an argument or option says which
+ * names fit: `<member|group>`.
+ */
+import type { Command } from 'commander';
+import * as z from 'zod';
+import { type OperatorClient, OperatorError } from '../operator/index.ts';
+import { addCommands } from './command-groups.ts';
+import { type Position, positionAfter } from './command-line.ts';
+import { connect } from './connect.ts';
+import type { CtlIo } from './context.ts';
+import { CtlError } from './exit.ts';
+import { naturalOrder, safe } from './output.ts';
+
+/** A person waits at the keyboard. */
+const timeouts = { connectTimeoutMs: 600, answerTimeoutMs: 2_000 };
+
+/** The methods whose answers are lists with the names in `field`. A released node has only some of them. */
+const lists: {
+  readonly [placeholder: string]: { readonly methods: readonly string[]; readonly field: string };
+} = {
+  param: { methods: ['/grove/values', '/grove/params'], field: 'name' },
+  grove_param: { methods: ['/grove/values', '/grove/params'], field: 'name' },
+  member: { methods: ['/grove/members'], field: 'label' },
+  group: { methods: ['/grove/groups'], field: 'name' },
+  app: { methods: ['/apps/list'], field: 'app' },
+  key: { methods: ['/keys/list'], field: 'label' },
+};
+
+// i[impl ctl.completion]
+/** Prints one name a line. `words` stand before the cursor. Prints nothing when there is no node to ask. */
+export async function printCompletions(program: Command, words: readonly string[], io: CtlIo): Promise<void> {
+  await addCommands(program, () => async () => {}, words);
+  const position = positionAfter(program, words);
+  const names = position.open?.argChoices ?? (await askNode(position, io));
+  for (const name of [...new Set(names)].sort(naturalOrder())) io.stdout.write(`${safe(name)}\n`);
+}
+
+async function askNode(position: Position, io: CtlIo): Promise<readonly string[]> {
+  const wanted = placeholdersAt(position).filter(
+    (name) => name === 'app_param' || Object.hasOwn(lists, name),
+  );
+  if (wanted.length === 0) return [];
+  const [dataDir, host] = ['--data-dir', '--host'].map((flag) => position.values.get(flag));
+  // Without a terminal, a host that was not met before is neither asked about nor trusted.
+  const quiet = { ...io, stdin: (async function* () {})() };
+  const options = { ...(dataDir === undefined ? {} : { dataDir }), ...(host === undefined ? {} : { host }) };
+  try {
+    const client = await connect(quiet, options, timeouts);
+    try {
+      return (await Promise.all(wanted.map((placeholder) => namesFor(placeholder, client, position)))).flat();
+    } finally {
+      await client.dispose();
+    }
+  } catch (error) {
+    // A message would land in the middle of the line that is being typed. The command itself reports the same error.
+    if (error instanceof OperatorError || error instanceof CtlError) return [];
+    throw error;
+  }
+}
+
+function placeholdersAt({ command, operands, open }: Position): readonly string[] {
+  if (open !== null) return /<([a-z_|]+)/.exec(open.flags)?.[1]?.split('|') ?? [];
+  const last = command.registeredArguments.at(-1);
+  const argument =
+    command.registeredArguments[operands.length] ?? (last?.variadic === true ? last : undefined);
+  return argument?.name().split('|') ?? [];
+}
+
+async function namesFor(
+  placeholder: string,
+  client: OperatorClient,
+  { operands }: Position,
+): Promise<readonly string[]> {
+  const list = lists[placeholder];
+  if (list === undefined) {
+    const app = await client.request('/apps/show', { app: operands[0] ?? '' });
+    return app.ok ? column((app.value as { readonly params?: unknown }).params, 'name') : [];
+  }
+  for (const method of list.methods) {
+    const answer = await client.request(method);
+    if (answer.ok) return column(answer.value, list.field);
+  }
+  return [];
+}
+
+function column(rows: unknown, field: string): readonly string[] {
+  const parsed = z.array(z.object({ [field]: z.string() })).safeParse(rows);
+  return parsed.data?.flatMap((row) => row[field] ?? []) ?? [];
+}

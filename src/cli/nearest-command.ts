@@ -1,0 +1,66 @@
+/** The message for a mistyped command, with the nearest commands on any level: `invte` finds `grove invite`. */
+import type { Command } from 'commander';
+import { pathOf, positionAfter } from './command-line.ts';
+import { safe } from './output.ts';
+import { longSpellings } from './overview.ts';
+
+const suggestionsMax = 3;
+/** No command has a longer name. */
+const wordCharactersMax = 32;
+
+// i[impl ctl.nearest]
+/** `program` has all commands. Null when the words name a command. */
+export function unknownCommand(program: Command, argv: readonly string[]): string | null {
+  const { command, operands } = positionAfter(program, argv);
+  const [word, next] = operands;
+  if (word === undefined || command.commands.length === 0) return null;
+  const typed = word.toLowerCase().slice(0, wordCharactersMax);
+  const nearest = nearestTo(typed, command, program).map((found) => {
+    const path = pathOf(found.commands.find((child) => child.name() === next) ?? found);
+    return `\`seedling-ctl ${path}\``;
+  });
+  const help = `see ${`seedling-ctl ${pathOf(command)}`.trim()} --help`;
+  return `unknown command '${safe(word)}': ${nearest.length === 0 ? help : `did you mean ${nearest.join(' or ')}?`}`;
+}
+
+/** Of equally near commands, those directly below `parent` win, and then those with the fewest words. */
+function nearestTo(typed: string, parent: Command, program: Command): readonly Command[] {
+  const editsMax = Math.max(1, Math.floor(typed.length / 3));
+  const long = Object.values(longSpellings);
+  const ranked = commandsBelow(program).flatMap((command) => {
+    const name = command.name();
+    const path = pathOf(command);
+    const isBegun = typed.length >= 3 && name.startsWith(typed);
+    const edits = Math.min(editDistance(typed, name), isBegun ? editsMax : Number.POSITIVE_INFINITY);
+    if (edits > editsMax || (command.parent !== parent && long.includes(path))) return [];
+    return [{ command, rank: edits * 10 + (command.parent === parent ? 0 : path.split(' ').length) }];
+  });
+  const best = Math.min(...ranked.map(({ rank }) => rank));
+  return ranked.flatMap(({ command, rank }) => (rank === best ? [command] : [])).slice(0, suggestionsMax);
+}
+
+function commandsBelow(command: Command): readonly Command[] {
+  return command.commands.flatMap((child) => [child, ...commandsBelow(child)]);
+}
+
+/** Optimal string alignment distance: insertions, deletions, substitutions, and swaps of neighbours. */
+function editDistance(one: string, other: string): number {
+  const rows: number[][] = [];
+  const at = (row: number, column: number) => rows[row]?.[column] ?? Number.POSITIVE_INFINITY;
+  for (let row = 0; row <= one.length; row += 1) {
+    const cells = [row];
+    rows.push(cells);
+    for (let column = 1; column <= other.length; column += 1) {
+      const isSwap = one[row - 1] === other[column - 2] && one[row - 2] === other[column - 1];
+      cells.push(
+        Math.min(
+          at(row - 1, column) + 1,
+          at(row, column - 1) + 1,
+          at(row - 1, column - 1) + Number(one[row - 1] !== other[column - 1]),
+          isSwap ? at(row - 2, column - 2) + 1 : Number.POSITIVE_INFINITY,
+        ),
+      );
+    }
+  }
+  return at(one.length, other.length);
+}

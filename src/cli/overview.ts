@@ -1,0 +1,128 @@
+/** The help of `seedling-ctl` and of `seedling-ctl grove`: the commands by task, daily work first. It loads no command's code. */
+import type { Command, Help } from 'commander';
+
+type Row = readonly [command: string, summary: string];
+
+/** The commands that stand both at the top and below `grove`, with their spelling there. */
+export const longSpellings: { readonly [command: string]: string } = {
+  set: 'grove param set',
+  get: 'grove param get',
+  unset: 'grove param unset',
+  params: 'grove params',
+  members: 'grove members',
+  rollout: 'grove rollout',
+  history: 'grove history',
+};
+
+/** A test fails for a command that has no row. */
+export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] = [
+  [
+    'Daily work',
+    [
+      ['set', 'set a param for everybody, a group or a member'],
+      ['get', 'print the value of a param'],
+      ['unset', 'remove a param, or the value of a group or a member'],
+      ['params', 'list the params and their values'],
+      ['members', 'list the members and how each stands'],
+      ['rollout', 'show which members follow the newest version'],
+      ['history', 'list the versions and what each changed'],
+      ['status', 'show how the grove and this node are'],
+      ['inspect', 'print the address of the page for a browser'],
+    ],
+  ],
+  [
+    'Change settings safely',
+    [
+      ['grove apply', 'publish a file of settings as one version'],
+      ['grove export', 'print the settings as such a file'],
+      ['grove trial', 'show, promote or abort a change made with --try-on'],
+      ['grove revert', 'go back to the values of an earlier version'],
+      ['grove group', 'add, remove and list groups of members'],
+    ],
+  ],
+  [
+    'Add and remove members',
+    [
+      ['grove init', 'start a grove that this node leads'],
+      ['grove token', 'let new machines join by themselves'],
+      ['grove invite', 'invite one node by its fingerprint'],
+      ['grove join', 'join a grove with an invite'],
+      ['grove rename', 'give a member another label'],
+      ['grove revoke', 'remove a member from the grove'],
+      ['grove leave', 'take this node out of its grove'],
+      ['fingerprint', "print this node's fingerprint"],
+    ],
+  ],
+  [
+    'Configure programs on this machine',
+    [
+      ['apps', 'define, show and run the apps of this node'],
+      ['grove map', 'let an app param follow a param of the grove'],
+      ['grove unmap', 'stop following a param of the grove'],
+      ['grove mappings', 'list the app params that follow the grove'],
+    ],
+  ],
+  [
+    'Prepare for a lost leader, and recover',
+    [
+      ['backup', 'write this node into one file'],
+      ['restore', 'restore a node from a backup'],
+      ['grove standby', 'choose the members that may take over'],
+      ['grove recovery-key', 'make a key that recovers the grove without a standby'],
+      ['grove hand-over', 'make another member the leader'],
+      ['grove take-over', 'lead in place of a lost leader'],
+      ['grove found-again', 'start a new grove with the same settings'],
+      ['grove undone', 'list changes that a takeover or a restore lost'],
+      ['grove dismiss', 'accept the loss of such a change'],
+      ['grove accept-jump', 'accept a version that is far ahead'],
+    ],
+  ],
+  [
+    'Look after this node',
+    [
+      ['doctor', 'check ports, clock, links and disk'],
+      ['events', 'print or follow the events'],
+      ['keys', 'authorise and revoke the keys of operators'],
+      ['audit', 'list who asked this node for which change'],
+      ['reload', 'read the configuration again'],
+      ['ping', 'check that the node answers'],
+      ['version', 'print the versions of Grove and of the settings'],
+      ['grove status', "show this node's state in its grove"],
+      ['grove peers', "list this node's links, or add an address"],
+      ['grove payload', 'print a version as it was signed'],
+      ['machines', "show the node's state machines"],
+      ['debug', 'write a bundle for a bug report'],
+    ],
+  ],
+];
+
+// i[impl ctl.overview]
+/** Replaces commander's flat list in the help of the program or of `grove`. Subcommands keep the usual help. */
+export function listByTask(command: Command): Command {
+  command.helpInformation = () => overview(command, command.createHelp());
+  return command;
+}
+
+function overview(command: Command, help: Help): string {
+  const isTop = command.parent === null;
+  const inGrove = ([name, summary]: Row): readonly Row[] => {
+    const long = longSpellings[name] ?? name;
+    return long.startsWith('grove ') ? [[long.slice('grove '.length), summary]] : [];
+  };
+  const options = help
+    .visibleOptions(command)
+    .map((option): Row => [help.optionTerm(option), help.optionDescription(option)]);
+  const sections = [
+    ...tasks.map(([title, rows]) => [title, isTop ? rows : rows.flatMap(inGrove)] as const),
+    ['Options', options] as const,
+  ];
+  const width = Math.max(...sections.flatMap(([, rows]) => rows.map(([name]) => name.length)));
+  const paragraphs = [
+    `Usage: ${isTop ? 'seedling-ctl' : 'seedling-ctl grove'} [options] [command]`,
+    command.description(),
+    ...sections.map(([title, rows]) =>
+      [`${title}:`, ...rows.map(([name, text]) => help.formatItem(name, width, text, help))].join('\n'),
+    ),
+  ];
+  return `${paragraphs.join('\n\n')}\n`;
+}

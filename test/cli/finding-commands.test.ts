@@ -1,0 +1,135 @@
+/** The daily commands at the top, the help by task, suggestions for mistyped commands, and the names for completions. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describeCtl } from '../../src/cli/index.ts';
+import { longSpellings, tasks } from '../../src/cli/overview.ts';
+import type { AppSummary } from '../../src/operator/app-control.ts';
+import { packageVersion } from '../../src/operator/index.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+let node: OperatorNode;
+const run = (...argv: readonly string[]) => ctl(['--data-dir', node.directory, ...argv]);
+
+beforeAll(async () => {
+  node = await startNode();
+  await run('grove', 'init', '--label', 'clinic-10');
+  await run('grove', 'invite', createEphemeralIdentity().fingerprint, 'clinic-2');
+  await run('set', 'frost', '-5 °C');
+  node.control.apps.summaries = [{ app: 'web' } as AppSummary];
+});
+afterAll(() => node.stop());
+
+describe('the daily commands', () => {
+  // i[verify ctl.daily]
+  it.each([
+    ['get', 'frost'],
+    ['params'],
+    ['members'],
+    ['rollout'],
+    ['history'],
+    ['unset', 'unknown'],
+    ['set', 'no name', 'x'],
+  ])('%s answers as its spelling below grove does', async (name, ...rest) => {
+    const short = await run(name, ...rest);
+    expect(short).toEqual(await run(...(longSpellings[name] ?? '').split(' '), ...rest));
+    expect(short.exitCode).toBe(name.endsWith('set') ? 1 : 0);
+  });
+
+  // i[verify ctl.version]
+  it('version names the programs and the settings, and needs no node', async () => {
+    const version = packageVersion();
+    expect(JSON.parse((await run('version', '--json')).stdout)).toEqual({
+      version,
+      node_version: '0.1.0',
+      seq: 3,
+    });
+    expect(await ctl(['--data-dir', join(node.directory, 'none'), 'version'])).toMatchObject({
+      exitCode: 0,
+      stdout: `seedling-ctl  Grove ${version}\nseedlingd     not reached\n`,
+    });
+  });
+});
+
+describe('the help', () => {
+  // i[verify ctl.overview]
+  it('has one row for every command of the program and of grove', async () => {
+    const silent = new PassThrough();
+    const { commands } = await describeCtl({ stdout: silent, stderr: silent, stdin: silent, env: {} });
+    const declared = commands.flatMap((command) =>
+      command.name() === 'grove'
+        ? command.commands.map((below) => `grove ${below.name()}`)
+        : [command.name()],
+    );
+    const short = ['grove param', ...Object.values(longSpellings)];
+    const listed = tasks.flatMap(([, rows]) => rows.map(([name]) => name));
+    expect(listed.sort()).toEqual(declared.filter((name) => !short.includes(name)).sort());
+  });
+
+  // i[verify ctl.overview]
+  it.each([
+    [[], /^Usage: seedling-ctl .*\n\n.*\n\nDaily work:\n {2}set /],
+    [['grove'], /^Usage: seedling-ctl grove .*\n\n.*\n\nDaily work:\n {2}param set /],
+    [['keys'], /^Usage: seedling-ctl keys /],
+  ])('is printed for %j, which lacks a command', async (argv, start) => {
+    const help = await ctl([...argv, '--help']);
+    expect(help).toEqual({ exitCode: 0, stdout: expect.stringMatching(start), stderr: '' });
+    expect(await ctl(argv)).toEqual({ ...help, exitCode: 2 });
+    expect(await ctl(['help', ...argv])).toEqual(help);
+  });
+});
+
+describe('a mistyped command', () => {
+  // i[verify ctl.nearest]
+  it.each([
+    ['memebrs', 'members'],
+    ['ste a b', 'set'],
+    ['hist --limit 3', 'history'],
+    ['invte', 'grove invite'],
+    ['trial abort', 'grove trial abort'],
+    ['grove trial promot', 'grove trial promote'],
+    ['grove set a b', 'set'],
+    ['apps LIST', 'apps list'],
+  ])('%s suggests %s', async (typed, meant) => {
+    const { exitCode, stderr } = await ctl(typed.split(' '));
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 2,
+      stderr: expect.stringContaining(`: did you mean \`seedling-ctl ${meant}\`?\n`),
+    });
+  });
+
+  it('that is near none points to the help', async () => {
+    expect((await ctl(['grove', 'xylophone'])).stderr).toBe(
+      "error: unknown command 'xylophone': see seedling-ctl grove --help\n",
+    );
+  });
+});
+
+describe('the names for completions', () => {
+  // i[verify ctl.completion]
+  it.each([
+    ['get', 'frost\n'],
+    ['set frost', ''],
+    ['set frost --on', 'clinic-2\nclinic-10\n'],
+    ['grove revert 2 frost', 'frost\n'],
+    ['grove revoke', 'clinic-2\nclinic-10\n'],
+    ['apps show', 'web\n'],
+    ['grove map web banner', 'frost\n'],
+    ['keys authorise x --role', 'admin\npublish\nread\n'],
+  ])('after %s', async (words, stdout) => {
+    const completed = await ctl(['__complete', `--data-dir=${node.directory}`, ...words.split(' ')]);
+    expect(completed).toEqual({ exitCode: 0, stdout, stderr: '' });
+  });
+
+  // i[verify ctl.completion]
+  it('are none without a node, also when a killed one left its address behind', async () => {
+    const silence = { exitCode: 0, stdout: '', stderr: '' };
+    expect(await ctl(['__complete', '--data-dir', join(node.directory, 'none'), 'get'])).toEqual(silence);
+    await node.endpoint.close();
+    writeFileSync(join(node.directory, 'oi.address'), `${node.address}\n`);
+    expect(await ctl(['__complete', '--data-dir', node.directory, 'get'])).toEqual(silence);
+  });
+});
