@@ -12,11 +12,20 @@ import type { supervisorMachine } from '../machines/supervisor/supervisor-machin
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore, PeerRow } from '../src/ports/index.ts';
 import { formatTimestamp, isLater, parseTimestamp, refusedPayloadMs } from '../src/protocol/index.ts';
-import type { Member, Payload, Refusal, RequestActor, Verdict, Version } from '../src/protocol/types.ts';
+import type {
+  Change,
+  Member,
+  Payload,
+  Refusal,
+  RequestActor,
+  SealedValue,
+  Verdict,
+  Version,
+} from '../src/protocol/types.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 
-import { secretValue, unreadableSecrets } from './apps/grove-value.ts';
+import { secretText, unreadableSecrets } from './apps/grove-value.ts';
 import { reportNews } from './gossip/report-triggers.ts';
 import { Reporter } from './gossip/reporter.ts';
 import { storedReports } from './gossip/signed-reports.ts';
@@ -33,6 +42,7 @@ import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
 import { prepareKeys } from './payloads/prepare-keys.ts';
+import { previewChange } from './payloads/preview-change.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
@@ -93,8 +103,10 @@ export interface GroveSystem {
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */
   unreadableSecrets(payload: Payload): readonly string[];
-  /** For comparisons only; null when this node cannot open the secret. */
-  secretValue(payload: Payload, name: string): string | null;
+  /** To compare or to seal again, never to show; null when this node cannot open the secret. */
+  openSecret(payload: Payload, secret: SealedValue): string | null;
+  /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
+  preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
   /** What a new grove led by `leader`, this node, takes over from the payload. */
   carryGrove(from: Payload, leader: Member): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
@@ -219,7 +231,8 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     survey: createAppSurvey(ports),
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
-    secretValue: (payload, name) => secretValue(ports, payload, name),
+    openSecret: (payload, secret) => secretText(ports, payload, secret),
+    preview: (change, secretValues) => previewChange(resources, held(), change, secretValues),
     carryGrove: (from, leader) => carryGrove(resources, from, leader),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;

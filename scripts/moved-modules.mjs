@@ -170,6 +170,9 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'src/operator/handlers/grove': {
+    'src/operator/change': ['change', 'changeOptions', 'membership', 'numbered'],
+  },
   'actors/node-parts': {
     'actors/per-node': [
       'actorOfEachNode as actorWithParts',

@@ -4,16 +4,17 @@ import type { GroveValue, WaitingValue } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
 import {
   awaitsKey,
+  describePlace,
   isParamKind,
   isSealed,
   isSecretKind,
-  openSecret,
+  levelSecrets,
   openValue,
   payloadView,
   secretsOf,
   valuesOf,
 } from '../../src/protocol/index.ts';
-import type { Param, Payload } from '../../src/protocol/types.ts';
+import type { Param, Payload, SealedValue } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { ownKeyOf } from '../payloads/secret-sealer.ts';
@@ -40,24 +41,21 @@ export function groveValueOf<Row extends Param>(
 }
 
 // g[impl secret.unreadable]
-/** Names of secrets that this node cannot open. */
-export function unreadableSecrets(
-  { signer }: Pick<GrovePorts, 'signer'>,
-  payload: Payload,
-): readonly string[] {
-  const own = ownKeyOf({ signer });
-  return secretsOf(payload)
-    .map(({ name }) => name)
-    .filter((name) => !openSecret(payload, name, own).ok);
+/** The secrets that this node cannot open: `db-token`, `tls-key on north`. */
+export function unreadableSecrets(ports: Pick<GrovePorts, 'signer'>, payload: Payload): readonly string[] {
+  const unreadable = [...secretsOf(payload), ...levelSecrets(payload)].filter(
+    (secret) => secretText(ports, payload, secret) === null,
+  );
+  return [...new Set(unreadable.map((secret) => describePlace(payload, secret)))];
 }
 
 /** Null when this node cannot open the secret. */
-export function secretValue(
+export function secretText(
   { signer }: Pick<GrovePorts, 'signer'>,
   payload: Payload,
-  name: string,
+  secret: SealedValue,
 ): string | null {
-  const opened = openSecret(payload, name, ownKeyOf({ signer }));
+  const opened = openValue(payload, secret, ownKeyOf({ signer }));
   return opened.ok ? opened.value : null;
 }
 

@@ -8,6 +8,7 @@ import {
   diffParams,
   exposuresOf,
   formatTimestamp,
+  groupExposuresOf,
   isSameLine,
   memberFingerprints,
   paramRows,
@@ -100,6 +101,7 @@ function prepare(
   const leaves = options.previous === null ? heldFloor(needs.ports.store) : null;
   if (leaves !== null) commit.leaves = leaves;
   if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
+  if (before?.payload.groups !== undefined) commit.groupExposures = groupExposuresOf(before.payload, payload);
   const committed: Writable<Committed> = {
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),

@@ -59,7 +59,9 @@ export function publishChange(needs: PublishNeeds) {
     if (draft.value.unchanged) return { type: 'draft.unchanged' };
     const { payload, json } = draft.value;
     const { change } = request;
-    const leak = change.kind === 'secret' ? secretForReturned(ports.store, payload, change.name) : null;
+    const secrets =
+      change.kind === 'secret' ? [change] : change.kind === 'settings' ? (change.secrets ?? []) : [];
+    const [leak = null] = secrets.flatMap(({ name }) => secretForReturned(ports.store, payload, name) ?? []);
     if (leak !== null) return { type: 'draft.refused', refusal: leak };
     const { signed, digest } = signPayload(json, ports.signer);
     const shelved = shelf.put(signed, digest);

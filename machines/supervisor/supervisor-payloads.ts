@@ -302,7 +302,7 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
 }
 
 export function settleUnchanged(context: SupervisorContext, { requestId }: PublishUnchanged): SupervisorStep {
-  const value = heldValue(context);
+  const value = { ...heldValue(context), unchanged: true };
   return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
 }
 

@@ -1,4 +1,16 @@
 /** What `import … from 'grove-node'` gives: one node inside another program. */
-export type { GroveCommand, GroveStatus, NodeControl } from '../operator/control.ts';
+export type { GroveCommand, GroveStatus, NodeControl, ParamStatus } from '../operator/control.ts';
+export type {
+  GroupRequest,
+  GroveSettings,
+  ParamsRequest,
+  RevertRequest,
+  SetRequest,
+  SettingsRequest,
+  UnsetRequest,
+  ValuesRequest,
+} from '../operator/settings/embedded.ts';
+export type * from '../operator/settings/types.ts';
+export type { Change, HistoryChange, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 export type { NodeLog } from './log.ts';
 export { type GroveNode, type NodeOptions, startNode } from './node.ts';

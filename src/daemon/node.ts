@@ -10,6 +10,7 @@ import type { Inspector } from '../inspector/index.ts';
 import {
   type AuthorisedKeys,
   ensureLocalOperatorKey,
+  type GroveSettings,
   type MethodOutcome,
   type NodeControl,
   type OperatorServer,
@@ -18,6 +19,7 @@ import {
   packageVersion,
   refuse,
   serveOperators,
+  settingsOf,
 } from '../operator/index.ts';
 import { inboundLinksMaxFor, parseAddress } from '../protocol/index.ts';
 import { type NodeStore, openStore } from '../store/index.ts';
@@ -105,6 +107,8 @@ export interface GroveNode {
   /** Bound addresses with real ports. */
   readonly listening: readonly string[];
   readonly control: NodeControl;
+  /** Groups, and values on their three levels. */
+  readonly settings: GroveSettings;
   readonly endpoint: Endpoint;
   readonly system: GroveSystem;
   /** Null when the inspector is switched off. */
@@ -321,6 +325,7 @@ function assemble(
     fingerprint: signer.fingerprint,
     listening: endpoint.listening,
     control,
+    settings: settingsOf(control),
     endpoint,
     system,
     operators,

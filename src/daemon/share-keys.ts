@@ -3,7 +3,7 @@
  * heard within one interval share one publish. The check runs on the leader, while its payload lacks the key of a member.
  */
 import { nanoid } from 'nanoid';
-import { fingerprintOfKey, groveKeyOf } from '../protocol/index.ts';
+import { awaitedReaders, fingerprintOfKey, groveKeyOf } from '../protocol/index.ts';
 import type { Payload, RequestActor } from '../protocol/types.ts';
 import type { ControlSources } from './control/control-sources.ts';
 import { currentPayload } from './control/grove-view.ts';
@@ -59,8 +59,16 @@ export function shareKeys(parts: Pick<ControlSources, 'system' | 'store' | 'cloc
   };
 }
 
+/** The check runs at every event, and its result is the same until the next payload. */
+const withoutKey = new WeakMap<Payload, ReadonlySet<string>>();
+
+/** They lack the grove key, or the key of a secret of their group, their own or the trial. */
 function membersWithoutKey(payload: Payload): ReadonlySet<string> {
+  const known = withoutKey.get(payload);
+  if (known !== undefined) return known;
   const keys = groveKeyOf(payload)?.keys;
-  if (keys === undefined) return nobody;
-  return new Set(payload.members.filter((_, index) => keys[index] === null).map(({ fp }) => fp));
+  const members = keys === undefined ? [] : payload.members.filter((_, index) => keys[index] === null);
+  const lacking = new Set([...members.map(({ fp }) => fp), ...awaitedReaders(payload)]);
+  withoutKey.set(payload, lacking);
+  return lacking;
 }

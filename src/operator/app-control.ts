@@ -1,6 +1,7 @@
 /** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import type { Json, ParamKind, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+import type { ValueSource } from './settings/types.ts';
 
 /**
  * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
@@ -26,7 +27,8 @@ export interface AppSummary {
   readonly last_error: string | null;
 }
 
-export interface AppParamView {
+/** A param that follows a value of the grove also has the source of that value. */
+export interface AppParamView extends Partial<ValueSource> {
   readonly name: string;
   readonly kind: ParamKind;
   readonly required: boolean;
@@ -117,7 +119,8 @@ export interface OverwrittenView {
 
 export type MappingState = 'in-sync' | 'pending' | 'applying' | 'failed' | 'incompatible' | 'rolled-back';
 
-export interface MappingView {
+/** The source is absent while this node has no value of the grove param. */
+export interface MappingView extends Partial<ValueSource> {
   readonly app: string;
   readonly app_param: string;
   readonly grove_param: string;

@@ -12,14 +12,16 @@ import type {
   Change,
   HistoryChange,
   Json,
-  Param,
+  Payload,
   Refusal,
   ReportedApps,
   RequestActor,
   Role,
+  SealedValue,
   Verdict,
 } from '../protocol/types.ts';
 import type { AppsControl } from './app-control.ts';
+import type { NamedMember, ShownValue } from './settings/types.ts';
 
 export type GroveCommand =
   | { readonly type: 'init'; readonly label: string }
@@ -34,6 +36,8 @@ export type GroveCommand =
       readonly requestId?: string;
       /** The value of a secret that the change sets. */
       readonly secretValue?: string;
+      /** The values of the `secrets` of a `settings` change, in their order. */
+      readonly secretValues?: readonly string[];
     }
   | {
       readonly type: 'join';
@@ -168,18 +172,9 @@ export type GroveStatus =
       readonly room?: Room;
     };
 
-export interface ParamStatus {
-  readonly name: string;
-  readonly kind: Param['kind'];
-  /** Empty for a secret. */
-  readonly value: string;
+/** One of this node's own values. */
+export interface ParamStatus extends ShownValue {
   readonly version_seq: number;
-  /** Fingerprints of the members that can open a secret; absent for other params. */
-  readonly readers?: readonly string[];
-  /** For a secret: readable by every member, including members whose key the leader has not received yet. */
-  readonly for_all?: boolean;
-  /** For a secret with named readers: their labels, in the order of `readers`. */
-  readonly reader_labels?: readonly string[];
   /** On the leader: members with an app that follows the param, and members that have joined and cannot say. */
   readonly followers?: number;
   readonly followers_unknown?: number;
@@ -323,10 +318,7 @@ export interface UndoneVersion {
   readonly blocks_secrets: boolean;
 }
 
-export interface NamedMember {
-  readonly fingerprint: string;
-  readonly label: string;
-}
+export type { NamedMember };
 
 /** A key that can take the grove although the leader gave it no grant. Only a recovery ends that. */
 export interface LeadingKey {
@@ -338,12 +330,13 @@ export interface LeadingKey {
 }
 
 export interface NodeControl {
+  readonly ownFingerprint: string;
   /** Empty outside a grove. */
   leadingKeys(): readonly LeadingKey[];
   /** Notes on this node that the machine with a removed key is destroyed. */
   markDestroyed(fingerprint: string): void;
-  /** Whether the member ever had a link to any node. Waits a few seconds for its first one. */
-  isHeardSoon(fingerprint: string): Promise<boolean>;
+  /** Whether the member ever had a link to any node. With `byReport`: whether it has reported. Waits a few seconds for that. */
+  isHeardSoon(fingerprint: string, options?: { readonly byReport?: boolean }): Promise<boolean>;
   readonly apps: AppsControl;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */
@@ -366,6 +359,17 @@ export interface NodeControl {
   payload(
     seq?: number | string,
   ): Verdict<{ payload: Json; signature: string; leader_key: string | null }, Refusal>;
+  /** Like `payload`, as the typed view. */
+  version(seq?: number | string): Verdict<Payload, Refusal>;
+  /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
+  preview(change: Change, secretValues?: readonly string[]): Verdict<Payload | null, Refusal>;
+  /** The text of a secret of this payload; null when this node cannot open it. It must reach no answer, event or log. */
+  openSecret(payload: Payload, secret: SealedValue): string | null;
+  /**
+   * On the leader: members whose program knows no groups, own values or trials. Waits a few seconds for the first report of a
+   * linked member.
+   */
+  olderMembers(): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

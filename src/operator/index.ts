@@ -54,4 +54,7 @@ export { ownWords } from './schema-words.ts';
 export { findNamed } from './schemas.ts';
 export { type OperatorServer, type OperatorServerOptions, serveOperators } from './server.ts';
 export { isService, serviceDirectory, startService } from './service.ts';
+export { type GroveSettings, settingsOf } from './settings/embedded.ts';
+export type * from './settings/types.ts';
+export { showValue, sourceOf } from './settings/views.ts';
 export type { Timers } from './timers.ts';

@@ -35,8 +35,13 @@ export const operatorKeysMax = 1_000;
 export const keysFileBytesMax = 262_144;
 /** Bytes handed to a stream in one piece. */
 export const writeChunkBytesMax = 16_384;
-/** Changes in one `/grove/params/apply`. */
-export const applyChangesMax = 1_024;
+/** Entries of one list in a change of settings: more than the values of all levels that a payload has room for. */
+export const applyChangesMax = 8_192;
+/** Groups that one invite or one token names. */
+export const newcomerGroupsMax = 16;
+/** The message that is kept with a version. */
+export const messageCharactersMax = 500;
+export const bakeSecondsDefault = 300;
 /** Operations in one answer of `/apps/show`. */
 export const operationsShownMax = 20;
 /** Versions in one answer of `/grove/history`. */

@@ -50,6 +50,11 @@ export interface MethodCall extends MethodNode {
 
 export type MethodOutcome = Verdict<Json, Refusal>;
 
+/** For answers that are plain JSON, which their types do not express. */
+export function asJson(verdict: Verdict<unknown, Refusal>): MethodOutcome {
+  return verdict.ok ? { ok: true, value: verdict.value as Json } : verdict;
+}
+
 export interface Method {
   readonly name: string;
   run(call: MethodCall, params: { readonly [key: string]: Json }): MethodOutcome | Promise<MethodOutcome>;

@@ -5,9 +5,11 @@ import { refuse } from './errors.ts';
 import { appsMethods } from './handlers/apps.ts';
 import { eventsMethods } from './handlers/events.ts';
 import { groveMethods } from './handlers/grove.ts';
+import { inviteMethods } from './handlers/invite.ts';
 import { keysMethods } from './handlers/keys.ts';
 import { revokeMethod } from './handlers/revoke.ts';
 import { serverMethods } from './handlers/server.ts';
+import { settingsMethods } from './handlers/settings.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
 import { withStanding } from './member-lists.ts';
@@ -21,6 +23,8 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...eventsMethods,
     ...keysMethods,
     ...groveMethods,
+    ...inviteMethods,
+    ...settingsMethods,
     revokeMethod,
     ...successionMethods,
     ...tokenMethods,

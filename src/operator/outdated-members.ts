@@ -1,15 +1,15 @@
 /** Names members whose program speaks protocol version 1, before a change that they would refuse. */
 import { termsVersion } from '../protocol/index.ts';
-import { refuse } from './errors.ts';
-import type { MethodCall, MethodOutcome } from './method.ts';
+import { type Refused, refuse } from './errors.ts';
+import type { MethodCall } from './method.ts';
 
 // i[impl grove.outdated-members]
 /** A refusal that names them, or null. `ability` completes "cannot". */
 export function outdatedMembers(
-  { control }: MethodCall,
+  { control }: Pick<MethodCall, 'control'>,
   isForced: boolean,
   ability: string,
-): MethodOutcome | null {
+): Refused | null {
   const peers = control.peers();
   if (isForced || !peers.ok) return null;
   const outdated = peers.value.filter(
@@ -20,6 +20,6 @@ export function outdatedMembers(
   return refuse(
     'requirements_invalid',
     `${names.join(', ')} cannot ${ability}: upgrade the program there first, or use --force and leave them behind`,
-    { outdated: outdated.map(({ fingerprint }) => fingerprint) },
+    { outdated: outdated.map(({ fingerprint }) => fingerprint), needs_force: true },
   );
 }

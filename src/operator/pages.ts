@@ -10,6 +10,8 @@ const lists: ReadonlyMap<string, string | null> = new Map([
   ['/grove/members', null],
   ['/grove/peers', null],
   ['/grove/params', null],
+  ['/grove/groups', null],
+  ['/grove/values', null],
   ['/grove/mappings', null],
   ['/grove/rollout', 'members'],
   ['/grove/token/list', null],

@@ -20,6 +20,7 @@ import {
 } from '../text/index.ts';
 import type { Refused } from './errors.ts';
 import { refuse } from './errors.ts';
+import { newcomerGroupsMax } from './limits.ts';
 
 /** A whole fingerprint: invitations, new operator keys and pinned leaders need all 64 digits. */
 export const fingerprintSchema = z
@@ -40,6 +41,9 @@ export const labelSchema = z
     const problem = labelProblem(label);
     if (problem !== null) context.addIssue({ code: 'custom', message: problem });
   });
+
+/** The groups that a new member joins. */
+export const groupsSchema = z.array(labelSchema).max(newcomerGroupsMax);
 
 /** Finds the entry of `known` that an operator named. A refusal says what to type instead. */
 export function findNamed<Known extends Named>(
@@ -76,6 +80,11 @@ export const countSchema = (min: number, max: number) => {
 };
 
 export const seqSchema = countSchema(1, Number.MAX_SAFE_INTEGER);
+
+/** Names a set-aside version, whose number may also be that of a version in the history. */
+export const hashSchema = z
+  .string()
+  .regex(/^[0-9a-f]{8,64}$/, 'must be 8 to 64 lowercase hex digits of a hash');
 
 /** Of the reader, for times in sentences. */
 export const timeZoneSchema = z

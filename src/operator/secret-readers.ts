@@ -1,19 +1,15 @@
-/** Tells an operator who can read a secret, and which secrets need a new value after a member or a leader has gone. */
-import { payloadView, secretsOf } from '../protocol/index.ts';
+/** Tells an operator which secrets need a new value after a member has gone, has left a group, or no longer leads. */
+import {
+  describeSecretKey,
+  groupExposuresOf,
+  levelSecrets,
+  secretsByKey,
+  secretsOf,
+} from '../protocol/index.ts';
 import type { Change, Json, Payload, Secret } from '../protocol/types.ts';
 import type { NodeControl } from './control.ts';
 
 type Fields = { readonly [key: string]: Json };
-
-// g[impl secret.readers-named]
-/** The readers of a secret, for the answer to the request that set it. */
-export function readersAnswer(control: NodeControl, name: string): Fields {
-  const params = control.params();
-  const param = params.ok ? params.value.find((known) => known.name === name) : undefined;
-  if (param?.readers === undefined) return {};
-  const { readers, for_all = false, reader_labels } = param;
-  return { readers, for_all, ...(reader_labels === undefined ? {} : { reader_labels }) };
-}
 
 /**
  * Call it before a change, and the result after it: that gives the field `secret_advice` of the answer, when the change
@@ -26,15 +22,59 @@ export function watchReaders(control: NodeControl, change: Change): () => Fields
   const before = mayDrop ? payloadInForce(control) : null;
   return () => {
     const after = before === null ? null : payloadInForce(control);
-    if (before === null || after === null || after.secrets.length === 0) return {};
-    const advice = [...ofRemoved(control, before, after), ...ofFormerLeaders(change, before, after)];
+    if (before === null || after === null || secretsByKey(before).size === 0) return {};
+    const advice = [
+      ...ofRemoved(control, before, after),
+      ...ofOwnSecrets(before, after),
+      ...ofFormerLeaders(change, before, after),
+    ];
     return advice.length === 0 ? {} : { secret_advice: advice };
   };
 }
 
 function payloadInForce(control: NodeControl): Payload | null {
-  const stored = control.payload();
-  return stored.ok ? payloadView(stored.value.payload as Fields) : null;
+  const held = control.version();
+  return held.ok ? held.value : null;
+}
+
+/** Members that one note names. */
+const formerReadersNamedMax = 10;
+
+// g[impl secret.left-group]
+/** One sentence for each set of secrets that members could read until they left a group with this change. */
+export function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
+  const secrets = secretsByKey(after);
+  const labels = new Map<string, string[]>();
+  for (const { fingerprint, label, couldRead } of groupExposuresOf(before, after)) {
+    const lost = couldRead.filter((key) =>
+      secrets.get(key)?.every((secret) => !isReader(secret, fingerprint)),
+    );
+    const names = lost.map((key) => describeSecretKey(after, key)).join(', ');
+    if (names !== '') labels.set(names, [...(labels.get(names) ?? []), label]);
+  }
+  return [...labels].map(([names, who]) => {
+    const more = who.length > formerReadersNamedMax ? ` and ${who.length - formerReadersNamedMax} more` : '';
+    return `${who.sort().slice(0, formerReadersNamedMax).join(', ')}${more} could read ${names}: set new values, and change them where they are used.`;
+  });
+}
+
+// g[impl secret.exposed]
+/** The own secrets of a removed member go with it, so no later advice of the status can name them. */
+function ofOwnSecrets(before: Payload, after: Payload): readonly Fields[] {
+  const staying = new Set(after.members.map(({ fp }) => fp));
+  const kept = new Set(levelSecrets(after).map(({ value }) => value));
+  const dropped = levelSecrets(before).filter(({ value }) => !kept.has(value));
+  return before.members
+    .filter(({ fp }) => dropped.length > 0 && !staying.has(fp))
+    .flatMap(({ fp, label }) => {
+      const names = [...new Set(dropped.filter(({ on }) => on === fp).map(({ name }) => name))].join(', ');
+      const message = `${label} was removed with its own secrets, and may still have them: revoke ${names} where it is accepted`;
+      return names === '' ? [] : [{ code: 'secrets-exposed', message, commands: [] }];
+    });
+}
+
+function isReader(secret: Secret, fingerprint: string): boolean {
+  return secret.for?.some(({ fp }) => fp === fingerprint) === true;
 }
 
 // g[impl secret.exposed]
@@ -54,7 +94,6 @@ function ofFormerLeaders(change: Change, before: Payload, after: Payload): reado
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
   const staying = [nextLeader, ...standbysOf(after)];
   const former = [before.leader_fp, ...standbysOf(before)].filter((fp) => !staying.includes(fp));
-  const isReader = (secret: Secret, fp: string) => secret.for?.some((reader) => reader.fp === fp) === true;
   const secrets = secretsOf(after).filter((secret) => former.some((fp) => isReader(secret, fp)));
   if (secrets.length === 0) return [];
   const labels = new Map(after.members.map(({ fp, label }) => [fp, label]));

@@ -6,6 +6,8 @@ export interface StoredToken {
   readonly hash: string;
   readonly groveId: string;
   readonly labelPrefix: string | null;
+  /** The groups that machines with this token join. Absent without any. */
+  readonly groups?: readonly string[];
   readonly usesMax: number;
   readonly createdAt: string;
   readonly expiresAt: string;
@@ -23,6 +25,8 @@ export interface StoredEnrolment {
   readonly at: string;
   /** Null until it was published as a member. */
   readonly label: string | null;
+  /** Groups of the token that the machine could not join. Absent without any. */
+  readonly groupsLeftOut?: readonly string[];
 }
 
 /** Every write is durable when it returns. The store withdraws all tokens when the node stops leading. */
@@ -41,7 +45,7 @@ export interface EnrolmentStore {
   reserve(hash: string, enrolment: Omit<StoredEnrolment, 'label'>): void;
   /** Gives back a use whose machine was not published. */
   release(hash: string, fingerprint: string): void;
-  admit(hash: string, fingerprint: string, label: string): void;
+  admit(hash: string, fingerprint: string, label: string, groupsLeftOut?: readonly string[]): void;
   /** The id of the machine that came first with this key; null when none showed an id. */
   machineOf(groveId: string, fingerprint: string): string | null;
   /** Keeps the first id of a key. Beyond 8,192 keys the oldest go. */

@@ -65,6 +65,8 @@ export interface PayloadCommit {
   readonly removedFingerprints: readonly string[];
   /** The secrets that those members could read. */
   readonly exposures?: readonly Exposure[];
+  /** The same for members that this payload takes out of groups. */
+  readonly groupExposures?: readonly Exposure[];
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
   /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
@@ -239,7 +241,7 @@ export interface GroveStore extends ReplacedStore {
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
-  /** The secrets that former members could read, as far as their removals were stored with them. */
+  /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group. */
   exposures(): readonly Exposure[];
   /** Newest first. `beforeSeq` is exclusive. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];

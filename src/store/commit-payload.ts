@@ -114,7 +114,8 @@ export function projectParams(
 
 /** What stands in the tables for the members is written again only when they changed. */
 function followMembers(tables: GroveTables, commit: PayloadCommit): void {
-  const { members, removedFingerprints, version, revokesUs, exposures } = commit;
+  const { members, removedFingerprints, version, revokesUs, exposures, groupExposures = [] } = commit;
+  tables.formerMembers.noteLeavers(groupExposures);
   if (removedFingerprints.length === 0 && isSameList(tables.listed.members, members)) return;
   const fingerprints = members.map(({ fp }) => fp);
   tables.formerMembers.update({

@@ -6,16 +6,19 @@ import { enrolmentTokensMax } from './limits.ts';
 /** Four times the members of a full grove. */
 const machinesMax = 8_192;
 
+/** A column with names of groups, separated by commas. */
+type GroupNames = { readonly names: string | null };
+
 // g[impl store.enrolments]
 export function enrolmentTables(connection: Connection): EnrolmentStore {
-  const selectTokens = connection.prepare<StoredToken>(
+  const selectTokens = connection.prepare<Omit<StoredToken, 'groups'> & GroupNames>(
     `SELECT secret_hash AS hash, grove_id AS groveId, label_prefix AS labelPrefix, uses_max AS usesMax,
        created_at AS createdAt, expires_at AS expiresAt, withdrawn_at AS withdrawnAt,
-       withdrawn_because AS withdrawnBecause, left_ms AS leftMs
+       withdrawn_because AS withdrawnBecause, left_ms AS leftMs, group_names AS names
      FROM enrolment_tokens ORDER BY created_at, rowid`,
   );
-  const selectEnrolments = connection.prepare<StoredEnrolment>(
-    'SELECT fingerprint, host, at, label FROM enrolments WHERE secret_hash = ? ORDER BY at, rowid',
+  const selectEnrolments = connection.prepare<Omit<StoredEnrolment, 'groupsLeftOut'> & GroupNames>(
+    'SELECT fingerprint, host, at, label, groups_left_out AS names FROM enrolments WHERE secret_hash = ? ORDER BY at, rowid',
   );
   const count = connection.prepare<{ readonly tokens: number }>(
     'SELECT count(*) AS tokens FROM enrolment_tokens',
@@ -25,8 +28,8 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
        WHERE withdrawn_at IS NOT NULL OR left_ms = 0 OR expires_at <= ? ORDER BY created_at, rowid LIMIT ?)`,
   );
   const insert = connection.prepare(
-    `INSERT INTO enrolment_tokens (secret_hash, grove_id, label_prefix, uses_max, created_at, expires_at, left_ms)
-     VALUES (?, ?, ?, ?, ?, ?, ?)`,
+    `INSERT INTO enrolment_tokens (secret_hash, grove_id, label_prefix, uses_max, created_at, expires_at, left_ms, group_names)
+     VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
   );
   const withdraw = connection.prepare(
     'UPDATE enrolment_tokens SET withdrawn_at = ? WHERE secret_hash = ? AND withdrawn_at IS NULL',
@@ -45,15 +48,23 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
     'DELETE FROM enrolments WHERE secret_hash = ? AND fingerprint = ? AND label IS NULL',
   );
   const admit = connection.prepare(
-    'UPDATE enrolments SET label = ? WHERE secret_hash = ? AND fingerprint = ?',
+    'UPDATE enrolments SET label = ?, groups_left_out = ? WHERE secret_hash = ? AND fingerprint = ?',
   );
 
   return {
-    tokens: () => selectTokens.all(),
-    enrolments: (hash) => selectEnrolments.all(hash),
-    addToken: ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs = null }) => {
+    tokens: () =>
+      selectTokens
+        .all()
+        .map(({ names, ...token }) => (names === null ? token : { ...token, groups: names.split(',') })),
+    enrolments: (hash) =>
+      selectEnrolments
+        .all(hash)
+        .map(({ names, ...machine }) =>
+          names === null ? machine : { ...machine, groupsLeftOut: names.split(',') },
+        ),
+    addToken: ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs = null, groups }) => {
       connection.write(() => {
-        insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs);
+        insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs, joined(groups));
         const excess = (count.get()?.tokens ?? 0) - enrolmentTokensMax;
         if (excess > 0 && prune.run(createdAt, excess) < excess) {
           throw new RangeError(
@@ -75,11 +86,15 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
     release: (hash, fingerprint) => {
       release.run(hash, fingerprint);
     },
-    admit: (hash, fingerprint, label) => {
-      admit.run(label, hash, fingerprint);
+    admit: (hash, fingerprint, label, groupsLeftOut) => {
+      admit.run(label, joined(groupsLeftOut), hash, fingerprint);
     },
     ...machineTables(connection),
   };
+}
+
+function joined(groups: readonly string[] = []): string | null {
+  return groups.length === 0 ? null : groups.join(',');
 }
 
 function machineTables(

@@ -1,4 +1,7 @@
-/** `grove_former_members`: removed members, with the number of the payload that removed each and the secrets that it could read. */
+/**
+ * `grove_former_members`: removed members, with the number of the payload that removed each and the secrets that it could read.
+ * `grove_former_readers`: the secrets that members could read until they left a group.
+ */
 import type { GroveStore } from '../ports/store.ts';
 import type { Exposure } from '../protocol/index.ts';
 import type { Connection } from './database.ts';
@@ -6,6 +9,8 @@ import { formerMembersMax } from './limits.ts';
 
 /** A longer record is not stored, and then no secret can be ruled out for that member. */
 const exposureCharactersMax = 4_096;
+/** Twice the members of a full grove. */
+const formerReadersMax = 4_096;
 
 export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | 'exposures'> {
   /** Remembers those a payload removed, forgets those it lists (again). */
@@ -15,6 +20,8 @@ export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | '
     seq: number;
     exposures?: readonly Exposure[] | undefined;
   }): void;
+  /** Remembers what members knew when they left a group. */
+  noteLeavers(exposures: readonly Exposure[]): void;
   clear(): void;
 }
 
@@ -29,7 +36,8 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
   );
   const record = connection.prepare('UPDATE grove_former_members SET exposure = ? WHERE fingerprint = ?');
   const selectExposures = connection.prepare<{ readonly exposure: string }>(
-    'SELECT exposure FROM grove_former_members WHERE json_valid(exposure)',
+    `SELECT exposure FROM grove_former_members WHERE json_valid(exposure)
+     UNION ALL SELECT exposure FROM grove_former_readers WHERE json_valid(exposure)`,
   );
   const forgetListed = connection.prepare(
     'DELETE FROM grove_former_members WHERE fingerprint IN (SELECT value FROM json_each(?))',
@@ -39,6 +47,11 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
        ORDER BY removed_at_seq DESC, fingerprint DESC LIMIT -1 OFFSET ${formerMembersMax})`,
   );
   const clear = connection.prepare('DELETE FROM grove_former_members');
+  const rememberLeaver = connection.prepare('INSERT INTO grove_former_readers (exposure) VALUES (?)');
+  const pruneLeavers = connection.prepare(
+    `DELETE FROM grove_former_readers WHERE id <= (SELECT max(id) FROM grove_former_readers) - ${formerReadersMax}`,
+  );
+  const clearLeavers = connection.prepare('DELETE FROM grove_former_readers');
 
   return {
     formerMembers: () => select.all(),
@@ -54,8 +67,14 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
       forgetListed.run(JSON.stringify(members));
       if (removed.length > 0) prune.run();
     },
+    // g[impl secret.left-group]
+    noteLeavers: (exposures) => {
+      for (const exposure of exposures) rememberLeaver.run(JSON.stringify(exposure));
+      if (exposures.length > 0) pruneLeavers.run();
+    },
     clear: () => {
       clear.run();
+      clearLeavers.run();
     },
   };
 }

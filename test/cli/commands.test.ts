@@ -79,8 +79,8 @@ describe('with --json', () => {
     expect(await json('grove', 'init', '--label', 'clinic-1')).toMatchObject({ seq: 1 });
     const invited = await json('grove', 'invite', other, 'clinic-7');
     expect(invited).toMatchObject({ seq: 2, members_count: 2, invite: expect.stringMatching(/^grove1:/) });
-    expect(await json('grove', 'param', 'set', 'greeting', 'kia ora')).toEqual({ seq: 3 });
-    expect(await json('grove', 'param', 'unset', 'greeting')).toEqual({ seq: 4 });
+    expect(await json('grove', 'param', 'set', 'greeting', 'kia ora')).toMatchObject({ seq: 3 });
+    expect(await json('grove', 'param', 'unset', 'greeting')).toMatchObject({ seq: 4 });
     expect(await json('grove', 'revoke', other, '--expect-seq', '4')).toEqual({ seq: 5, members_count: 1 });
     expect(await json('grove', 'leave', '--force')).toEqual({});
     const { invite } = invited as { invite: string };

@@ -10,6 +10,7 @@ import type {
   Problem,
   Rollout,
 } from '../../src/operator/control.ts';
+import { showValue } from '../../src/operator/index.ts';
 import type { EventDelivery } from '../../src/ports/index.ts';
 import type { Signer } from '../../src/ports/signer.ts';
 import type { StoredEvent } from '../../src/ports/store.ts';
@@ -18,12 +19,13 @@ import {
   diffPayloads,
   draftPayload,
   type InitChange,
+  isSealed,
   listChanges,
+  openValue,
   payloadHash,
-  readersOf,
-  secretsOf,
   signPayload,
   toJson,
+  valuesOf,
 } from '../../src/protocol/index.ts';
 import type {
   Change,
@@ -31,6 +33,7 @@ import type {
   Payload,
   Refusal,
   RequestActor,
+  SealedValue,
   SignedPayload,
   Verdict,
 } from '../../src/protocol/types.ts';
@@ -57,6 +60,7 @@ export class MemoryControl implements NodeControl {
   readonly leadingKeys = () => [];
   readonly markDestroyed = () => undefined;
   readonly isHeardSoon = () => Promise.resolve(true);
+  readonly olderMembers = () => Promise.resolve([]);
   readonly recorded: Recorded[] = [];
   readonly executed: { readonly command: GroveCommand; readonly actor: RequestActor }[] = [];
   linked: PeerStatus[] = [];
@@ -81,6 +85,10 @@ export class MemoryControl implements NodeControl {
 
   constructor(signer: Signer) {
     this.#signer = signer;
+  }
+
+  get ownFingerprint(): string {
+    return this.#signer.fingerprint;
   }
 
   get subscribers(): number {
@@ -114,13 +122,30 @@ export class MemoryControl implements NodeControl {
   }
 
   params(): ReturnType<NodeControl['params']> {
-    return this.#read(({ payload }) => [
-      ...payload.params.map((param) => ({ ...param, version_seq: payload.seq })),
-      ...secretsOf(payload).map((secret) => {
-        const { name, kind, seq: version_seq } = secret;
-        return { name, kind, value: '', version_seq, readers: readersOf(payload, secret) };
-      }),
-    ]);
+    return this.#read(({ payload }) =>
+      valuesOf(payload, this.ownFingerprint).map((value) => ({
+        ...showValue(payload, value),
+        version_seq: isSealed(value) ? value.seq : payload.seq,
+      })),
+    );
+  }
+
+  version(seq?: number | string): ReturnType<NodeControl['version']> {
+    if (seq === undefined) return this.#read(({ payload }) => payload);
+    const found = this.#versions.find(({ payload }) => payload.seq === seq);
+    return found === undefined
+      ? refused('not_found', 'no such payload is kept')
+      : { ok: true, value: found.payload };
+  }
+
+  preview(change: Change, secretValues: readonly string[] = []): ReturnType<NodeControl['preview']> {
+    const draft = this.#draft(change, secretValues);
+    return draft.ok ? { ok: true, value: draft.value.unchanged ? null : draft.value.payload } : draft;
+  }
+
+  openSecret(payload: Payload, secret: SealedValue): string | null {
+    const opened = openValue(payload, secret, this.#signer);
+    return opened.ok ? opened.value : null;
   }
 
   undone() {
@@ -192,7 +217,7 @@ export class MemoryControl implements NodeControl {
           leader: { fp: this.#signer.fingerprint, label: command.label },
         });
       case 'change':
-        return this.#change(command.change, command.expectSeq, command.secretValue);
+        return this.#change(command.change, command.expectSeq, command.secretValues);
       case 'join':
         if (this.#versions.length > 0) return refused('already_installed', 'this node is in a grove already');
         return {
@@ -277,7 +302,7 @@ export class MemoryControl implements NodeControl {
     for (const pull of [...this.#readers]) pull();
   }
 
-  #change(change: Change, expectSeq: number | undefined, secretValue?: string): Outcome {
+  #change(change: Change, expectSeq: number | undefined, secretValues?: readonly string[]): Outcome {
     const current = this.#versions.at(-1)?.payload;
     if (current === undefined) return refused('not_found', 'this node is in no grove');
     if (this.leaderElsewhere !== null) {
@@ -286,16 +311,20 @@ export class MemoryControl implements NodeControl {
     if (expectSeq !== undefined && expectSeq !== current.seq) {
       return refused('requirements_invalid', 'another change came first', { current_seq: current.seq });
     }
-    return this.#publish(change, secretValue);
+    return this.#publish(change, secretValues);
   }
 
-  #publish(change: Change | InitChange, secretValue?: string): Outcome {
+  #draft(change: Change | InitChange, secretValues: readonly string[]) {
     const current = this.#versions.at(-1)?.payload ?? null;
     const signer = this.#signer;
     const keyOf = (fingerprint: string) => (fingerprint === signer.fingerprint ? signer.publicKey : null);
     const sealer = { own: signer, keyOf, randomBytes: (length: number) => randomBytes(length) };
-    const secret = secretValue === undefined ? {} : { secretValue };
-    const draft = draftPayload(current, change, { now: nowMs, signer, sealer, ...secret });
+    return draftPayload(current, change, { now: nowMs, signer, sealer, secretValues });
+  }
+
+  #publish(change: Change | InitChange, secretValues: readonly string[] = []): Outcome {
+    const current = this.#versions.at(-1)?.payload ?? null;
+    const draft = this.#draft(change, secretValues);
     if (!draft.ok) return draft;
     const payload = draft.value.unchanged ? current : draft.value.payload;
     if (payload === null) throw new Error('an unchanged draft of nothing');
@@ -305,7 +334,8 @@ export class MemoryControl implements NodeControl {
     }
     // Returns every field, as a real node does. The methods choose the documented ones.
     const { seq, grove_id, leader_fp, members } = payload;
-    return { ok: true, value: { grove_id, seq, leader_fp, members_count: members.length } };
+    const unchanged = draft.value.unchanged ? { unchanged: true } : {};
+    return { ok: true, value: { grove_id, seq, leader_fp, members_count: members.length, ...unchanged } };
   }
 
   #leave(force: boolean): Outcome {

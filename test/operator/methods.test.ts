@@ -97,13 +97,16 @@ describe('/grove', () => {
       { name: 'banner', kind: 'multiline', value: 'one\ntwo' },
       { name: 'greeting', kind: 'text', value: 'kia ora' },
     ];
-    expect(await done('/grove/params/apply', { set, unset: [] })).toEqual({ seq: 3 });
+    expect(await done('/grove/params/apply', { set, unset: [] })).toMatchObject({ seq: 3 });
     expect(await done('/grove/params/set', { name: 'greeting', kind: 'text', value: 'hello' })).toEqual({
       seq: 4,
+      changes: [
+        { change: 'param-set', name: 'greeting', kind: 'text', old_value: 'kia ora', new_value: 'hello' },
+      ],
     });
-    expect(await done('/grove/params/unset', { name: 'banner' })).toEqual({ seq: 5 });
+    expect(await done('/grove/params/unset', { name: 'banner' })).toMatchObject({ seq: 5 });
     expect(await done('/grove/params')).toEqual([
-      { name: 'greeting', kind: 'text', value: 'hello', version_seq: 5 },
+      { name: 'greeting', kind: 'text', value: 'hello', version_seq: 5, source: 'grove' },
     ]);
     expect(await done('/grove/members')).toEqual(
       [
@@ -134,7 +137,10 @@ describe('/grove', () => {
     await done('/grove/params/set', change);
     expect(node.control.executed.at(-1)?.command).toEqual({
       type: 'change',
-      change: { kind: 'params', set: [{ name: 'greeting', kind: 'text', value: 'kia ora' }], unset: [] },
+      change: expect.objectContaining({
+        kind: 'settings',
+        set: [{ name: 'greeting', kind: 'text', value: 'kia ora' }],
+      }),
       expectSeq: 1,
       force: true,
     });
@@ -151,9 +157,18 @@ describe('/grove', () => {
     await done('/grove/params/set', { ...secret, for: ['clinic-1'] });
     const readers = [node.identity.fingerprint];
     expect(await done('/grove/params')).toEqual([
-      { name: 'token', kind: 'password', value: '', version_seq: 2, readers },
+      {
+        name: 'token',
+        kind: 'password',
+        value: '',
+        version_seq: 2,
+        source: 'grove',
+        readers,
+        for_all: false,
+        reader_labels: ['clinic-1'],
+      },
     ]);
-    expect(JSON.stringify(node.control.executed.at(-1)?.command)).toContain('"secretValue":"hunter2"');
+    expect(JSON.stringify(node.control.executed.at(-1)?.command)).toContain('"secretValues":["hunter2"]');
     expect(JSON.stringify(await done('/grove/payload'))).not.toContain('hunter2');
     expect(await refused('/grove/params/set', { ...secret, for: ['nobody'] })).toMatchObject({
       code: 'not_found',
@@ -169,11 +184,7 @@ describe('/grove', () => {
     ['/grove/revoke', { fingerprint: other }, 'not_found'],
     ['/grove/revoke', { fingerprint: 'OWN' }, 'requirements_invalid'],
     ['/grove/params/unset', { name: 'nothing' }, 'not_found'],
-    [
-      '/grove/params/apply',
-      { set: [{ name: 'token', kind: 'password', value: 'x' }] },
-      'requirements_invalid',
-    ],
+    ['/grove/params/apply', { set: [{ name: 'token', kind: 'email', value: 'x' }] }, 'requirements_invalid'],
     ['/grove/params/set', { name: 'big', kind: 'text', value: 'x'.repeat(65_537) }, 'requirements_invalid'],
     ['/grove/payload', { seq: 99 }, 'not_found'],
     ['/grove/accept-jump', { seq: 99 }, 'not_found'],
@@ -297,10 +308,15 @@ describe('/grove', () => {
     });
     await done('/grove/invite', { fingerprint: other, label: 'clinic-7' });
     const wanted = { set: [greeting], unset: ['banner'] };
-    expect(await done('/grove/revert', { seq: 2, dry_run: true })).toEqual({ seq: 4, ...wanted });
-    expect(await done('/grove/revert', { seq: 2 })).toEqual({ seq: 5, ...wanted });
+    expect(await done('/grove/revert', { seq: 2, dry_run: true })).toMatchObject({ seq: 4, ...wanted });
+    expect(await done('/grove/revert', { seq: 2 })).toMatchObject({ seq: 5, ...wanted });
     expect(await done('/grove/members')).toHaveLength(2);
-    expect(await done('/grove/revert', { seq: 2 })).toEqual({ seq: 5, set: [], unset: [] });
+    expect(await done('/grove/revert', { seq: 2 })).toMatchObject({
+      seq: 5,
+      set: [],
+      unset: [],
+      changes: [],
+    });
     expect(await done('/grove/revert', { seq: 3, names: ['banner'] })).toMatchObject({ unset: [], seq: 6 });
     expect(await refused('/grove/revert', { seq: 99 })).toMatchObject({ code: 'not_found' });
     expect(await refused('/grove/revert', { seq: 2, names: ['nothing'] })).toMatchObject({
@@ -315,7 +331,7 @@ describe('/grove', () => {
     await done('/grove/init', { label: 'clinic-1' });
     const secret = { name: 'token', kind: 'text', value: 'x', secret: true };
     expect(await refused('/grove/params/set', secret)).toMatchObject({ code: 'requirements_invalid' });
-    expect(await done('/grove/params/set', { ...secret, secret: false })).toEqual({ seq: 2 });
+    expect(await done('/grove/params/set', { ...secret, secret: false })).toMatchObject({ seq: 2 });
   });
 
   // i[verify grove.not-leader]
@@ -416,6 +432,9 @@ describe('the table of methods', () => {
       '/events/subscribe',
       '/grove/accept-jump',
       '/grove/found-again',
+      '/grove/groups',
+      '/grove/groups/add',
+      '/grove/groups/remove',
       '/grove/hand-over',
       '/grove/history',
       '/grove/init',
@@ -449,6 +468,7 @@ describe('the table of methods', () => {
       '/grove/undone',
       '/grove/undone/dismiss',
       '/grove/unmap',
+      '/grove/values',
       '/grove/withdraw',
       '/keys/authorise',
       '/keys/confirm',

@@ -109,10 +109,10 @@ describe('a change past 240 KiB', () => {
     const before = await statusOf(grove.leader);
     const fits = await setParam('almost', 39_000);
     expect(fits).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(JSON.parse(fits.stdout)).toEqual({ seq: before.current_seq + 1 });
+    expect(JSON.parse(fits.stdout)).toMatchObject({ seq: before.current_seq + 1 });
     expect(await setParam('one-more', 2_000)).toMatchObject({ exitCode: 1 });
     const shrunk = await setParam('almost', 38_000);
-    expect(JSON.parse(shrunk.stdout)).toEqual({ seq: before.current_seq + 2 });
+    expect(JSON.parse(shrunk.stdout)).toMatchObject({ seq: before.current_seq + 2 });
     const unset = await runCtl(grove.leader, '--json', 'grove', 'param', 'unset', 'long-a');
     expect(unset).toMatchObject({ exitCode: 0 });
     await expectService(grove);

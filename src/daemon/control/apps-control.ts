@@ -25,11 +25,13 @@ import type {
 } from '../../ports/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import { ownSources, type Sources } from './own-values.ts';
 
 export interface AppsControlParts {
   readonly system: GroveSystem;
   readonly store: GroveStore;
   readonly clock: Clock;
+  readonly ownFingerprint: string;
   /** Copies of what people had written into files of apps. Absent: there are none. */
   readonly kept?: KeptFiles;
 }
@@ -53,7 +55,8 @@ const pauseMs = 200;
 /** Operations that are read back for one app. */
 const operationsMax = 64;
 
-export function createAppsControl({ system, store, clock, kept }: AppsControlParts): AppsControl {
+export function createAppsControl(parts: AppsControlParts): AppsControl {
+  const { system, store, clock, kept } = parts;
   const { apps } = store;
 
   // g[impl apps.busy]
@@ -106,11 +109,11 @@ export function createAppsControl({ system, store, clock, kept }: AppsControlPar
     },
     show: (app) => {
       const row = apps.app(app);
-      return row === null ? unknownApp(app) : { ok: true, value: viewOf(store, row) };
+      return row === null ? unknownApp(app) : { ok: true, value: viewOf(store, row, ownSources(parts)) };
     },
     mappings: () => {
       if (apps.groveId() === null) return notMember;
-      return { ok: true, value: mappingsOf(store) };
+      return { ok: true, value: mappingsOf(store, ownSources(parts)) };
     },
     ask: async (app, ask, actor) => {
       const outcome = await request(app, ask, actor);
@@ -175,7 +178,7 @@ function stateOf(
   return lastError === null ? 'idle' : 'retrying';
 }
 
-function viewOf({ apps }: GroveStore, row: AppRow): AppView {
+function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources): AppView {
   const { definition, generation, attempts, lastError, difference, createdAt } = row;
   const app = definition.name;
   const values = new Map(apps.values(app).map(({ name, value }) => [name, value]));
@@ -191,6 +194,7 @@ function viewOf({ apps }: GroveStore, row: AppRow): AppView {
         value: param.secret ? null : (value ?? param.default_value),
         is_set: value !== null,
         grove_param: bound.get(param.name) ?? null,
+        ...sources.get(bound.get(param.name) ?? ''),
       };
     }),
     state: stateOf(row, operations[0]?.state === 'running' ? operations[0].kind : undefined),
@@ -226,7 +230,7 @@ function operationView(row: OperationRow): OperationView {
   };
 }
 
-function mappingsOf({ apps }: GroveStore): readonly MappingView[] {
+function mappingsOf({ apps }: GroveStore, sources: Sources): readonly MappingView[] {
   const known = new Map<string, AppStanding | null>();
   const running = apps.running();
   return apps.mappings().map((mapping) => {
@@ -235,7 +239,7 @@ function mappingsOf({ apps }: GroveStore): readonly MappingView[] {
       standing = standingOf(apps, mapping.app, running.has(mapping.app));
       known.set(mapping.app, standing);
     }
-    return { ...namesOf(mapping), ...mappingState(mapping, standing) };
+    return { ...namesOf(mapping), ...mappingState(mapping, standing), ...sources.get(mapping.groveParam) };
   });
 }
 

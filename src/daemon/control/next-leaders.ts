@@ -54,8 +54,14 @@ const lookEveryMs = 50;
 
 // g[impl terms.heard]
 /** `grove join` can answer on the member before its first link is made. */
-export async function isHeardSoon(parts: ControlSources, fingerprint: string): Promise<boolean> {
-  for (let waitedMs = 0; !wasHeard(parts, fingerprint); waitedMs += lookEveryMs) {
+export async function isHeardSoon(
+  parts: ControlSources,
+  fingerprint: string,
+  { byReport = false } = {},
+): Promise<boolean> {
+  const isHeard = () =>
+    byReport ? knownReports(parts).known.get(fingerprint) !== undefined : wasHeard(parts, fingerprint);
+  for (let waitedMs = 0; !isHeard(); waitedMs += lookEveryMs) {
     if (waitedMs >= firstLinkWithinMs) return false;
     await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
   }

@@ -2,19 +2,12 @@
 
 import { nanoid } from 'nanoid';
 import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
-import type {
-  GroveCommand,
-  GroveStatus,
-  NodeControl,
-  ParamStatus,
-  PeerStatus,
-  Problem,
-} from '../../operator/index.ts';
+import type { GroveCommand, GroveStatus, NodeControl, PeerStatus, Problem } from '../../operator/index.ts';
 import {
   formatTimestamp,
   invitersOf,
   linkOf,
-  readersOf,
+  payloadView,
   secretsOf,
   shortFingerprint,
 } from '../../protocol/index.ts';
@@ -37,6 +30,8 @@ import {
   stateOf,
 } from './grove-view.ts';
 import { isHeardSoon, leadingKeys } from './next-leaders.ts';
+import { olderMembers } from './older-programs.ts';
+import { ownParams } from './own-values.ts';
 import { readHistory } from './read-history.ts';
 import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 
@@ -56,13 +51,14 @@ export function createNodeControl(parts: ControlSources): NodeControl {
   }
 
   return {
+    ownFingerprint: parts.ownFingerprint,
     apps: createAppsControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),
-    isHeardSoon: (fingerprint) => isHeardSoon(parts, fingerprint),
+    isHeardSoon: (fingerprint, options) => isHeardSoon(parts, fingerprint, options),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
-    params: () => inGrove((payload) => withFollowers(parts, paramsOf(payload, store))),
+    params: () => inGrove((payload) => withFollowers(parts, ownParams(parts, payload))),
     peers: () => inGrove((payload) => peersOf(parts, payload)),
     rollout: (timeZone) => rolloutOf(parts, timeZone),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
@@ -80,6 +76,16 @@ export function createNodeControl(parts: ControlSources): NodeControl {
       const stored = namedVersion(store, seq ?? standing.version.seq);
       return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
     },
+    version: (seq) => {
+      const held = currentPayload(parts);
+      if (held === null) return notMember;
+      if (seq === undefined || seq === held.seq) return { ok: true, value: held };
+      const stored = namedVersion(store, seq);
+      return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
+    },
+    preview: (change, secretValues = []) => system.preview(change, secretValues),
+    openSecret: (payload, secret) => system.openSecret(payload, secret),
+    olderMembers: () => olderMembers(parts),
     execute: (command, actor) =>
       command.type === 'withdraw'
         ? named.withdraw(command.requestId)
@@ -157,7 +163,7 @@ async function execute(
           force: command.force ?? false,
           actor,
         },
-        command.secretValue,
+        command.secretValues ?? command.secretValue,
       );
     case 'join': {
       const addresses = invitersOf(command.invite)
@@ -201,23 +207,6 @@ async function execute(
     if (settled.ok) store.appendAudit({ at: formatTimestamp(clock.now()), actor, method, summary });
     return settled;
   }
-}
-
-// g[impl secret.shown]
-/** Of a secret, who can read it stands in place of the value. */
-function paramsOf(payload: Payload, store: ControlSources['store']): readonly ParamStatus[] {
-  const secrets = new Map(secretsOf(payload).map((secret) => [secret.name, secret]));
-  const labels = new Map(secrets.size === 0 ? [] : payload.members.map(({ fp, label }) => [fp, label]));
-  return store.params().map((row) => {
-    const secret = secrets.get(row.name);
-    if (secret === undefined) return row;
-    const readers = readersOf(payload, secret);
-    const for_all = secret.for === undefined;
-    const named = for_all
-      ? {}
-      : { reader_labels: readers.map((fp) => labels.get(fp) ?? shortFingerprint(fp)) };
-    return { ...row, value: '', version_seq: secret.seq, readers, for_all, ...named };
-  });
 }
 
 function statusOf(parts: ControlSources): GroveStatus {

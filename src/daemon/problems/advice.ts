@@ -54,7 +54,7 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
   }
   if (standing.role === 'leader')
     advice.push(
-      ...exposedSecrets(payload, store, system.secretValue),
+      ...exposedSecrets(payload, store, system.openSecret),
       ...unreadableSecretsAdvice(payload, system),
       ...roomAdvice(payload),
     );

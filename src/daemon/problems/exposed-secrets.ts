@@ -1,24 +1,32 @@
-/** Finds secrets whose present value a removed member could read, so that the operator can set new values. */
+/** Finds secrets whose present value a former reader knows, so that the operator can set new values. */
 import type { Advice } from '../../operator/index.ts';
 import type { GroveStore } from '../../ports/index.ts';
 import {
+  describeSecretKey,
   type Exposure,
   exposuresOf,
   isSetBefore,
   payloadView,
-  secretsOf,
+  secretsByKey,
   shortFingerprint,
 } from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
+import type { Payload, SealedValue } from '../../protocol/types.ts';
 
-/** The newest removals get an advice each, the others one together. */
+/** The newest removals get an advice each, the others one together. The same holds for members that left a group. */
 const namedRemovalsMax = 8;
 
 /** The advice is the same until the next payload. */
 const found = new WeakMap<Payload, readonly Advice[]>();
 
 /** The value of a secret in a payload; null when this node cannot open it. */
-type Open = (payload: Payload, name: string) => string | null;
+type Open = (payload: Payload, secret: SealedValue) => string | null;
+
+interface Sources {
+  readonly payload: Payload;
+  readonly secrets: ReturnType<typeof secretsByKey>;
+  readonly store: GroveStore;
+  readonly open: Open;
+}
 
 // g[impl secret.exposed]
 export function exposedSecrets(
@@ -26,59 +34,101 @@ export function exposedSecrets(
   store: GroveStore,
   open: Open = () => null,
 ): readonly Advice[] {
-  if (payload.secrets.length === 0) return [];
   const known = found.get(payload);
   if (known !== undefined) return known;
-  const exposures = presentExposures(payload, store, open);
-  const advice = exposures.slice(0, namedRemovalsMax).map((exposure) => ({
-    ...adviceFor(`${exposure.label} was`, [exposure]),
-    fingerprint: exposure.fingerprint,
-  }));
-  const others = exposures.slice(namedRemovalsMax);
-  const who = others.length === 1 ? '1 more member was' : `${others.length} more members were`;
-  const all = others.length === 0 ? advice : [...advice, adviceFor(who, others)];
-  found.set(payload, all);
-  return all;
+  const secrets = secretsByKey(payload);
+  const sources = { payload, secrets, store, open };
+  const recorded = secrets.size === 0 ? null : store.exposures();
+  const advice =
+    recorded === null
+      ? []
+      : [
+          ...advise(payload, ofRemoved(sources, recorded), ['was removed', 'were removed']),
+          ...advise(payload, ofLeavers(sources, recorded), ['left a group', 'left a group']),
+        ];
+  found.set(payload, advice);
+  return advice;
 }
 
 /** Newest removal first, each with the secrets that have got no new value since. */
-function presentExposures(payload: Payload, store: GroveStore, open: Open): readonly Exposure[] {
-  const secrets = secretsOf(payload);
-  const recorded = new Map(store.exposures().map((exposure) => [exposure.fingerprint, exposure]));
+function ofRemoved(sources: Sources, all: readonly Exposure[]): readonly Exposure[] {
+  const { store } = sources;
+  const ofRemovals = all.filter(({ leftAtSeq }) => leftAtSeq === undefined);
+  const recorded = new Map(ofRemovals.map((exposure) => [exposure.fingerprint, exposure]));
   return store
     .formerMembers()
     .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
     .flatMap(({ fingerprint, removedAtSeq: seq }, index) => {
-      const isUnchanged = index < namedRemovalsMax ? sameValueAs(store, seq, payload, open) : () => false;
-      const older = new Set(
-        secrets
-          .filter((secret) => isSetBefore(secret, { seq }) || isUnchanged(secret.name))
-          .map(({ name }) => name),
-      );
-      if (older.size === 0) return [];
+      const isNamed = index < namedRemovalsMax;
+      const older = [...sources.secrets.keys()].filter(unchangedSince(sources, seq, isNamed));
+      if (older.length === 0) return [];
       const exposure =
-        recorded.get(fingerprint) ??
-        (index < namedRemovalsMax ? fromHistory(store, fingerprint, seq) : undefined);
-      const couldRead = exposure?.couldRead.filter((name) => older.has(name)) ?? [];
-      const mayHaveRead = exposure?.mayHaveRead.filter((name) => older.has(name)) ?? [...older];
-      const label = exposure?.label ?? shortFingerprint(fingerprint);
-      return couldRead.length + mayHaveRead.length === 0
-        ? []
-        : [{ fingerprint, label, couldRead, mayHaveRead }];
+        recorded.get(fingerprint) ?? (isNamed ? fromHistory(store, fingerprint, seq) : undefined);
+      if (exposure === undefined)
+        return [{ fingerprint, label: shortFingerprint(fingerprint), couldRead: [], mayHaveRead: older }];
+      const isOlder = new Set(older);
+      return narrowed(exposure, (key) => isOlder.has(key));
     });
 }
 
-/** A secret that was set again for other readers, or set back, has a new number and the value of the removal. */
-function sameValueAs(store: GroveStore, removedAtSeq: number, payload: Payload, open: Open) {
-  let removal: Payload | null | undefined;
-  return (name: string): boolean => {
-    if (removal === undefined) {
-      const stored = store.payloadAt(removedAtSeq);
-      removal = stored === null ? null : payloadView(stored.signed.payload);
+// g[impl secret.left-group]
+/** Newest first, one for each member. A member that is a reader again knows nothing that it should not. */
+function ofLeavers(sources: Sources, all: readonly Exposure[]): readonly Exposure[] {
+  const leavers = all.flatMap((exposure) =>
+    exposure.leftAtSeq === undefined ? [] : [{ ...exposure, seq: exposure.leftAtSeq }],
+  );
+  const labels = new Map(
+    leavers.length === 0 ? [] : sources.payload.members.map(({ fp, label }) => [fp, label]),
+  );
+  const members = new Map<string, Exposure>();
+  for (const [index, exposure] of leavers.sort((left, right) => right.seq - left.seq).entries()) {
+    const { fingerprint, seq } = exposure;
+    const isUnchanged = unchangedSince(sources, seq, index < namedRemovalsMax);
+    const reads = (key: string) =>
+      sources.secrets.get(key)?.some((secret) => secret.for?.some(({ fp }) => fp === fingerprint));
+    for (const { label, couldRead, mayHaveRead } of narrowed(
+      exposure,
+      (key) => !reads(key) && isUnchanged(key),
+    )) {
+      const newer = members.get(fingerprint);
+      members.set(fingerprint, {
+        fingerprint,
+        label: labels.get(fingerprint) ?? label,
+        couldRead: [...(newer?.couldRead ?? []), ...couldRead],
+        mayHaveRead: [...(newer?.mayHaveRead ?? []), ...mayHaveRead],
+      });
     }
-    const value = removal === null ? null : open(removal, name);
-    return value !== null && value === open(payload, name);
+  }
+  return [...members.values()];
+}
+
+/** The exposure with only these secrets; none when no secret is left. */
+function narrowed(exposure: Exposure, isKept: (key: string) => boolean): readonly Exposure[] {
+  const couldRead = exposure.couldRead.filter(isKept);
+  const mayHaveRead = exposure.mayHaveRead.filter(isKept);
+  return couldRead.length + mayHaveRead.length === 0 ? [] : [{ ...exposure, couldRead, mayHaveRead }];
+}
+
+/**
+ * Whether a secret still has the value that it had in the version `seq`. A secret that was set again for other readers, or set
+ * back, has a new number and the old value: `compares` finds those too, by opening both.
+ */
+function unchangedSince({ payload, secrets, store, open }: Sources, seq: number, compares: boolean) {
+  let earlier: { readonly payload: Payload; readonly secrets: Sources['secrets'] } | null | undefined;
+  const hasOldValue = (key: string, secret: SealedValue): boolean => {
+    if (earlier === undefined) {
+      const stored = store.payloadAt(seq);
+      const view = stored === null ? null : payloadView(stored.signed.payload);
+      earlier = view === null ? null : { payload: view, secrets: secretsByKey(view) };
+    }
+    const version = earlier;
+    const values = version?.secrets.get(key)?.flatMap((old) => open(version.payload, old) ?? []) ?? [];
+    return values.some((value) => value === open(payload, secret));
   };
+  return (key: string): boolean =>
+    secrets
+      .get(key)
+      ?.some((secret) => isSetBefore(secret, { seq }) || (compares && hasOldValue(key, secret))) ?? false;
 }
 
 /** An earlier release stored removals without a record. */
@@ -90,15 +140,31 @@ function fromHistory(store: GroveStore, fingerprint: string, removedAtSeq: numbe
   return exposuresOf(before, after).find((exposure) => exposure.fingerprint === fingerprint);
 }
 
-function adviceFor(whoWas: string, exposures: readonly Exposure[]): Advice {
+function advise(
+  payload: Payload,
+  exposures: readonly Exposure[],
+  [one, many]: readonly [string, string],
+): readonly Advice[] {
+  const advice = exposures.slice(0, namedRemovalsMax).map((exposure) => ({
+    ...adviceFor(payload, `${exposure.label} ${one}`, [exposure]),
+    fingerprint: exposure.fingerprint,
+  }));
+  const others = exposures.slice(namedRemovalsMax);
+  const who = others.length === 1 ? `1 more member ${one}` : `${others.length} more members ${many}`;
+  return others.length === 0 ? advice : [...advice, adviceFor(payload, who, others)];
+}
+
+function adviceFor(payload: Payload, whoWent: string, exposures: readonly Exposure[]): Advice {
   const certain = new Set(exposures.flatMap(({ couldRead }) => couldRead));
   const possible = new Set(
-    exposures.flatMap(({ mayHaveRead }) => mayHaveRead).filter((name) => !certain.has(name)),
+    exposures.flatMap(({ mayHaveRead }) => mayHaveRead).filter((key) => !certain.has(key)),
   );
+  const named = (keys: ReadonlySet<string>) =>
+    [...keys].map((key) => describeSecretKey(payload, key)).join(', ');
   const reading = [
-    ...(certain.size === 0 ? [] : [`could read ${[...certain].join(', ')}`]),
-    ...(possible.size === 0 ? [] : [`may have read ${[...possible].join(', ')}`]),
+    ...(certain.size === 0 ? [] : [`could read ${named(certain)}`]),
+    ...(possible.size === 0 ? [] : [`may have read ${named(possible)}`]),
   ];
-  const message = `${whoWas} removed and ${reading.join(', and ')}: set new values, and change them where they are used`;
+  const message = `${whoWent} and ${reading.join(', and ')}: set new values, and change them where they are used`;
   return { code: 'secrets-exposed', message };
 }

@@ -10,11 +10,11 @@ export function unreadableSecretsAdvice(
   payload: Payload,
   system: Pick<GroveSystem, 'unreadableSecrets'>,
 ): readonly Advice[] {
-  if (payload.secrets.length === 0) return [];
   const known = found.get(payload);
   if (known !== undefined) return known;
   const names = system.unreadableSecrets(payload).join(', ');
-  const message = `this node leads, but cannot read ${names}, and so not pass it on to new members: set it again with \`grove param set NAME --kind password --file FILE\``;
+  const level = names.includes(' on ') ? ' [--on GROUP|MEMBER]' : '';
+  const message = `this node leads, but cannot read ${names}, and so not pass it on to new members: set it again with \`grove param set NAME --kind password --file FILE${level}\``;
   const advice = names === '' ? [] : [{ code: 'secrets-unreadable' as const, message }];
   found.set(payload, advice);
   return advice;

@@ -11,7 +11,7 @@ import {
   hashOfSecret,
   type Invite,
 } from '../../protocol/index.ts';
-import type { Change, Json, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Change, Json, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
@@ -26,6 +26,7 @@ import {
 } from './judge-token.ts';
 import { enrolmentLimits } from './limits.ts';
 import { TokenEnds } from './token-ends.ts';
+import { fitGroups, type TokenGroups } from './token-groups.ts';
 
 /** What the desk reads of its node: a part of `NodeControl`. */
 export interface DeskControl {
@@ -40,6 +41,8 @@ export interface DeskControl {
       };
   members(): Verdict<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
   peers(): Verdict<readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at'>[], Refusal>;
+  /** Needed for tokens with groups only. */
+  version?(): Verdict<Payload, Refusal>;
 }
 
 export interface EnrolmentDeskOptions {
@@ -66,6 +69,7 @@ export interface NewToken {
   readonly usesMax: number;
   readonly expiresSeconds: number;
   readonly labelPrefix: string | null;
+  readonly groups?: readonly string[];
 }
 
 export interface Admission {
@@ -119,6 +123,13 @@ export class EnrolmentDesk {
     return this.#options.store.tokens().length > 0;
   }
 
+  get hasTokenWithGroups(): boolean {
+    const nowMs = this.#options.now();
+    return this.#ends
+      .tokens()
+      .some((token) => token.groups !== undefined && stateOfToken(this.#useOf(token), nowMs) === 'valid');
+  }
+
   /** How much longer some token is valid; 0 when none is. */
   validMs(): number {
     const nowMs = this.#options.now();
@@ -131,6 +142,7 @@ export class EnrolmentDesk {
     usesMax,
     expiresSeconds,
     labelPrefix,
+    groups = [],
   }: NewToken): Verdict<TokenView & { token: string }, Refusal> {
     const { control, now, randomBytes: random = randomBytes } = this.#options;
     const leading = this.#leading();
@@ -153,6 +165,7 @@ export class EnrolmentDesk {
       hash,
       groveId: leading.value,
       labelPrefix,
+      ...(groups.length === 0 ? {} : { groups }),
       usesMax,
       createdAt: formatTimestamp(now()),
       expiresAt: formatTimestamp(now() + expiresSeconds * 1_000),
@@ -232,26 +245,50 @@ export class EnrolmentDesk {
       return;
     }
     this.#waiting.set(token.hash, [applicant]);
-    this.#options.timers.setTimeout(() => this.#publish(token), enrolmentLimits.gatherMs);
+    this.#options.timers.setTimeout(() => {
+      const applicants = this.#waiting.get(token.hash) ?? [];
+      this.#waiting.delete(token.hash);
+      this.#publish(token, applicants, this.#groupsFor(token));
+    }, enrolmentLimits.gatherMs);
   }
 
-  #publish({ hash, labelPrefix }: StoredToken): void {
-    const applicants = this.#waiting.get(hash) ?? [];
-    this.#waiting.delete(hash);
+  #publish(
+    token: StoredToken,
+    applicants: readonly Applicant[],
+    { joined, leftOut, message }: TokenGroups,
+  ): void {
+    const { hash, labelPrefix } = token;
     const newcomers = applicants.map(({ fingerprint, host }) => ({
       fp: fingerprint,
       wanted: labelPrefix ?? host,
       isNumbered: labelPrefix !== null,
+      ...(joined.length === 0 ? {} : { groups: joined }),
     }));
     const id = enrolmentTokenId(hash);
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
-    this.#options.publish({ kind: 'enrol', newcomers }, actor, (outcome) =>
-      this.#answer(hash, applicants, outcome),
-    );
+    const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
+    this.#options.publish(change, actor, (outcome) => {
+      // A change that came first may have made the groups conflict, and then nobody was added. Each new try has fewer groups.
+      const fitting = this.#groupsFor(token);
+      const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
+      if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
+        this.#publish(token, applicants, fitting);
+      else this.#answer(hash, applicants, outcome, leftOut);
+    });
+  }
+
+  #groupsFor({ groups = [] }: StoredToken): TokenGroups {
+    const held = groups.length === 0 ? undefined : this.#options.control.version?.();
+    return held?.ok === true ? fitGroups(held.value, groups) : { joined: groups, leftOut: [], message: null };
   }
 
   /** Never throws: a failing store is an answer. */
-  #answer(hash: string, applicants: readonly Applicant[], outcome: Verdict<unknown, Refusal>): void {
+  #answer(
+    hash: string,
+    applicants: readonly Applicant[],
+    outcome: Verdict<unknown, Refusal>,
+    groupsLeftOut: readonly string[],
+  ): void {
     const { store, control } = this.#options;
     const members = control.members();
     const labels = new Map(
@@ -260,7 +297,7 @@ export class EnrolmentDesk {
     for (const { fingerprint, answer } of applicants) {
       const label = labels.get(fingerprint);
       try {
-        if (label !== undefined) store.admit(hash, fingerprint, label);
+        if (label !== undefined) store.admit(hash, fingerprint, label, groupsLeftOut);
         else store.release(hash, fingerprint);
       } catch (cause) {
         answer(refuse('internal', `the leader cannot store who came: ${(cause as Error).message}`));
@@ -345,12 +382,19 @@ function viewOf(use: TokenUse, now: number): TokenView {
     uses: token.usesMax,
     used: enrolments.length,
     label_prefix: token.labelPrefix,
+    ...(token.groups === undefined ? {} : { groups: token.groups }),
     created_at: token.createdAt,
     expires_at: token.expiresAt,
     withdrawn_at: token.withdrawnAt,
     withdrawn_because: token.withdrawnAt === null ? null : (token.withdrawnBecause ?? 'operator'),
     members: enrolments
       .filter(({ label }) => label !== null)
-      .map(({ fingerprint, label, host, at }) => ({ fingerprint, label, host, enrolled_at: at })),
+      .map(({ fingerprint, label, host, at, groupsLeftOut }) => ({
+        fingerprint,
+        label,
+        host,
+        enrolled_at: at,
+        ...(groupsLeftOut === undefined ? {} : { groups_left_out: groupsLeftOut }),
+      })),
   };
 }

@@ -3,11 +3,11 @@ import * as z from 'zod';
 import { shortFingerprint } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
+import { change, changeOptions, counted, numbered } from '../change.ts';
 import { findMember } from '../find-member.ts';
 import { defineMethod, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { findNamed, nameSchema } from '../schemas.ts';
-import { change, changeOptions, counted, numbered } from './grove.ts';
 import { recoverySchema } from './standbys.ts';
 
 // g[impl removal.revoke]

@@ -1,14 +1,15 @@
 /** `/grove/standby/…` and `/grove/hand-over`: the leader says who leads next. */
 import * as z from 'zod';
-import { isHex, nextRecovery, readSuccession } from '../../protocol/index.ts';
+import { isHex, nextRecovery, readSuccession, usesLevels } from '../../protocol/index.ts';
 import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
+import { change, changeOptions, numbered } from '../change.ts';
 import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
 import { defineMethod, type Method, type MethodCall, type MethodOutcome } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { nameSchema, noParams } from '../schemas.ts';
-import { change, changeOptions, numbered } from './grove.ts';
+import { refuseOlderLeader } from '../settings/older-members.ts';
 
 const named = z.strictObject({ member: nameSchema, ...changeOptions });
 
@@ -82,7 +83,8 @@ async function aboutMember(
   const asked = wanted(found.value.fingerprint);
   const refusal =
     outdatedMembers(call, isForced, 'follow another leader') ??
-    (isForced ? null : await refuseUnheard(call, asked, found.value));
+    (isForced ? null : await refuseUnheard(call, asked, found.value)) ??
+    (await refuseWithoutLevels(call, asked, found.value, isForced));
   return refusal ?? change(call, asked, options, numbered);
 }
 
@@ -93,8 +95,7 @@ async function refuseUnheard(
   asked: Change,
   { fingerprint, label }: Named,
 ): Promise<MethodOutcome | null> {
-  const grants = asked.kind === 'hand-over' || (asked.kind === 'standby' && asked.add);
-  if (!grants) return null;
+  if (!grantsLead(asked)) return null;
   // Other nodes, and the leader that names itself, have refusals that say more.
   const status = control.status();
   if (!status.is_member || status.role !== 'leader' || fingerprint === status.own_fp) return null;
@@ -102,8 +103,37 @@ async function refuseUnheard(
   return refuse(
     'requirements_invalid',
     `${label} has never had a link to a member, so it could not lead: let it join first, or use --force`,
-    { never_heard: fingerprint },
+    { never_heard: fingerprint, needs_force: true },
   );
+}
+
+// i[impl settings.older-leader]
+/** A valid token with groups counts as a use, because the next machine that comes with it makes the groups. */
+async function refuseWithoutLevels(
+  { control, enrolment }: MethodCall,
+  asked: Change,
+  member: Named,
+  isForced: boolean,
+): Promise<MethodOutcome | null> {
+  const { fingerprint, label } = member;
+  const held = control.version();
+  const isAskedOfLeader =
+    held.ok && held.value.leader_fp === control.ownFingerprint && fingerprint !== control.ownFingerprint;
+  if (!grantsLead(asked) || !isAskedOfLeader) return null;
+  if (!usesLevels(held.value) && !enrolment.desk.hasTokenWithGroups) return null;
+  const isKnown = isForced || (await control.isHeardSoon(fingerprint, { byReport: true }));
+  const older = await control.olderMembers();
+  if (older.some((known) => known.fingerprint === fingerprint)) return refuseOlderLeader(member);
+  if (isKnown) return null;
+  return refuse(
+    'requirements_invalid',
+    `${label} has not reported yet, so its program may be too old to lead a grove with groups, own values or a trial: wait until \`grove members\` shows it as up to date, or use --force`,
+    { never_heard: fingerprint, needs_force: true },
+  );
+}
+
+function grantsLead(asked: Change): boolean {
+  return asked.kind === 'hand-over' || (asked.kind === 'standby' && asked.add);
 }
 
 function successionOf({

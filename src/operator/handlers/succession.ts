@@ -2,15 +2,15 @@
 import * as z from 'zod';
 import { encodeInvite, isObject, payloadView, publicKeyRefusal, unknownParts } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
+import { change, changeOptions, membership, numbered } from '../change.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
 import { defineMethod, type Method, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { seqSchema } from '../schemas.ts';
-import { change, changeOptions, membership, numbered } from './grove.ts';
+import { hashSchema, seqSchema } from '../schemas.ts';
 import { recoverySchema, standbyMethods } from './standbys.ts';
-import { hashSchema, undoneMethods } from './undone.ts';
+import { undoneMethods } from './undone.ts';
 
 /** A version by its number, or a set-aside one by its hash. */
 const fromSchema = z.union([seqSchema, hashSchema]);

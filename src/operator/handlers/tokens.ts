@@ -6,11 +6,16 @@ import {
   hashOfSecret,
   labelCharactersMax,
   labelProblem,
+  newcomerProblem,
+  usesLevels,
 } from '../../protocol/index.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
 import { refuse } from '../errors.ts';
-import { defineMethod, type Method } from '../method.ts';
-import { countSchema, noParams } from '../schemas.ts';
+import { defineMethod, type Method, type MethodCall } from '../method.ts';
+import { countSchema, groupsSchema, noParams } from '../schemas.ts';
+import { Names } from '../settings/names.ts';
+import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
 
 /** Room for the number behind it. */
 const labelPrefixCharactersMax = labelCharactersMax - String(usesMax).length;
@@ -33,16 +38,26 @@ export const tokenMethods: readonly Method[] = [
         uses: countSchema(1, usesMax).default(1),
         expires_secs: countSchema(1, expiresSecondsMax).default(expiresSecondsDefault),
         label_prefix: labelPrefixSchema.optional(),
+        groups: groupsSchema.optional(),
+        force: z.boolean().optional(),
       }),
-    (call, { uses, expires_secs, label_prefix = null }) => {
+    async (call, { uses, expires_secs, label_prefix = null, groups: named = [], force = false }) => {
       const { desk, server } = call.enrolment;
-      const created = desk.create({ usesMax: uses, expiresSeconds: expires_secs, labelPrefix: label_prefix });
+      const checked = await checkGroups(call, named, force);
+      if (!checked.ok) return checked;
+      const { groups, notes } = checked.value;
+      const created = desk.create({
+        usesMax: uses,
+        expiresSeconds: expires_secs,
+        labelPrefix: label_prefix,
+        groups,
+      });
       if (!created.ok) return created;
       server.open();
       const { id, expires_at } = created.value;
-      const summary = `enrolment token ${id} for ${uses}, until ${expires_at}`;
+      const summary = `enrolment token ${id} for ${uses}, until ${expires_at}${groups.length === 0 ? '' : `, into ${groups.join(', ')}`}`;
       call.control.record({ method: '/grove/token/create', summary, actor: call.actor });
-      return created;
+      return notes.length === 0 ? created : { ok: true, value: { ...created.value, notes } };
     },
   ),
 
@@ -73,3 +88,27 @@ export const tokenMethods: readonly Method[] = [
     },
   ),
 ];
+
+// i[impl token.groups]
+/** Refuses now what would go wrong when a machine comes, because then no operator is there. Nothing is published yet. */
+async function checkGroups(
+  { control }: MethodCall,
+  named: readonly string[],
+  isForced: boolean,
+): Promise<Verdict<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
+  const older = named.length === 0 ? [] : await control.olderMembers();
+  const held = control.version();
+  // Outside a grove the desk has the refusal.
+  if (named.length === 0 || !held.ok) return { ok: true, value: { groups: named, notes: [] } };
+  const groups = new Names(held.value).spellGroups(named);
+  const changes = groups.map((group) => ({ change: 'group-added' as const, group }));
+  const refusal =
+    newcomerProblem(held.value, groups) ?? (isForced ? null : refuseOlder(older, held.value, changes));
+  if (refusal !== null) return refusal;
+  const missing = groups.filter((group) => !held.value.groups?.some(({ name }) => name === group));
+  const notes = [
+    ...missing.map((group) => `There is no group ${group} yet: the first machine with this token makes it.`),
+    ...(usesLevels(held.value) ? [] : olderProgramNotes(older)),
+  ];
+  return { ok: true, value: { groups, notes } };
+}

@@ -2,12 +2,7 @@
 import * as z from 'zod';
 import type { Json } from '../../protocol/types.ts';
 import { defineMethod, type Method } from '../method.ts';
-import { noParams } from '../schemas.ts';
-
-/** Names a set-aside version, whose number may also be that of a version in the history. */
-export const hashSchema = z
-  .string()
-  .regex(/^[0-9a-f]{8,64}$/, 'must be 8 to 64 lowercase hex digits of a hash');
+import { hashSchema, noParams } from '../schemas.ts';
 
 // i[impl grove.undone]
 export const undoneMethods: readonly Method[] = [

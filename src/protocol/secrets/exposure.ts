@@ -1,45 +1,112 @@
-/** Which secrets a removed member could read. Sealing them anew does not help: the member may have written the values down. */
-import type { Payload, Secret } from '../types.ts';
+/**
+ * Which secrets a member could read before it was removed or left a group. Sealing them anew does not help: the member may have
+ * written the values down.
+ */
+import { describePlace } from '../levels/level-rules.ts';
+import { levelSecrets } from '../levels/level-secrets.ts';
+import { placeKey } from '../levels/places.ts';
+import { isFingerprint } from '../payload/names.ts';
+import type { Member, Payload, SealedValue, Secret } from '../types.ts';
 import { readersOf, secretsOf } from './secrets.ts';
 
-/** What a removed member knows, by the names of secrets. */
+/** What a former reader knows. A secret is named by its key in `secretsByKey`. */
 export interface Exposure {
   readonly fingerprint: string;
   readonly label: string;
   readonly couldRead: readonly string[];
   /** This node missed payloads, in which the member may have become a reader of these. */
   readonly mayHaveRead: readonly string[];
+  /** For a member that stays: the number of the payload with which it left a group. */
+  readonly leftAtSeq?: number;
+}
+
+/** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
+export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
+  const secrets = new Map<string, readonly SealedValue[]>();
+  for (const secret of [...secretsOf(payload), ...levelSecrets(payload)])
+    secrets.set(keyOf(secret), [...(secrets.get(keyOf(secret)) ?? []), secret]);
+  return secrets;
+}
+
+export function describeSecretKey(payload: Payload, key: string): string {
+  const [name = key, ...level] = key.split(' ');
+  return level.length === 0 ? name : describePlace(payload, { name, on: level.join(' ') });
 }
 
 // g[impl secret.exposure-recorded]
 /** For each member that `before` lists and `after` does not. Empty when `after` has no secrets. */
 export function exposuresOf(before: Payload, after: Payload): readonly Exposure[] {
-  const secrets = secretsOf(after);
+  const secrets = [...secretsOf(after), ...levelSecrets(after)];
   if (secrets.length === 0) return [];
   const staying = new Set(after.members.map(({ fp }) => fp));
-  const earlier = new Map(secretsOf(before).map((secret) => [secret.name, secret]));
+  const removed = before.members.filter(({ fp }) => !staying.has(fp));
+  const judged = judgeSecrets(before, after, secrets);
+  return removed.map((member) => exposureOf(member, judged));
+}
+
+// g[impl secret.left-group]
+/** For each member that stays, and has left a group with secrets that it knows or may know. */
+export function groupExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
+  const secrets = levelSecrets(after);
+  if (secrets.length === 0 || before.groups === after.groups) return [];
+  const left = new Map<string, readonly string[]>();
+  for (const { name, members } of before.groups ?? []) {
+    if (!secrets.some(({ on }) => on === name)) continue;
+    const staying = new Set(after.groups?.find((group) => group.name === name)?.members);
+    for (const fp of members) if (!staying.has(fp)) left.set(fp, [...(left.get(fp) ?? []), name]);
+  }
+  if (left.size === 0) return [];
+  const judged = judgeSecrets(before, after, secrets);
+  return after.members
+    .filter(({ fp }) => left.has(fp))
+    .map((member) => {
+      const ofGroups = judged.filter(({ secret }) => left.get(member.fp)?.includes(secret.on ?? ''));
+      return { ...exposureOf(member, ofGroups), leftAtSeq: after.seq };
+    })
+    .filter(({ couldRead, mayHaveRead }) => couldRead.length + mayHaveRead.length > 0);
+}
+
+interface JudgedSecret {
+  readonly secret: SealedValue;
+  /** Fingerprints of those who could open this value in the earlier payload. */
+  readonly readers: ReadonlySet<string>;
+  /** Another member may have been a reader in a payload that this node missed. */
+  readonly isOpen: boolean;
+}
+
+function judgeSecrets(
+  before: Payload,
+  after: Payload,
+  secrets: readonly SealedValue[],
+): readonly JudgedSecret[] {
+  const earlier = secretsByKey(before);
+  // A member's own secret goes to the machine that replaces it, and stays the same sealed text.
+  const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const isNext = after.seq === before.seq + 1;
   // A standby reads every secret. The same issue of grants means that no standby was added and removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
-
-  // `isOpen`: the member may have been a reader in a payload that this node missed.
-  const judged = secrets.map((secret) => {
-    const was = earlier.get(secret.name);
-    if (was?.seq !== secret.seq)
-      return { secret, readers: new Set<string>(), isOpen: isSetBefore(secret, after) };
-    const isOpen = !isNext && (secret.for === undefined || !hasSameLeaders);
-    return { secret, readers: new Set(readersOf(before, was)), isOpen };
+  return secrets.map((secret) => {
+    const was =
+      earlier.get(keyOf(secret))?.find(({ seq }) => seq === secret.seq) ?? bySealed.get(secret.value);
+    if (was === undefined) return { secret, readers: new Set(), isOpen: isSetBefore(secret, after) };
+    const hasOpenReaders = secret.on === undefined ? secret.for === undefined : !isFingerprint(secret.on);
+    return {
+      secret,
+      readers: new Set(readersOf(before, was)),
+      isOpen: !isNext && (hasOpenReaders || !hasSameLeaders),
+    };
   });
-  return before.members
-    .filter(({ fp }) => !staying.has(fp))
-    .map(({ fp, label }) => ({
-      fingerprint: fp,
-      label,
-      couldRead: judged.filter(({ readers }) => readers.has(fp)).map(({ secret }) => secret.name),
-      mayHaveRead: judged
-        .filter(({ readers, isOpen }) => isOpen && !readers.has(fp))
-        .map(({ secret }) => secret.name),
-    }));
+}
+
+function exposureOf({ fp, label }: Member, judged: readonly JudgedSecret[]): Exposure {
+  const keysOf = (some: readonly JudgedSecret[]) => [...new Set(some.map(({ secret }) => keyOf(secret)))];
+  const couldRead = keysOf(judged.filter(({ readers }) => readers.has(fp)));
+  const mayHaveRead = keysOf(judged.filter(({ isOpen }) => isOpen)).filter((key) => !couldRead.includes(key));
+  return { fingerprint: fp, label, couldRead, mayHaveRead };
+}
+
+function keyOf(secret: SealedValue): string {
+  return secret.on === undefined ? secret.name : placeKey(secret);
 }
 
 /** A value that came with a payload without the member, or later, was never sealed for that member. */

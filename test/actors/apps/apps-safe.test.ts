@@ -69,7 +69,12 @@ async function restart(): Promise<void> {
 }
 
 function standing(node = member) {
-  const control = createAppsControl(node);
+  const control = createAppsControl({
+    system: node.system,
+    store: node.store,
+    clock: node.clock,
+    ownFingerprint: node.fingerprint,
+  });
   const mappings = control.mappings();
   const mapping = mappings.ok ? mappings.value[0] : undefined;
   return [node.hooks.files.text(target), control.list()[0]?.state, mapping?.state];

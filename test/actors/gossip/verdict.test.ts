@@ -160,7 +160,7 @@ it('the leader counts the members that follow each param', async () => {
   await create(leader, appOf('shop'));
   await map(leader, 'shop', 'greeting', 'greeting');
   const params = ['greeting', 'motto'].map(
-    (name) => ({ name, kind: 'text', value: '', version_seq: 1 }) as const,
+    (name) => ({ name, kind: 'text', value: '', version_seq: 1, source: 'grove' }) as const,
   );
   const { system, store, fingerprint: ownFingerprint } = leader;
   expect(withFollowers({ system, store, ownFingerprint }, params)).toMatchObject([

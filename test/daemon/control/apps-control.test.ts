@@ -14,7 +14,7 @@ beforeEach(async () => {
   node = grove.node(1);
   await node.found();
   const { system, store, clock } = node;
-  apps = createAppsControl({ system, store, clock });
+  apps = createAppsControl({ system, store, clock, ownFingerprint: node.fingerprint });
 });
 afterEach(() => grove.close());
 

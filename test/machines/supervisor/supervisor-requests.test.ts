@@ -126,7 +126,7 @@ describe('a change', () => {
       { publishing: ['p'] },
     ]);
     const unchanged = step(supervisorMachine, passed.snapshot, { type: 'publish.unchanged', requestId: 'p' });
-    const value = { grove_id, seq: 42, leader_fp, members_count: held.members.length };
+    const value = { grove_id, seq: 42, leader_fp, members_count: held.members.length, unchanged: true };
     expect([unchanged.rows, unchanged.changes]).toEqual([
       [{ emit: { type: 'request.settled', requestId: 'p', verdict: { ok: true, value } } }],
       { publishing: [] },

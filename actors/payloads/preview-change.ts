@@ -1,0 +1,30 @@
+/** Drafts a change as the publisher would, without signing or storing it. */
+import { draftPayload } from '../../src/protocol/index.ts';
+import type { Change, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Needs } from '../node-resources.ts';
+import { createSealer } from './secret-sealer.ts';
+
+// i[impl settings.dry-run]
+/** Null when the change has no effect. Any member can preview plain values, but only the leader can compare and seal secrets. */
+export function previewChange(
+  { ports, work }: Needs<'work', 'store' | 'clock' | 'signer' | 'random'>,
+  current: Payload | null,
+  change: Change,
+  secretValues: readonly string[],
+): Verdict<Payload | null, Refusal> {
+  const { signer, clock } = ports;
+  if (current !== null && current.leader_fp !== signer.fingerprint && secretValues.length > 0) {
+    const details = { leader_fp: current.leader_fp };
+    return { ok: false, reason: { code: 'requirements_invalid', message: 'not the leader', details } };
+  }
+  const sealer = createSealer(ports, current);
+  const draft = draftPayload(current, change, {
+    now: clock.now(),
+    signer,
+    limits: work.limits,
+    sealer,
+    secretValues,
+  });
+  if (!draft.ok) return draft;
+  return { ok: true, value: draft.value.unchanged ? null : draft.value.payload };
+}

@@ -1,0 +1,44 @@
+/** Finds the members whose program knows no groups, own values or trials. */
+import { verdictsOf } from '../../../actors/index.ts';
+import type { NamedMember } from '../../operator/index.ts';
+import { detailsOf, type JudgedMember } from '../../protocol/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { connectedPeers, currentPayload, knownReports } from './grove-view.ts';
+
+const firstReportWithinMs = 3_000;
+const lookEveryMs = 50;
+
+// i[impl settings.older-known]
+/** Empty on a node that does not lead. A script can name a member before the report that follows its join has arrived. */
+export async function olderMembers(parts: ControlSources): Promise<readonly NamedMember[]> {
+  if (parts.system.standing?.role !== 'leader') return [];
+  let unreported = linkedWithoutReport(parts);
+  for (
+    let waitedMs = 0;
+    unreported.some(sendsReports) && waitedMs < firstReportWithinMs;
+    waitedMs += lookEveryMs
+  ) {
+    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
+    unreported = linkedWithoutReport(parts);
+  }
+  const older = new Set(unreported.filter((member) => !sendsReports(member)).map(({ fp }) => fp));
+  for (const [fingerprint, { report }] of knownReports(parts).known) {
+    if (detailsOf(report).features?.includes('levels') !== true) older.add(fingerprint);
+  }
+  older.delete(parts.ownFingerprint);
+  const members = older.size === 0 ? [] : (currentPayload(parts)?.members ?? []);
+  return members.filter(({ fp }) => older.has(fp)).map(({ fp, label }) => ({ fingerprint: fp, label }));
+}
+
+/** Judging all members takes time, and nearly always every linked member has reported. */
+function linkedWithoutReport(parts: ControlSources): readonly JudgedMember[] {
+  const { known } = knownReports(parts);
+  if ([...connectedPeers(parts).keys()].every((fingerprint) => known.get(fingerprint) !== undefined))
+    return [];
+  const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  return members.filter(({ evidence }) => evidence.link !== null && evidence.heard === null);
+}
+
+function sendsReports({ evidence }: JudgedMember): boolean {
+  return evidence.link?.sendsReports === true;
+}

@@ -1,0 +1,113 @@
+/** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
+import * as z from 'zod';
+import { encodeInvite, printable } from '../../protocol/index.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
+import { change, changeOptions, counted, execute } from '../change.ts';
+import { refuse } from '../errors.ts';
+import { findMember, findRevoked } from '../find-member.ts';
+import { buildInvite } from '../invite-builder.ts';
+import { asJson, defineMethod, type Method, type MethodCall } from '../method.ts';
+import { groupsSchema, labelSchema, nameSchema, peerAddressSchema } from '../schemas.ts';
+import { Names } from '../settings/names.ts';
+import { publishChange } from '../settings/publish.ts';
+
+const replaceSchema = z.boolean().optional();
+
+const inviteMethod = defineMethod(
+  '/grove/invite',
+  () =>
+    z.strictObject({
+      fingerprint: nameSchema,
+      label: labelSchema.optional(),
+      at: peerAddressSchema.optional(),
+      replace: replaceSchema,
+      groups: groupsSchema.optional(),
+      ...changeOptions,
+    }),
+  async (call, { fingerprint: name, label, at, replace, groups: named = [], ...options }) => {
+    const held = call.control.version();
+    const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
+    const member = findMember(call.control, name);
+    // i[impl grove.invite-again]
+    if (member.ok && replace !== true && (label ?? member.value.label) === member.value.label) {
+      const status = call.control.status();
+      if (!status.is_member) return refuse('not_found', 'this node is in no grove');
+      const { current_seq: seq, members_count } = status;
+      if (at !== undefined && (status.role !== 'leader' || member.value.fingerprint === status.own_fp))
+        return refuse(
+          'requirements_invalid',
+          '--at makes the leader dial another member: run it on the leader',
+        );
+      const { fingerprint } = member.value;
+      const joins = groups.map((group) => ({ name: group, add: [fingerprint], remove: [] }));
+      const joined =
+        joins.length === 0 ? null : await publishChange(call, { kind: 'settings', groups: joins }, options);
+      if (joined?.ok === false) return joined;
+      const invite = await inviteText(call, fingerprint, at);
+      return asJson({
+        ok: true,
+        value: { seq, ...joined?.value, members_count, invite, already_member: true },
+      });
+    }
+    const known = member.ok || isUnclear(member) ? member : findRevoked(call.control, name);
+    if (!known.ok && isUnclear(known)) return known;
+    const fingerprint = known.ok ? known.value.fingerprint : plainFingerprint(name);
+    const problem = fingerprintProblem(fingerprint);
+    if (problem !== null) {
+      const isMember = `no member is called "${printable(name, 64)}", and a new node is named by its whole fingerprint`;
+      const why = label === undefined ? isMember : problem;
+      return refuse('invalid_request', `fingerprint: ${why}`, { field: 'fingerprint' });
+    }
+    const newLabel = label ?? (known.ok ? known.value.label : undefined);
+    if (newLabel === undefined) {
+      return refuse('invalid_request', 'label: say what members will call the new node', { field: 'label' });
+    }
+    const invited = { fp: fingerprint, label: newLabel };
+    const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
+    const outcome =
+      groups.length === 0
+        ? await change(call, wanted, options, counted)
+        : await publishChange(call, { ...wanted, groups }, options, { answered: counted });
+    if (!outcome.ok) return outcome;
+    return asJson({ ok: true, value: { ...outcome.value, invite: await inviteText(call, fingerprint, at) } });
+  },
+);
+
+/** A name that fits two is refused: the operator has to say which. */
+function isUnclear(found: Verdict<unknown, Refusal>): boolean {
+  return !found.ok && found.reason.code === 'invalid_request';
+}
+
+/** The member was added, so a failure to build the invite must not look like a failure of the command. */
+async function inviteText(call: MethodCall, fingerprint: string, at?: string): Promise<string | null> {
+  const invite = buildInvite(call, fingerprint);
+  if (!invite.ok) return null;
+  if (at === undefined) return encodeInvite(invite.value);
+  // g[impl membership.invite-at]
+  const dial = await execute(call, { type: 'add-address', fingerprint, address: at, repeats: true }, []);
+  return dial.ok ? encodeInvite({ ...invite.value, leader_dials: true }) : null;
+}
+
+function replacing(replace: boolean | undefined): { readonly replace?: true } {
+  return replace === true ? { replace } : {};
+}
+
+const renameMethod = defineMethod(
+  '/grove/rename',
+  () =>
+    z.strictObject({
+      fingerprint: nameSchema,
+      label: labelSchema,
+      replace: replaceSchema,
+      ...changeOptions,
+    }),
+  (call, { fingerprint, label, replace, ...options }) => {
+    const member = findMember(call.control, fingerprint);
+    if (!member.ok) return member;
+    const { fingerprint: fp } = member.value;
+    return change(call, { kind: 'rename', fp, label, ...replacing(replace) }, options, counted);
+  },
+);
+
+export const inviteMethods: readonly Method[] = [inviteMethod, renameMethod];

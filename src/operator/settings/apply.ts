@@ -1,0 +1,256 @@
+/** Turns the values and groups of a request into one edit of the settings. */
+import * as z from 'zod';
+import {
+  allValues,
+  byPlace,
+  isParamKind,
+  isSealed,
+  isSecretKind,
+  kindOfValue,
+  paramKinds,
+  placeKey,
+  placeOf,
+} from '../../protocol/index.ts';
+import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Caller } from '../change.ts';
+import { refuse } from '../errors.ts';
+import { applyChangesMax, secretReadersMax } from '../limits.ts';
+import { labelSchema, nameSchema, paramNameSchema } from '../schemas.ts';
+import { editGroups } from './groups.ts';
+import { Names } from './names.ts';
+import { type PlannedEdit, publishSettings, settingsOptions } from './publish.ts';
+import type { ParamPublished, Published } from './types.ts';
+import { countOverridden, readersShown } from './views.ts';
+
+const placeShape = () => ({ name: paramNameSchema, on: nameSchema.optional() });
+
+const valueShape = () => ({
+  ...placeShape(),
+  kind: z.enum(paramKinds, { error: `must be one of ${paramKinds.join(', ')}` }).optional(),
+  value: z.string(),
+  for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
+  for_all: z.boolean().optional(),
+});
+
+const listOf = <Entry extends z.ZodType>(entry: Entry) => z.array(entry).max(applyChangesMax);
+
+export const setParams = () =>
+  z.strictObject({ ...valueShape(), secret: z.boolean().optional(), ...settingsOptions });
+
+export const unsetParams = () => z.strictObject({ ...placeShape(), ...settingsOptions });
+
+export const applyParams = () =>
+  z.strictObject({
+    set: listOf(z.strictObject(valueShape())).optional(),
+    unset: listOf(
+      z.union([paramNameSchema, z.strictObject(placeShape())], {
+        error: 'must be the name of a param, or {name, on}',
+      }),
+    ).optional(),
+    groups: listOf(z.strictObject({ name: labelSchema, members: listOf(nameSchema) })).optional(),
+    prune: z.boolean().optional(),
+    ...settingsOptions,
+  });
+
+export type SetRequest = z.infer<ReturnType<typeof setParams>>;
+export type UnsetRequest = z.infer<ReturnType<typeof unsetParams>>;
+export type SettingsRequest = z.infer<ReturnType<typeof applyParams>>;
+type GivenValue = NonNullable<SettingsRequest['set']>[number] & { readonly secret?: boolean | undefined };
+
+// i[impl settings.apply]
+/** With `dry_run`, also when it is false, the request describes a state: what is so already is no error, on any node. */
+export async function applySettings(
+  call: Caller,
+  request: SettingsRequest,
+): Promise<Verdict<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const planned = planEdit(held.value, request);
+  if (!planned.ok) return planned;
+  // What to remove was found by comparing with this version, and may be something else on top of another one.
+  const isCompared = request.prune === true || (request.groups ?? []).length > 0;
+  const expect_seq = request.expect_seq ?? (isCompared ? held.value.seq : undefined);
+  const options = { ...request, expect_seq };
+  if (request.dry_run === false && held.value.leader_fp !== call.control.ownFingerprint) {
+    const compared = await publishSettings(call, held.value, planned.value, { ...options, dry_run: true });
+    if (compared.ok && compared.value.changes.length === 0) return compared;
+  }
+  const published = await publishSettings(call, held.value, planned.value, options);
+  if (!published.ok) return published;
+  const after = call.control.version(published.value.seq);
+  const notes = [
+    ...(published.value.notes ?? []),
+    ...(after.ok ? overriddenNotes(after.value, published.value) : []),
+  ];
+  return { ok: true, value: { ...published.value, ...(notes.length === 0 ? {} : { notes }) } };
+}
+
+export async function setParam(call: Caller, request: SetRequest): Promise<Verdict<ParamPublished, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const planned = planEdit(held.value, { set: [request] });
+  if (!planned.ok) return planned;
+  const published = await publishSettings(call, held.value, planned.value, request);
+  if (!published.ok) return published;
+  const after = call.control.version(published.value.seq);
+  if (!after.ok) return published;
+  const overridden = request.on === undefined ? countOverridden(after.value, request.name) : 0;
+  const [secret] = request.dry_run === true ? [] : (planned.value.edit.secrets ?? []);
+  const sealed =
+    secret === undefined
+      ? undefined
+      : [...(after.value.trial?.set ?? []), ...allValues(after.value)].find(
+          (value) => placeKey(value) === placeKey(secret),
+        );
+  const readers = sealed === undefined ? {} : readersShown(after.value, sealed);
+  return { ok: true, value: { ...published.value, ...readers, ...(overridden === 0 ? {} : { overridden }) } };
+}
+
+export async function unsetParam(
+  call: Caller,
+  { name, on, ...options }: UnsetRequest,
+): Promise<Verdict<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const planned = planEdit(held.value, { unset: [{ name, on }] });
+  return planned.ok ? publishSettings(call, held.value, planned.value, options) : planned;
+}
+
+// i[impl settings.overridden]
+function overriddenNotes(after: Payload, { changes }: Published): readonly string[] {
+  return changes.flatMap((change) => {
+    if (change.change !== 'param-set' || change.group !== undefined || change.member !== undefined) return [];
+    const count = countOverridden(after, change.name);
+    const who = count === 1 ? '1 member does' : `${count} members do`;
+    return count === 0
+      ? []
+      : [`${who} not get the grove's value of ${change.name}: an own value or a group's comes first.`];
+  });
+}
+
+function planEdit(
+  held: Payload,
+  {
+    set = [],
+    unset = [],
+    groups = [],
+    prune = false,
+    dry_run,
+  }: Omit<SettingsRequest, 'set'> & { readonly set?: readonly GivenValue[] | undefined },
+): Verdict<PlannedEdit, Refusal> {
+  const names = new Names(held);
+  const lists = new Map<string, readonly string[]>();
+  for (const group of groups) {
+    const name = names.spellGroup(group.name);
+    if (lists.has(name))
+      return refuse('invalid_request', `groups: ${name} is given twice`, { field: 'groups' });
+    const members = names.members(group.members);
+    if (!members.ok) return members;
+    lists.set(name, members.value);
+  }
+  const values = planValues(held, names, set);
+  if (!values.ok) return values;
+  const places: Place[] = [];
+  for (const given of unset) {
+    const { name, on } = typeof given === 'string' ? { name: given, on: undefined } : given;
+    const level = names.level(on);
+    if (!level.ok) return level;
+    places.push({ name, ...level.value });
+  }
+  const present = dry_run === undefined ? null : byPlace(allValues(held));
+  const removed = places.filter((place) => present?.has(placeKey(place)) ?? true);
+  const listed = { ...values.value.edit, unset: removed, groups: editGroups(held, lists) };
+  const edit = prune ? withPruned(held, listed, lists) : listed;
+  const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
+  if (dropsAny && set.length + groups.length === 0)
+    return refuse(
+      'invalid_request',
+      'prune: no value and no group is given, so everything would be removed',
+      { field: 'prune' },
+    );
+  return { ok: true, value: { ...values.value, edit } };
+}
+
+// i[impl grove.secrets]
+function planValues(
+  held: Payload,
+  names: Names,
+  given: readonly GivenValue[],
+): Verdict<PlannedEdit, Refusal> {
+  const set: NonNullable<SettingsEdit['set']>[number][] = [];
+  const secrets: NonNullable<SettingsEdit['secrets']>[number][] = [];
+  const secretValues: string[] = [];
+  const kinds = given.every(({ kind }) => kind !== undefined)
+    ? new Map<string, ParamKind>()
+    : kindsOf(held, given);
+  for (const value of given) {
+    const { name, for: readers, for_all: isForAll = false } = value;
+    const level = names.level(value.on);
+    if (!level.ok) return level;
+    const kind = value.kind ?? kinds.get(name) ?? 'text';
+    if (!isSecretKind(kind)) {
+      if (isMarkedSecret(value)) return refuseSecret(name);
+      set.push({ name, kind, value: value.value, ...level.value });
+      continue;
+    }
+    if (isForAll && readers !== undefined)
+      return refuse('invalid_request', 'for_all: not together with for', { field: 'for_all' });
+    if (value.on !== undefined && (isForAll || readers !== undefined)) {
+      const field = isForAll ? 'for_all' : 'for';
+      return refuse(
+        'invalid_request',
+        `${field}: not together with on, which names the readers of ${name} already`,
+        { field },
+      );
+    }
+    const named = names.members(readers ?? []);
+    if (!named.ok) return named;
+    const sealedFor = isForAll ? { for: null } : readers === undefined ? {} : { for: named.value };
+    secrets.push({ name, kind, ...level.value, ...sealedFor });
+    secretValues.push(value.value);
+  }
+  return { ok: true, value: { edit: { set, secrets }, secretValues } };
+}
+
+/** For values without a kind: the kind that the request gives the param on another level, or its present one, or one that fits. */
+function kindsOf(held: Payload, given: readonly GivenValue[]): ReadonlyMap<string, ParamKind> {
+  const kinds = new Map<string, ParamKind>();
+  for (const { name, value } of given)
+    if (kinds.get(name) !== 'multiline') kinds.set(name, kindOfValue(value));
+  for (const value of given) if (isMarkedSecret(value)) kinds.set(value.name, 'password');
+  for (const { name, kind } of [...(held.trial?.set ?? []), ...allValues(held), ...given]) {
+    if (kind !== undefined && isParamKind(kind)) kinds.set(name, kind);
+  }
+  return kinds;
+}
+
+function isMarkedSecret({ secret, for: readers, for_all }: GivenValue): boolean {
+  return secret === true || readers !== undefined || for_all === true;
+}
+
+// i[impl grove.no-secrets]
+/** A secret needs a kind that says so: other kinds are published as plain text. */
+function refuseSecret(name: string) {
+  return refuse(
+    'requirements_invalid',
+    `${name} would be a secret, and every member of a grove can read params of this kind: use the kind password`,
+    { name },
+  );
+}
+
+// i[impl settings.prune]
+/** Also removes the plain values that the edit does not name, and the unlisted groups on which no value stays. */
+function withPruned(held: Payload, edit: SettingsEdit, listed: ReadonlyMap<string, unknown>): SettingsEdit {
+  const { set = [], secrets = [], unset = [] } = edit;
+  const unsetKeys = new Set(unset.map(placeKey));
+  const named = new Set([...set, ...secrets].map(placeKey));
+  const others = allValues(held).filter(
+    (value) => !named.has(placeKey(value)) && !unsetKeys.has(placeKey(value)),
+  );
+  const pruned = others.filter((value) => !isSealed(value)).map(placeOf);
+  const staying = new Set([...set, ...secrets, ...others.filter(isSealed)].map(({ on }) => on));
+  const dropGroups = (held.groups ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !listed.has(name) && !staying.has(name));
+  return { ...edit, unset: [...unset, ...pruned], dropGroups };
+}

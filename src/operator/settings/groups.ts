@@ -1,0 +1,81 @@
+/** Changes who is in a group. */
+import * as z from 'zod';
+import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import { type Caller, changeOptions } from '../change.ts';
+import { applyChangesMax } from '../limits.ts';
+import { labelSchema, nameSchema } from '../schemas.ts';
+import { Names } from './names.ts';
+import { publishSettings } from './publish.ts';
+import type { Published } from './types.ts';
+
+export const groupParams = () =>
+  z.strictObject({
+    group: labelSchema,
+    members: z.array(nameSchema).max(applyChangesMax).optional(),
+    dry_run: z.boolean().optional(),
+    ...changeOptions,
+  });
+
+export type GroupRequest = z.infer<ReturnType<typeof groupParams>>;
+
+// i[impl settings.group-add]
+/** Makes the group if it is missing. */
+export async function addToGroup(call: Caller, request: GroupRequest): Promise<Verdict<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const members = names.members(request.members ?? []);
+  if (!members.ok) return members;
+  const groups = [{ name: names.spellGroup(request.group), add: members.value, remove: [] }];
+  return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+}
+
+// i[impl settings.group-remove]
+/** Without `members` it removes the group itself. */
+export async function removeFromGroup(
+  call: Caller,
+  request: GroupRequest,
+): Promise<Verdict<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const group = names.group(request.group);
+  if (!group.ok) return group;
+  const leaving = names.members(request.members ?? []);
+  if (!leaving.ok) return leaving;
+  const name = group.value;
+  if (request.members === undefined)
+    return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
+  if (!isLeftEmpty(held.value, name, new Set(leaving.value))) {
+    const groups = [{ name, add: [], remove: leaving.value }];
+    return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  }
+  // A member that joins the group while this change waits must not lose it.
+  const options = { ...request, expect_seq: request.expect_seq ?? held.value.seq };
+  return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
+}
+
+/** The group loses its last member, and has no value. */
+function isLeftEmpty(
+  { groups = [], values = [], trial }: Payload,
+  name: string,
+  leaving: ReadonlySet<string>,
+): boolean {
+  const members = groups.find((group) => group.name === name)?.members ?? [];
+  const hasValues = [...values, ...(trial?.set ?? [])].some(({ on }) => on === name);
+  return members.length > 0 && members.every((fp) => leaving.has(fp)) && !hasValues;
+}
+
+/** The edits that give each group of `lists` exactly these members. A group that has them already needs none. */
+export function editGroups(
+  { groups = [] }: Payload,
+  lists: ReadonlyMap<string, readonly string[]>,
+): NonNullable<SettingsEdit['groups']> {
+  const present = new Map(groups.map(({ name, members }) => [name, members]));
+  return [...lists].flatMap(([name, members]) => {
+    const [before, after] = [new Set(present.get(name)), new Set(members)];
+    const add = [...after].filter((fp) => !before.has(fp));
+    const remove = [...before].filter((fp) => !after.has(fp));
+    return present.has(name) && add.length + remove.length === 0 ? [] : [{ name, add, remove }];
+  });
+}

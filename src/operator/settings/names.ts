@@ -1,0 +1,98 @@
+/** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
+import { printable } from '../../protocol/index.ts';
+import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import { type Named, plainLabel } from '../../text/index.ts';
+import { refuse } from '../errors.ts';
+import { findNamed } from '../schemas.ts';
+
+const nameCharactersMax = 64;
+
+// i[impl settings.names]
+export class Names {
+  readonly #payload: Payload;
+  /** The spelling of each group, by its name in lower case. */
+  readonly #groups = new Map<string, string>();
+  #members: { readonly all: readonly Named[]; readonly exact: ReadonlyMap<string, string | null> } | null =
+    null;
+
+  constructor(payload: Payload) {
+    this.#payload = payload;
+    for (const { name } of payload.groups ?? []) this.#groups.set(fold(name), name);
+  }
+
+  /** The name of a group that exists, or that `spellGroup` has seen. */
+  group(text: string): Verdict<string, Refusal> {
+    const name = this.#groups.get(fold(text));
+    if (name !== undefined) return { ok: true, value: name };
+    const group = printable(text, nameCharactersMax);
+    return refuse('not_found', `no group is called "${group}": see \`grove group list\``, { group });
+  }
+
+  /** The name of a group that the request may make: as the grove spells it, or else as given. */
+  spellGroup(text: string): string {
+    const name = this.#groups.get(fold(text)) ?? plainLabel(text);
+    this.#groups.set(fold(name), name);
+    return name;
+  }
+
+  spellGroups(texts: readonly string[]): readonly string[] {
+    return [...new Set(texts.map((text) => this.spellGroup(text)))];
+  }
+
+  /** The fingerprint, found like `findMember` does. */
+  member(text: string): Verdict<string, Refusal> {
+    this.#members ??= indexMembers(this.#payload);
+    const exact = this.#members.exact.get(text) ?? null;
+    if (exact !== null) return { ok: true, value: exact };
+    const found = findNamed(text, this.#members.all, '`grove members`');
+    return found.ok ? { ok: true, value: found.value.fingerprint } : found;
+  }
+
+  /** Fingerprints, each once. */
+  members(texts: readonly string[]): Verdict<readonly string[], Refusal> {
+    const found = new Set<string>();
+    for (const text of texts) {
+      const member = this.member(text);
+      if (!member.ok) return member;
+      found.add(member.value);
+    }
+    return { ok: true, value: [...found] };
+  }
+
+  /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
+  level(text: string | undefined): Verdict<{ readonly on?: string }, Refusal> {
+    if (text === undefined) return { ok: true, value: {} };
+    const group = this.group(text);
+    const found = group.ok ? group : this.member(text);
+    if (found.ok) return { ok: true, value: { on: found.value } };
+    if (found.reason.code !== 'not_found' || group.ok) return found;
+    return refuse('not_found', `${group.reason.message}, and ${found.reason.message}`, { field: 'on' });
+  }
+
+  /** The named members and the members of the named groups, ascending. */
+  membersOfLevels(texts: readonly string[]): Verdict<readonly string[], Refusal> {
+    const found = new Set<string>();
+    for (const text of texts) {
+      const level = this.level(text);
+      if (!level.ok) return level;
+      const { on = '' } = level.value;
+      for (const fp of this.#payload.groups?.find(({ name }) => name === on)?.members ?? [on]) found.add(fp);
+    }
+    return { ok: true, value: [...found].sort() };
+  }
+}
+
+/** `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint. */
+function indexMembers({ members }: Payload) {
+  const exact = new Map<string, string | null>();
+  for (const { fp, label } of members) {
+    const plain = plainLabel(label);
+    exact.set(plain, exact.has(plain) || /^[0-9a-f\s:-]+$/i.test(plain) ? null : fp);
+  }
+  for (const { fp } of members) exact.set(fp, fp);
+  return { all: members.map(({ fp, label }) => ({ fingerprint: fp, label })), exact };
+}
+
+function fold(text: string): string {
+  return plainLabel(text).toLowerCase();
+}

@@ -1,0 +1,173 @@
+/**
+ * The one way of a change of settings to the publisher: the choice of a trial's members, the preview, the refusals that need the
+ * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
+ */
+import * as z from 'zod';
+import { bakeSecondsMax, diffPayloads, listChanges, secretsOf } from '../../protocol/index.ts';
+import type { Change, HistoryChange, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import {
+  type Caller,
+  type ChangeOptions,
+  change,
+  changeOptions,
+  namingTheLeader,
+  numbered,
+} from '../change.ts';
+import { type Refused, refuse } from '../errors.ts';
+import { applyChangesMax, bakeSecondsDefault } from '../limits.ts';
+import { outdatedMembers } from '../outdated-members.ts';
+import { refuseBelow } from '../roles.ts';
+import { countSchema, nameSchema } from '../schemas.ts';
+import { formerReaderNotes } from '../secret-readers.ts';
+import { Names } from './names.ts';
+import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
+import type { NamedMember, Published } from './types.ts';
+
+/** Tries the change on some members first. */
+export const tryOptions = {
+  try_on: z
+    .union([z.array(nameSchema).min(1).max(applyChangesMax), countSchema(1, applyChangesMax)], {
+      error: 'must be a list of members and groups, or how many members',
+    })
+    .optional(),
+  bake_secs: countSchema(0, bakeSecondsMax).optional(),
+  promote: z.boolean().optional(),
+};
+
+export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
+
+export interface PublishOptions extends ChangeOptions {
+  readonly dry_run?: boolean | undefined;
+}
+
+export interface SettingsOptions extends PublishOptions {
+  readonly try_on?: readonly string[] | number | undefined;
+  readonly bake_secs?: number | undefined;
+  readonly promote?: boolean | undefined;
+}
+
+/** An edit, and the values of its `secrets` in their order. They stay apart, because the edit travels in events. */
+export interface PlannedEdit {
+  readonly edit: SettingsEdit;
+  readonly secretValues: readonly string[];
+}
+
+type PublishVerdict = Verdict<Published, Refusal>;
+
+// i[impl settings.one-way]
+/** `held`: the payload from which the edit was planned. */
+export async function publishSettings(
+  call: Caller,
+  held: Payload,
+  { edit, secretValues }: PlannedEdit,
+  options: SettingsOptions,
+): Promise<PublishVerdict> {
+  const refusal = refuseGroupEdits(call, edit) ?? refuseFirstSecret(call, held, edit, options);
+  if (refusal !== null) return refusal;
+  const wanted = { kind: 'settings' as const, ...edit };
+  const { try_on, bake_secs: bakeSeconds = bakeSecondsDefault, promote: promotes = false } = options;
+  if (try_on === undefined) {
+    const field = (['bake_secs', 'promote'] as const).find((name) => (options[name] ?? false) !== false);
+    if (field !== undefined)
+      return refuse('invalid_request', `${field}: only together with try_on`, { field });
+    return publishChange(call, wanted, options, { secretValues });
+  }
+  const named = new Names(held).membersOfLevels(typeof try_on === 'number' ? [] : try_on);
+  if (!named.ok) return named;
+  const after = preview(call, held, wanted, secretValues, options);
+  if (!after.ok) return after;
+  // A job that applies an unchanged file again has nothing to try.
+  if (after.value === null) return publishChange(call, wanted, options, { secretValues });
+  if (held.leader_fp !== call.control.ownFingerprint && typeof try_on === 'number') {
+    const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
+    return { ok: false, reason: namingTheLeader(call, reason) };
+  }
+  const members = typeof try_on === 'number' ? refuse('invalid_request', 'try_on: name the members') : named;
+  if (!members.ok) return members;
+  const tryOn = { members: members.value, bakeSeconds, promotes };
+  return publishChange(call, { ...wanted, tryOn }, options, { secretValues });
+}
+
+/** Publishes any change, and answers with what it changed. `answered`: the node's fields that the answer passes on. */
+export async function publishChange(
+  call: Caller,
+  wanted: Change,
+  options: PublishOptions,
+  {
+    secretValues = [],
+    answered = numbered,
+  }: { secretValues?: readonly string[]; answered?: readonly string[] } = {},
+): Promise<PublishVerdict> {
+  const { control } = call;
+  const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
+  const held = control.version();
+  const isGuarded = older.length > 0 && options.force !== true;
+  if (options.dry_run === true || isGuarded) {
+    if (!held.ok) return held;
+    const after = preview(call, held.value, wanted, secretValues, options);
+    if (!after.ok) return after;
+    const told = after.value === null ? { changes: [] } : describe(held.value, after.value, older);
+    const refusal = isGuarded && after.value !== null ? refuseOlder(older, after.value, told.changes) : null;
+    if (refusal !== null) return refusal;
+    if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
+  }
+  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues);
+  if (!outcome.ok) return outcome;
+  const { unchanged, ...fields } = outcome.value;
+  const seq = Number(fields.seq);
+  if (unchanged === true) return { ok: true, value: { ...fields, seq, changes: [] } };
+  const after = control.version(seq);
+  if (!after.ok) return after;
+  // Other changes may have been published while this one waited. After a jump of the number no version is in between.
+  const previous = held.ok && held.value.seq === seq - 1 ? held : control.version(seq - 1);
+  const before = previous.ok ? previous : held;
+  if (!before.ok) return before;
+  const trial = after.value.trial?.id === seq ? { trial: seq } : {};
+  return { ok: true, value: { ...fields, seq, ...trial, ...describe(before.value, after.value, older) } };
+}
+
+// i[impl settings.dry-run]
+function preview(
+  call: Caller,
+  held: Payload,
+  wanted: Change,
+  secretValues: readonly string[],
+  { expect_seq }: ChangeOptions,
+): Verdict<Payload | null, Refusal> {
+  if (expect_seq !== undefined && expect_seq !== held.seq) {
+    const message = `another change came first: the grove is at ${held.seq}, not at ${expect_seq}`;
+    return refuse('requirements_invalid', message, { current_seq: held.seq });
+  }
+  const after = call.control.preview(wanted, secretValues);
+  return after.ok ? after : { ok: false, reason: namingTheLeader(call, after.reason) };
+}
+
+function describe(
+  before: Payload,
+  after: Payload,
+  older: readonly NamedMember[],
+): { readonly changes: readonly HistoryChange[]; readonly notes?: readonly string[] } {
+  const changes = listChanges(diffPayloads(before, after));
+  const notes = [...olderNotes(older, { before, after }, changes), ...formerReaderNotes(before, after)];
+  return notes.length === 0 ? { changes } : { changes, notes };
+}
+
+// i[impl settings.groups-need-admin]
+/** A member that is put into a group can read the group's secrets. */
+function refuseGroupEdits(
+  { role = 'admin' }: Caller,
+  { groups = [], dropGroups = [] }: SettingsEdit,
+): Refused | null {
+  const names = [...groups.map(({ name }) => name), ...dropGroups];
+  return names.length === 0 ? null : refuseBelow('admin', role, `changing groups (${names.join(', ')})`);
+}
+
+function refuseFirstSecret(
+  call: Caller,
+  held: Payload,
+  { secrets = [] }: SettingsEdit,
+  { force = false }: ChangeOptions,
+): Refused | null {
+  const isFirst = secrets.some(({ on }) => on === undefined) && secretsOf(held).length === 0;
+  return isFirst ? outdatedMembers(call, force, 'accept secrets') : null;
+}

@@ -1,0 +1,77 @@
+/** Reads the groups and values of a node's payload. */
+import * as z from 'zod';
+import { groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { NodeControl } from '../control.ts';
+import { hashSchema, nameSchema, paramNameSchema, seqSchema } from '../schemas.ts';
+import { Names } from './names.ts';
+import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
+import { listGroups, listValues, showValue, valuesOn } from './views.ts';
+
+export const paramsParams = () => z.strictObject({ on: nameSchema.optional() });
+
+export const valuesParams = () =>
+  z.strictObject({
+    name: paramNameSchema.optional(),
+    seq: seqSchema.optional(),
+    hash: hashSchema.optional(),
+  });
+
+export type ParamsRequest = z.infer<ReturnType<typeof paramsParams>>;
+export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
+
+export function readGroups(control: NodeControl): Verdict<readonly GroupStatus[], Refusal> {
+  const held = control.version();
+  return held.ok ? { ok: true, value: listGroups(held.value) } : held;
+}
+
+// i[impl settings.groups]
+/** `groups` is absent for a member without any. */
+export function readMembers(
+  control: NodeControl,
+): Verdict<readonly (NamedMember & { readonly groups?: readonly string[] })[], Refusal> {
+  const held = control.version();
+  if (!held.ok) return held;
+  const groupsOf = groupsByMember(held.value.groups);
+  const members = held.value.members.map(({ fp, label }) => {
+    const groups = groupsOf.get(fp);
+    return { fingerprint: fp, label, ...(groups === undefined ? {} : { groups }) };
+  });
+  return { ok: true, value: members };
+}
+
+export function readValues(
+  control: NodeControl,
+  { name, seq, hash }: ValuesRequest,
+): Verdict<readonly ValueStatus[], Refusal> {
+  const version = control.version(hash ?? seq);
+  return version.ok ? { ok: true, value: listValues(version.value, name) } : version;
+}
+
+// i[impl settings.params-on]
+/** Without `on`: this node's values. */
+export function readParams(
+  control: NodeControl,
+  { on: named }: ParamsRequest,
+): Verdict<readonly LevelParam[], Refusal> {
+  const own = control.params();
+  if (named === undefined || !own.ok) return own;
+  const held = control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(named);
+  if (!level.ok) return level;
+  // Only of its own values does a node note when they changed.
+  const changedAt = new Map(
+    own.value.map(({ name, group, member, tried = false, version_seq }) => {
+      const on = group ?? member?.fingerprint;
+      return [`${tried} ${placeKey(on === undefined ? { name } : { name, on })}`, version_seq];
+    }),
+  );
+  const rows = valuesOn(held.value, level.value.on ?? '').map((value) => ({
+    ...showValue(held.value, value),
+    version_seq: isSealed(value)
+      ? value.seq
+      : (changedAt.get(`${value.isTried === true} ${placeKey(value)}`) ?? null),
+  }));
+  return { ok: true, value: rows };
+}

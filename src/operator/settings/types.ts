@@ -1,0 +1,85 @@
+/** The answers about groups, levels and published changes, for the operator interface and for embedding programs. */
+import type { HistoryChange, Param } from '../../protocol/types.ts';
+
+export interface NamedMember {
+  readonly fingerprint: string;
+  readonly label: string;
+}
+
+/** The level that a value stands on. */
+export interface ValueSource {
+  readonly source: 'grove' | 'group' | 'member';
+  readonly group?: string;
+  readonly member?: NamedMember;
+  /** The value is part of the running trial. */
+  readonly tried?: true;
+}
+
+export interface SecretReaders {
+  /** Fingerprints of the members that can open a secret; absent for other params. */
+  readonly readers?: readonly string[];
+  /** For a secret: readable by every member, including members whose key the leader has not received yet. */
+  readonly for_all?: boolean;
+  /** For a secret with named readers: their labels, in the order of `readers`. */
+  readonly reader_labels?: readonly string[];
+}
+
+export interface ShownValue extends ValueSource, SecretReaders {
+  readonly name: string;
+  readonly kind: Param['kind'];
+  /** Empty for a secret. */
+  readonly value: string;
+}
+
+/** A value of another member, or of a group. */
+export interface LevelParam extends ShownValue {
+  /** The version that last changed it; null for a plain value that this node does not have itself. */
+  readonly version_seq: number | null;
+}
+
+export interface ValueStatus extends ShownValue {
+  readonly secret?: true;
+  /** Members that have this value. For `unset`: members of the trial that are without it. */
+  readonly members_count: number;
+  /** The running trial takes the value of this level away. */
+  readonly unset?: true;
+}
+
+export interface GroupStatus {
+  readonly name: string;
+  readonly members: readonly NamedMember[];
+  /** Names of the params that have a value on the group. */
+  readonly params: readonly string[];
+}
+
+export interface Published {
+  /** The new version; the one in force when nothing was published. */
+  readonly seq: number;
+  /** Empty when nothing was published. After a dry run: what would be. */
+  readonly changes: readonly HistoryChange[];
+  /** The id of the trial that the change began. */
+  readonly trial?: number;
+  /** Sentences to show unchanged. */
+  readonly notes?: readonly string[];
+}
+
+export interface ParamPublished extends Published, SecretReaders {
+  /** Members that do not get the grove's value, because they have their own or a group's. Absent without any. */
+  readonly overridden?: number;
+}
+
+export interface Reverted extends Published {
+  /** The plain params of the grove's level. `changes` has all levels. */
+  readonly set: readonly Param[];
+  readonly unset: readonly string[];
+  /** Every secret that is not as it was in that version. */
+  readonly secrets_changed: readonly SecretPlace[];
+  /** Those of them that were put back, or unset because that version lacks them. */
+  readonly secrets_restored: readonly SecretPlace[];
+  /** Those that were asked for, and that this node cannot open. */
+  readonly secrets_unreadable: readonly SecretPlace[];
+}
+
+export interface SecretPlace extends ValueSource {
+  readonly name: string;
+}

@@ -1,0 +1,167 @@
+/** What operators see of a payload's groups and values. Pure functions; no secret is opened here. */
+import {
+  allValues,
+  isFingerprint,
+  isSealed,
+  likenessIn,
+  placeKey,
+  readersOf,
+  shortFingerprint,
+  valuesOf,
+} from '../../protocol/index.ts';
+import type { Payload, Place, Value } from '../../protocol/types.ts';
+import type {
+  GroupStatus,
+  NamedMember,
+  SecretReaders,
+  ShownValue,
+  ValueSource,
+  ValueStatus,
+} from './types.ts';
+
+type MaybeTried = { readonly isTried?: boolean };
+
+// i[impl settings.source]
+export function sourceOf(payload: Payload, { on, isTried }: Place & MaybeTried): ValueSource {
+  const tried = isTried === true ? { tried: true as const } : {};
+  if (on === undefined) return { source: 'grove', ...tried };
+  if (isFingerprint(on)) return { source: 'member', member: namedMember(payload, on), ...tried };
+  return { source: 'group', group: on, ...tried };
+}
+
+// g[impl secret.shown]
+/** Of a secret, who can read it stands in place of the value. */
+export function showValue(payload: Payload, value: Value & MaybeTried): ShownValue {
+  const { name, kind } = value;
+  const text = isSealed(value) ? '' : value.value;
+  return { name, kind, value: text, ...sourceOf(payload, value), ...readersShown(payload, value) };
+}
+
+// g[impl secret.readers-named]
+export function readersShown(payload: Payload, value: Value): SecretReaders {
+  if (!isSealed(value)) return {};
+  const readers = readersOf(payload, value);
+  if (value.for === undefined) return { readers, for_all: true };
+  return { readers, for_all: false, reader_labels: readers.map((fp) => namedMember(payload, fp).label) };
+}
+
+/** What a member has, or a group's values over the grove's. Ascending by name. */
+export function valuesOn(payload: Payload, on: string): readonly (Value & MaybeTried)[] {
+  if (isFingerprint(on)) return valuesOf(payload, on);
+  const values = allValues(payload);
+  const levels = [undefined, on].flatMap((level) => values.filter((value) => value.on === level));
+  return [...new Map(levels.map((value) => [value.name, value])).values()].sort(byName);
+}
+
+// i[impl settings.groups]
+export function listGroups(payload: Payload): readonly GroupStatus[] {
+  const params = new Map((payload.groups ?? []).map(({ name }) => [name, [] as string[]]));
+  for (const { name, on = '' } of payload.values ?? []) params.get(on)?.push(name);
+  return (payload.groups ?? []).map(({ name, members }) => ({
+    name,
+    members: members
+      .map((fp) => namedMember(payload, fp))
+      .sort((left, right) => byText(left.label, right.label)),
+    params: params.get(name)?.sort() ?? [],
+  }));
+}
+
+// i[impl settings.values]
+/** Ascending by name; of one param the grove's value, the groups', the members', and then those of the trial. */
+export function listValues(payload: Payload, name?: string): readonly ValueStatus[] {
+  const isAsked = (place: Place) => name === undefined || place.name === name;
+  const countOf = holdersOf(payload);
+  const standing = allValues(payload).filter(isAsked);
+  const tried = (payload.trial?.set ?? []).filter(isAsked).map((value) => ({ ...value, isTried: true }));
+  const rows = [...standing, ...tried].map((value): ValueStatus => {
+    const secret = isSealed(value) ? { secret: true as const } : {};
+    return { ...showValue(payload, value), ...secret, members_count: countOf(value) };
+  });
+  const leaving = new Set((payload.trial?.unset ?? []).map(placeKey));
+  const unset = standing
+    .filter((value) => leaving.has(placeKey(value)))
+    .map((value): ValueStatus => {
+      const members_count = holdersWithoutTrial(payload)(value) - countOf(value);
+      const source = sourceOf(payload, { ...value, isTried: true });
+      return { name: value.name, kind: value.kind, value: '', ...source, unset: true, members_count };
+    });
+  return [...rows, ...unset].sort(byNameAndLevel);
+}
+
+// i[impl settings.overridden]
+/** How many members do not get the grove's value of the param, because another level has one for them. */
+export function countOverridden({ groups = [], values = [] }: Payload, name: string): number {
+  const levels = values.filter((value) => value.name === name).map(({ on = '' }) => on);
+  return new Set(levels.flatMap((on) => groups.find((group) => group.name === on)?.members ?? [on])).size;
+}
+
+export function namedMember(payload: Payload, fingerprint: string): NamedMember {
+  return { fingerprint, label: labelsOf(payload.members).get(fingerprint) ?? shortFingerprint(fingerprint) };
+}
+
+const labelsOf = remembered(
+  (members: Payload['members']) => new Map(members.map(({ fp, label }) => [fp, label])),
+);
+
+/** Counts the members that have a value. */
+const holdersOf = remembered((payload: Payload) => {
+  const { values = [], trial } = payload;
+  const keyOf = (value: Place & MaybeTried) => `${value.isTried === true} ${placeKey(value)}`;
+  // A param of the grove's level alone is the same for all members, and is left out of the count.
+  const varied = new Set([...values, ...(trial?.set ?? []), ...(trial?.unset ?? [])].map(({ name }) => name));
+  const isVaried = ({ name }: { readonly name: string }) => varied.has(name);
+  const narrowed = {
+    ...payload,
+    params: payload.params.filter(isVaried),
+    secrets: payload.secrets.filter(isVaried),
+  };
+  const counts = new Map<string, number>();
+  for (const { fp, count } of varied.size === 0 ? [] : alikeMembers(payload)) {
+    for (const key of valuesOf(narrowed, fp).map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + count);
+  }
+  return (value: Place & MaybeTried) =>
+    isVaried(value) ? (counts.get(keyOf(value)) ?? 0) : payload.members.length;
+});
+
+const holdersWithoutTrial = remembered(({ trial: _trial, ...payload }: Payload) => holdersOf(payload));
+
+/** One member for each set of members that have the same values because they have the same levels, and the size of the set. */
+function alikeMembers(payload: Payload): Iterable<{ readonly fp: string; readonly count: number }> {
+  const likenessOf = likenessIn(payload);
+  const sets = new Map<string, { readonly fp: string; readonly count: number }>();
+  for (const { fp } of payload.members) {
+    const key = likenessOf(fp);
+    sets.set(key, { fp, count: (sets.get(key)?.count ?? 0) + 1 });
+  }
+  return sets.values();
+}
+
+/** Payloads and their lists never change, so what is computed from one is kept as long as it is. */
+function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
+  const results = new WeakMap<Key, Result>();
+  return (key) => {
+    const result = results.get(key) ?? compute(key);
+    results.set(key, result);
+    return result;
+  };
+}
+
+const levelOrder = { grove: 0, group: 1, member: 2 };
+
+function byNameAndLevel(left: ValueStatus, right: ValueStatus): number {
+  const levelOf = ({ group, member }: ValueStatus) => group ?? member?.label ?? '';
+  return (
+    byName(left, right) ||
+    Number(left.tried === true) - Number(right.tried === true) ||
+    levelOrder[left.source] - levelOrder[right.source] ||
+    byText(levelOf(left), levelOf(right))
+  );
+}
+
+function byName(left: { readonly name: string }, right: { readonly name: string }): number {
+  return byText(left.name, right.name);
+}
+
+function byText(left: string, right: string): number {
+  return Number(left > right) - Number(left < right);
+}
