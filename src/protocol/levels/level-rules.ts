@@ -8,6 +8,9 @@ import { editedGroups, joining } from './level-members.ts';
 import { groupsByMember } from './member-values.ts';
 import { afterTrial, allValues, placeKey, usesLevels, withLevels } from './places.ts';
 
+/** Stands for a member that has no key yet. */
+const newcomer = '0'.repeat(64);
+
 // g[impl levels.one-value]
 /** The first rule that the payload breaks, now or after the promotion of its trial; null when it keeps all. */
 export function levelsProblem(payload: Payload): Refused | null {
@@ -23,7 +26,7 @@ export function levelsProblem(payload: Payload): Refused | null {
 
 /** Why a new member without values of its own cannot join these groups; null when it can. */
 export function newcomerProblem(payload: Payload, groups: readonly string[]): Refused | null {
-  const edits = joining('', groups);
+  const edits = joining(newcomer, groups);
   return levelsProblem(withLevels(payload, { ...payload, groups: editedGroups(payload.groups, edits) }));
 }
 
@@ -110,7 +113,7 @@ function conflictProblem(
     contestedBy.set(own.join(), contested);
     const open = contested.find(({ name }) => !places.has(placeKey({ name, on: fingerprint })));
     if (open === undefined) continue;
-    const label = fingerprint === '' ? 'a new member' : labelOf(members, fingerprint);
+    const label = fingerprint === newcomer ? 'a new member' : labelOf(members, fingerprint);
     return refuse(
       'requirements_invalid',
       `${label} would get ${open.name} from two groups, ${open.groups.join(' and ')}: give the member a value of its own, or take it out of one group`,

@@ -1,10 +1,7 @@
-/** How secrets are sealed for their readers, and what happens to them when members, leaders and values change. */
-import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import {
   canonicalBytes,
   carrySecrets,
-  createPureSigner,
   draftPayload,
   exposuresOf,
   groveKeyOf,
@@ -13,68 +10,11 @@ import {
   payloadBytesLeaderMax,
   readersOf,
   type SecretSealer,
-  secretsOf,
   toJson,
-  unknownParts,
-  validatePayload,
 } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
-import { example, noon } from '../fixtures.ts';
-
-const signers = ['a1', 'a2', 'a3', 'a4'].map((byte) => createPureSigner(byte.repeat(32)));
-const [leader, member, other, late] = signers as [Signer, Signer, Signer, Signer];
-type Signer = ReturnType<typeof createPureSigner>;
-
-/** A grove led by the first key. */
-const start = example({
-  leader_fp: leader.fingerprint,
-  members: [leader, member, other]
-    .map(({ fingerprint: fp }, index) => ({ fp, label: `node-${index + 1}` }))
-    .sort((left, right) => (left.fp < right.fp ? -1 : 1)),
-});
-
-class Grove {
-  payload: Payload = start;
-  /** Whose keys the leader knows. */
-  known: readonly Signer[] = signers;
-  #draws = 0;
-
-  change(change: Change, secretValue?: string, signer = leader): string {
-    const sealer: SecretSealer = {
-      own: signer,
-      keyOf: (fp) => this.known.find(({ fingerprint }) => fingerprint === fp)?.publicKey ?? null,
-      randomBytes: (length) => {
-        this.#draws += 1;
-        return createHash('sha512').update(String(this.#draws)).digest().subarray(0, length);
-      },
-    };
-    const secret = secretValue === undefined ? {} : { secretValue };
-    const draft = draftPayload(this.payload, change, { now: noon, sealer, signer, ...secret });
-    if (!draft.ok) return draft.reason.message;
-    if (draft.value.unchanged) return 'unchanged';
-    const json = toJson(draft.value.payload);
-    expect(unknownParts(json)).toEqual([]);
-    const { grove_id: groveId, leader_fp: leaderFingerprint } = this.payload;
-    const verdict = validatePayload(json, { groveId, leaderFingerprint, canonicalBytes: 1 });
-    if (!verdict.ok) throw new Error('a draft is valid');
-    this.payload = verdict.value;
-    return 'published';
-  }
-
-  set(name: string, value: string, readers: readonly Signer[] | null = null): string {
-    const named = readers?.map(({ fingerprint }) => fingerprint) ?? null;
-    return this.change({ kind: 'secret', name, secretKind: 'password', for: named }, value);
-  }
-
-  read(name: string, signer: Signer): string {
-    const opened = openSecret(this.payload, name, signer);
-    return opened.ok ? opened.value : `- ${opened.reason}`;
-  }
-
-  sealed(name: string) {
-    return secretsOf(this.payload).find((secret) => secret.name === name);
-  }
-}
+import { Grove, late, leader, member, other, type Signer, signers, start } from '../drafted-grove.ts';
+import { noon } from '../fixtures.ts';
 
 describe('a secret for every member', () => {
   // g[verify secret.open] g[verify secret.entries]
