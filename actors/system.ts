@@ -148,8 +148,9 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => supervisor.getSnapshot().context,
   });
-  restoreOwnRows(ports);
   const input = supervisorInput(options, { shelf, work, reporter });
+  const stored = input.standing === null ? null : shelf.get(input.standing.version);
+  if (stored !== null) restoreOwnRows(ports, stored.payload);
   reporter.beginWith(input.standing);
   const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
   const resources: NodeResources = {

@@ -4,20 +4,17 @@ import type { AuditEntry, GroveStore, PayloadCommit } from '../../src/ports/inde
 import {
   assert,
   branchedFrom,
-  changedSecrets,
-  diffParams,
   exposuresOf,
   formatTimestamp,
   groupExposuresOf,
   isSameLine,
   memberFingerprints,
-  paramRows,
-  payloadFor,
   pinsOf,
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { changedRows, ownRows } from './own-values.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
@@ -27,7 +24,7 @@ export interface Committed {
   readonly standing: Standing;
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
-  /** Names of params whose value for this node was set, changed or unset. */
+  /** Names of params whose value for this node was set, changed or unset, and `member.label` for a new label. */
   readonly paramsChanged: readonly string[];
   /** Number of payloads that this node had applied and that the new leader's history does not contain. */
   readonly setAside?: number;
@@ -73,7 +70,6 @@ function prepare(
   const standing = standingOf(shelved, signer.fingerprint);
   const shared =
     before === null ? undefined : sharedUpTo(needs.ports.store, before, payload, standing.version);
-  const own = payloadFor(payload, signer.fingerprint);
   const commit: Writable<PayloadCommit> = {
     role: standing.role,
     groveId: payload.grove_id,
@@ -83,7 +79,7 @@ function prepare(
     canonical: shelved.canonical,
     signature: shelved.signed.signature,
     members: payload.members,
-    params: paramRows(own),
+    ...ownRows(payload, signer.fingerprint),
     removedFingerprints: membersRemoved,
     receivedAt: formatTimestamp(clock.now()),
     revokesUs,
@@ -106,23 +102,13 @@ function prepare(
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),
     membersRemoved,
-    paramsChanged: changedParams(
-      before === null ? null : payloadFor(before.payload, signer.fingerprint),
-      own,
-    ),
+    paramsChanged: changedRows(before?.payload ?? null, payload, signer.fingerprint),
   };
   if (shared !== undefined && before !== null) {
     commit.sharedUpTo = shared;
     committed.setAside = before.payload.seq - shared;
   }
   return { commit, committed };
-}
-
-function changedParams(before: Payload | null, after: Payload): readonly string[] {
-  const { paramsSet, paramsUnset } = diffParams(before?.params ?? [], after.params);
-  const params = [...paramsSet, ...paramsUnset].map(({ name }) => name);
-  // A name is in both lists when a param became a secret.
-  return [...new Set([...params, ...changedSecrets(before, after)])];
 }
 
 /** What a stored payload makes of this node. */

@@ -1,7 +1,12 @@
 /**
  * The supervisor and payloads: what follows from a new current payload, and which events operators receive about it.
  */
-import { abortReasonText, type PayloadVerified, refusedPayloadMs } from '../../src/protocol/index.ts';
+import {
+  abortReasonText,
+  memberLabelName,
+  type PayloadVerified,
+  refusedPayloadMs,
+} from '../../src/protocol/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import type {
   ForkDetected,
@@ -196,11 +201,12 @@ export function reportApplied(
 ): SupervisorEffect[] {
   const by = actor === null ? {} : { actor };
   const { seq } = standing.version;
+  const params_changed = paramsChanged.filter((name) => name !== memberLabelName);
   const members_changed = membersAdded.length + membersRemoved.length > 0;
   return [
     {
       do: 'emit',
-      event: { type: 'grove.payload-applied', seq, params_changed: paramsChanged, members_changed, ...by },
+      event: { type: 'grove.payload-applied', seq, params_changed, members_changed, ...by },
     },
     ...membersRemoved.map(
       (fp): SupervisorEffect => ({ do: 'emit', event: { type: 'grove.member-revoked', fp, ...by } }),

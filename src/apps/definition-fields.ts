@@ -1,6 +1,6 @@
 /** The schemas of the fields in an app's definition, with error texts that follow the field's name. */
 import * as z from 'zod';
-import { isName, isWellFormed, nameRule, paramKinds } from '../protocol/index.ts';
+import { isFollowable, isName, isWellFormed, nameRule, paramKinds } from '../protocol/index.ts';
 import type { AppConfirm, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   changeWaitMsMax,
@@ -178,7 +178,11 @@ export const restartField = z.strictObject(
 
 /** `{app's param: grove's param}`. */
 export const followField = z
-  .record(text, nameField, shapeError('must name a grove param for each param that follows one'))
+  .record(
+    text,
+    text.refine(isFollowable, `must be ${nameRule}`),
+    shapeError('must name a grove param for each param that follows one'),
+  )
   .nullish()
   .transform((given): { readonly [appParam: string]: string } => {
     const entries = Object.entries(given ?? {}).sort(([left], [right]) => (left < right ? -1 : 1));

@@ -7,7 +7,7 @@
  * `{{%crlf}}` at the very beginning (lines end in CRLF)
  */
 import Mustache from 'mustache';
-import { printable } from '../protocol/index.ts';
+import { memberLabelName, printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
 import type { AppValues } from './rules/app-types.ts';
 import {
@@ -48,6 +48,7 @@ type Token = readonly [
 
 const shownCharactersMax = 80;
 const crlfRequest = /^(\ufeff?)\{\{%crlf\}\}/;
+const labelHint = `. For the member's label, give the app a param such as site, and \`follow: {site: ${memberLabelName}}\``;
 const bracesHint =
   'To keep the braces of another program, begin the template with {{=<% %>=}} and write params as <% name %>';
 
@@ -139,7 +140,7 @@ function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth
         at,
         name === ''
           ? `${shownTag(token)} names no param`
-          : `${shownTag(token)}: the app has no param ${show(name)}`,
+          : `${shownTag(token)}: the app has no param ${show(name)}${name === memberLabelName ? labelHint : ''}`,
       );
     }
     if (!Array.isArray(inner)) continue;

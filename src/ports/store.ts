@@ -45,11 +45,19 @@ export interface Membership {
   readonly revokedAtSeq: number | null;
 }
 
+/** What the apps of a node can follow. */
+export interface FollowedRows {
+  /** This node's own values. */
+  readonly params: readonly Param[];
+  /** The node's label, in the form of a param. Absent: as before. */
+  readonly facts?: readonly Param[];
+}
+
 /**
  * One applied or published payload. The store writes membership, history, the params projection and which mappings wait
  * for it in one transaction.
  */
-export interface PayloadCommit {
+export interface PayloadCommit extends FollowedRows {
   readonly role: Role;
   readonly groveId: string;
   readonly leaderFingerprint: string;
@@ -58,9 +66,8 @@ export interface PayloadCommit {
   /** The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to `version.hash`. */
   readonly canonical: Uint8Array;
   readonly signature: string;
-  /** The members of the payload and this node's values by it, for the projections. */
+  /** The members of the payload, for the projections. */
   readonly members: readonly Member[];
-  readonly params: readonly Param[];
   /** Members of the previous payload that this one no longer lists. Remembered, so that their dials are answered `revoked`. */
   readonly removedFingerprints: readonly string[];
   /** The secrets that those members could read. */
@@ -235,8 +242,8 @@ export interface GroveStore extends ReplacedStore {
   floor(groveId: string, leaderFingerprint: string): GroveFloor | null;
   /** This node's own values. */
   params(): readonly ParamRow[];
-  /** Puts other rows in place of `params` without a new payload, and marks the mappings that follow changed ones. */
-  projectParams(params: readonly Param[], seq: number): void;
+  /** Replaces the rows without a new payload, and marks the mappings that follow changed ones. */
+  projectParams(rows: FollowedRows, seq: number): void;
   /** The message of the version with this hash; null unless this node published it with one. */
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */

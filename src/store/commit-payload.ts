@@ -1,8 +1,8 @@
 /** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
-import type { GroveFloor, PayloadCommit } from '../ports/store.ts';
+import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
-import type { Member, Param } from '../protocol/types.ts';
+import type { Member } from '../protocol/types.ts';
 import type { AuditTable } from './audit.ts';
 import type { Connection } from './database.ts';
 import { hexToBytes, type PayloadCells } from './encoding.ts';
@@ -26,6 +26,7 @@ export interface GroveTables {
   readonly membership: MembershipTable;
   readonly history: HistoryTable;
   readonly params: ParamsTable;
+  readonly facts: ParamsTable;
   readonly messages: MessagesTable;
   readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
@@ -66,7 +67,7 @@ export function writePayload(
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
-    followParams(tables, commit.params, commit.version.seq);
+    followParams(tables, commit, commit.version.seq);
     followMembers(tables, commit);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
@@ -86,6 +87,7 @@ export function writePayload(
     tables.membership.reread();
     tables.history.recount();
     tables.params.reread();
+    tables.facts.reread();
     tables.parked.reread();
     throw error;
   }
@@ -94,20 +96,22 @@ export function writePayload(
 }
 
 /** Part of a transaction. */
-export function followParams(tables: GroveTables, params: readonly Param[], seq: number): void {
+export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
   tables.mappings.markChanged(tables.params.project(params, seq), seq);
+  if (facts !== undefined) tables.mappings.markChanged(tables.facts.project(facts, seq), seq);
 }
 
 export function projectParams(
   connection: Connection,
   tables: GroveTables,
-  params: readonly Param[],
+  rows: FollowedRows,
   seq: number,
 ): void {
   try {
-    connection.write(() => followParams(tables, params, seq));
+    connection.write(() => followParams(tables, rows, seq));
   } catch (error) {
     tables.params.reread();
+    tables.facts.reread();
     throw error;
   }
 }
@@ -164,6 +168,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.membership.clear();
   tables.history.clear();
   tables.params.clear();
+  tables.facts.clear();
   tables.messages.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();

@@ -39,6 +39,11 @@ const mappingColumns = `app_name AS app, app_param_name AS appParam, grove_param
   applied_seq AS appliedSeq, pending_seq AS pendingSeq, misfit`;
 const joined = 'grove_param_mappings JOIN grove_mapping_progress USING (app_name, app_param_name)';
 
+/** A column of what a mapping follows. For a join SQLite would copy the whole view, whereas a subquery uses the keys of its tables. */
+function followedColumn(column: 'name' | 'kind' | 'value' | 'version_seq'): string {
+  return `(SELECT followed.${column} FROM grove_followed AS followed WHERE followed.name = grove_param_name)`;
+}
+
 export function mappingsTable({ durable }: Connections): MappingsTable {
   const remove = durable.prepare(
     'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
@@ -46,25 +51,24 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
   const clear = durable.prepare(
     'UPDATE grove_mapping_progress SET applied_seq = NULL, pending_seq = NULL, misfit = NULL',
   );
+  const changedAt = followedColumn('version_seq');
   const missed = durable.prepare(
     `UPDATE grove_mapping_progress SET pending_seq = (
-       SELECT coalesce(version_seq, current_seq)
+       SELECT coalesce(${changedAt}, current_seq)
        FROM grove_membership, grove_param_mappings AS mapping
-         LEFT JOIN grove_params ON grove_params.name = mapping.grove_param_name
        WHERE mapping.app_name = grove_mapping_progress.app_name
          AND mapping.app_param_name = grove_mapping_progress.app_param_name)
      WHERE pending_seq IS NULL AND EXISTS (
        SELECT 1 FROM grove_membership, grove_param_mappings AS mapping
-         LEFT JOIN grove_params ON grove_params.name = mapping.grove_param_name
        WHERE mapping.app_name = grove_mapping_progress.app_name
          AND mapping.app_param_name = grove_mapping_progress.app_param_name
-         AND (version_seq > coalesce(applied_seq, 0) OR version_seq IS NULL AND misfit IS NULL AND applied_seq IS NOT NULL AND EXISTS (
+         AND coalesce(${changedAt} > coalesce(applied_seq, 0), misfit IS NULL AND applied_seq IS NOT NULL AND EXISTS (
            SELECT 1 FROM app_params WHERE app_params.app_name = mapping.app_name
              AND app_params.name = mapping.app_param_name AND value IS NOT NULL)))`,
   );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
   const groveParam = durable.prepare<Param & { readonly seq: number }>(
-    'SELECT name, kind, value, version_seq AS seq FROM grove_params WHERE name = ?',
+    'SELECT name, kind, value, version_seq AS seq FROM grove_followed WHERE name = ?',
   );
 
   return {
@@ -114,8 +118,8 @@ function readMappings(
      ORDER BY app_name, app_param_name`,
   );
   const pendingOf = connection.prepare<PendingColumns>(
-    `SELECT ${mappingColumns}, kind, value
-     FROM ${joined} LEFT JOIN grove_params ON grove_params.name = grove_param_name
+    `SELECT ${mappingColumns}, ${followedColumn('kind')} AS kind, ${followedColumn('value')} AS value
+     FROM ${joined}
      WHERE app_name = ? AND pending_seq IS NOT NULL ORDER BY app_param_name`,
   );
 
@@ -133,7 +137,7 @@ function readMappings(
 function readFollows(connection: Writer): Pick<MappingsTable, 'missingFollows' | 'followedParams'> {
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
-     WHERE grove_param_name NOT IN (SELECT name FROM grove_params) AND EXISTS (SELECT 1 FROM grove_membership)
+     WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
      ORDER BY app_name, app_param_name`,
   );
   const followed = connection.prepare<{ readonly name: string }>(

@@ -1,4 +1,4 @@
-/** `grove_params`: the current payload's params as rows, each with the number at which it last changed. */
+/** `grove_params` and `grove_facts`: what apps follow of the current payload, each row with the number at which it last changed. */
 import type { ParamRow } from '../ports/store.ts';
 import type { Param } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
@@ -12,16 +12,16 @@ export interface ParamsTable {
   clear(): void;
 }
 
-export function paramsTable(connection: Connection): ParamsTable {
+export function paramsTable(connection: Connection, table: 'grove_params' | 'grove_facts'): ParamsTable {
   const select = connection.prepare<ParamRow>(
-    'SELECT name, kind, value, version_seq FROM grove_params ORDER BY name',
+    `SELECT name, kind, value, version_seq FROM ${table} ORDER BY name`,
   );
   const upsert = connection.prepare(
-    `INSERT INTO grove_params (name, kind, value, version_seq) VALUES (?, ?, ?, ?)
+    `INSERT INTO ${table} (name, kind, value, version_seq) VALUES (?, ?, ?, ?)
      ON CONFLICT (name) DO UPDATE SET kind = excluded.kind, value = excluded.value, version_seq = excluded.version_seq`,
   );
-  const remove = connection.prepare('DELETE FROM grove_params WHERE name = ?');
-  const clear = connection.prepare('DELETE FROM grove_params');
+  const remove = connection.prepare(`DELETE FROM ${table} WHERE name = ?`);
+  const clear = connection.prepare(`DELETE FROM ${table}`);
 
   /** The rows by their names, as they stand in the table; null when not known. */
   let known: Map<string, ParamRow> | null = null;

@@ -65,7 +65,7 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
       tables.history.replaceFrom(commit, cell);
     }
     if (lost !== null) keepLostNumber(tables, payload, lost);
-    if (isGroveLevel) followParams(tables, paramRows(payload), version.seq);
+    if (isGroveLevel) followParams(tables, { params: paramRows(payload) }, version.seq);
   });
   // Reading a repaired version removes it from the damage report.
   for (const seq of damagedSeqs) tables.history.payloadAt(seq);

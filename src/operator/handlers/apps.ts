@@ -9,6 +9,7 @@ import {
 } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
+import { isFollowable, nameRule } from '../../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
@@ -16,6 +17,7 @@ import { operationsShownMax } from '../limits.ts';
 import { defineMethod, type Method, type MethodCall, type MethodOutcome } from '../method.ts';
 import { noParams, paramNameSchema } from '../schemas.ts';
 
+const followedNameSchema = z.string().refine(isFollowable, `must be ${nameRule}`);
 const appParams = z.strictObject({ app: paramNameSchema });
 const mappingParams = z.strictObject({ app: paramNameSchema, app_param: paramNameSchema });
 
@@ -101,7 +103,7 @@ export const appsMethods: readonly Method[] = [
   ),
   defineMethod(
     '/grove/map',
-    () => z.strictObject({ ...mappingParams.shape, grove_param: paramNameSchema }),
+    () => z.strictObject({ ...mappingParams.shape, grove_param: followedNameSchema }),
     async (call, { app, app_param: appParam, grove_param: groveParam }) =>
       only(await ask(call, app, { what: 'map', appParam, groveParam }), mapped),
   ),

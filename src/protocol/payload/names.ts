@@ -71,6 +71,13 @@ export function labelProblem(label: string): string | null {
   return null;
 }
 
+/** What an app param follows to get the label of its member. No param can have this name, because of the dot. */
+export const memberLabelName = 'member.label';
+
+export function isFollowable(name: string): boolean {
+  return isName(name) || name === memberLabelName;
+}
+
 /** The rule for names, to end a sentence that refuses one. */
 export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
