@@ -81,6 +81,11 @@ const steps = [
     script: simulation,
     options: ['--scenario', 'all', '--seeds', '20', '--nodes', '6'],
   },
+  {
+    title: 'removals: changes of leaders, secrets, tokens, restores and faults',
+    script: simulation,
+    options: ['--scenario', 'everything-briefly', '--seeds', '3000'],
+  },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,
