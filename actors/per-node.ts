@@ -2,8 +2,16 @@
  * Gives actors and actions the resources of the node that they run in. All nodes of a process share the machines, so
  * the resources are found by the actor system.
  */
-import type { AnyActorRef, CallbackActorLogic, EventObject, NonReducibleUnknown } from 'xstate';
-import { fromCallback } from 'xstate';
+import type {
+  ActionFunction,
+  AnyActorRef,
+  CallbackActorLogic,
+  EventObject,
+  MachineContext,
+  NonReducibleUnknown,
+  ParameterizedObject,
+} from 'xstate';
+import { fromCallback, sendTo } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
 import { assert } from '../src/protocol/index.ts';
 import type { NodeResources } from './node-resources.ts';
@@ -39,6 +47,24 @@ export function answeringAction<Params, Answer extends EventObject>(make: Make<(
     { self, system }: { readonly self: AnyActorRef; readonly system: AnySystem },
     params: Params,
   ): void => sendFrom(self, self, stepOf(system)(params));
+}
+
+/**
+ * Like `answeringAction`, but the answer comes after the messages that the transition has sent before, and after what their
+ * receivers send back at once.
+ */
+export function lastAnsweringAction<
+  Context extends MachineContext,
+  Event extends EventObject,
+  Params extends ParameterizedObject['params'],
+>(
+  make: Make<(params: Params) => NoInfer<Event>>,
+): ActionFunction<Context, Event, Event, Params, never, never, never, never, never> {
+  const stepOf = oncePerNode(make);
+  return sendTo<Context, Event, Params, AnyActorRef, Event>(
+    ({ self }) => self,
+    ({ system }: { readonly system: AnySystem }, params: Params) => stepOf(system)(params),
+  );
 }
 
 /** The logic of a callback actor, made for each node from its resources. */

@@ -33,7 +33,7 @@ import {
   storePayload,
 } from './payloads/store-actor.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
-import { actorOfEachNode, answeringAction } from './per-node.ts';
+import { actorOfEachNode, answeringAction, lastAnsweringAction } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindResources`. */
@@ -45,7 +45,8 @@ function provideSupervisor() {
   const peer = peerMachine.provide({ actors: { wire: actorOfEachNode(wireActor) } });
   const applier = applierMachine.provide({
     actions: {
-      verifyCandidate: answeringAction(verifyCandidate),
+      // The node may publish on top of the payload that it has just reported. The next candidate is judged against that.
+      verifyCandidate: lastAnsweringAction(verifyCandidate),
       storePayload: answeringAction(storePayload),
     },
     actors: {

@@ -2,9 +2,16 @@
  * One link as an actor: lines become events, events become lines. It lives as long as its peer actor; when that is
  * stopped, the link is closed.
  */
-import { fromCallback } from 'xstate';
+import { type AnyActorRef, fromCallback } from 'xstate';
 import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
-import { enrolmentsName, probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
+import {
+  enrolmentsName,
+  probesName,
+  replacedName,
+  reportsName,
+  sendFrom,
+  supervisorName,
+} from '../../machines/index.ts';
 import type {
   EnrolmentHeard,
   PeerToWire,
@@ -12,12 +19,14 @@ import type {
   VersionEvent,
   WireToPeer,
 } from '../../machines/peer/peer-events.ts';
+import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 import type { Link, LinkClosed } from '../../src/ports/index.ts';
 import {
   closeCodes,
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
+  isListed,
   type LostLink,
   leavingReason,
   type ProbeMessage,
@@ -147,6 +156,9 @@ export function wireActor(needs: WireNeeds) {
     receive((event) => {
       // The tree and the reports hear of a close only when the link has ended.
       if (isClosing) return;
+      // g[impl removal.sent-nothing-else]
+      // The peer's hello may have let a waiting leader publish its removal, after the answer to it was made.
+      if (event.type === 'peers' && isRemoved(system.get(supervisorName), link)) return;
       if (event.type === 'wire.close') {
         isClosing = true;
         // The held payload is sent before the close, because it may be the one that removes the peer.
@@ -172,6 +184,15 @@ export function wireActor(needs: WireNeeds) {
       link.close(closeCodes.ok, 'nobody uses this link any more');
     };
   });
+}
+
+function isRemoved(supervisor: AnyActorRef | undefined, { fingerprint }: Link): boolean {
+  const context: SupervisorContext | undefined = supervisor?.getSnapshot().context;
+  return (
+    context?.revoked === false &&
+    context.standing !== null &&
+    !isListed(context.standing.members, fingerprint)
+  );
 }
 
 // g[impl payload.key-of-link]

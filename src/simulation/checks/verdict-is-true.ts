@@ -37,6 +37,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
   const truths = new Map<string, Truth>();
   /** `fingerprint hash` of each report that was made while the apps followed. A member may be restored after its report. */
   const followed = new Set<string>();
+  /** Fingerprints that a leader removed, and that have not greeted since. Invited again, they are new members. */
+  const removed = new Set<string>();
   let publish: Publish | null = null;
   let nextLookAt = 0;
   /** A wrong verdict stays for many looks, and would crowd out the findings of other checks. */
@@ -57,6 +59,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
     if (publish?.process !== leader.process || publish.hash !== hash) {
       // A leader that starts with a version did not see its publish.
       const heard = publish?.process === leader.process ? heardNow(world, verdicts) : new Set<string>();
+      for (const fp of removed) heard.delete(fp);
       publish = { process: leader.process, hash, heard };
     }
     const liars = new Set(
@@ -81,6 +84,10 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
 
   return {
     name: 'verdict-is-true',
+    heard: (world, node, event) => {
+      if (event.type === 'grove.member-revoked' && node === world.leader) removed.add(event.fp);
+      else if (event.type === 'grove.peer-connected') removed.delete(event.fp);
+    },
     afterStep: (world, node) => {
       noteReport(node);
       // Removed and invited again at once: it has taken the removal, and counts as invited until it is back.

@@ -1,0 +1,48 @@
+/** The smallest plans of faults that seeds of `everything-briefly` have found, in the network of their seed. */
+import { expect, it } from 'vitest';
+import type { Plan } from '../../src/simulation/plan/index.ts';
+import { everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
+import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { at, second } from '../../src/simulation/scenarios/steps.ts';
+
+const found: readonly { title: string; seed: number; nodes: number; plan: Plan }[] = [
+  {
+    title:
+      'a member whose disk was full stores a hand-over, and judges the next waiting payload by its own term',
+    ...{ seed: 576, nodes: 4 },
+    plan: [
+      ...at(0, { do: 'full-disk', node: 1, full: true }),
+      ...at(second, { do: 'hand-over', node: 1 }),
+      ...at(8 * second, { do: 'standby', node: 2 }),
+      ...at(8 * second + 200, { do: 'full-disk', node: 1, full: false }),
+    ],
+  },
+  {
+    title: 'a member whose hello lets the leader publish its removal gets no addresses',
+    ...{ seed: 648, nodes: 4 },
+    plan: [
+      { at: 0, do: 'recovery-key' },
+      { at: 34_510, do: 'stop', node: 1 },
+      { at: 45_074, do: 'take-over', node: 2, recovery: true },
+      { at: 48_052, do: 'join-instead', node: 2, fails: true },
+      { at: 68_593, do: 'revoke', node: 1 },
+    ],
+  },
+  {
+    title: 'a wait does not count on a member that dies at its removal and is invited again at once',
+    ...{ seed: 586, nodes: 5 },
+    plan: [
+      { at: 0, do: 'secret', name: 'smtp-password' },
+      { at: 4_450, do: 'publish', value: 'one' },
+      ...at(5 * second, { do: 'crash', node: 3, point: 'before-commit' }),
+      ...at(5 * second, { do: 'revoke', node: 3 }, { do: 'invite', node: 3 }),
+    ],
+  },
+];
+
+// g[verify removal.sent-nothing-else]
+it.each(found.map(({ title, ...options }) => [title, options] as const))('%s', (_title, options) => {
+  const { world, violations } = playScenario(everythingBriefly, options);
+  world.close();
+  expect(violations).toEqual([]);
+});
