@@ -18,3 +18,5 @@ export {
   type GroveSystemOptions,
   type OperatorRequest,
 } from './system.ts';
+export { trialMachineOf } from './trial/trial-state.ts';
+export { judgementOf } from './trial/trial-watch.ts';

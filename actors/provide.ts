@@ -10,6 +10,7 @@ import {
   peerMachine,
   publisherMachine,
   supervisorMachine,
+  trialMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
@@ -35,6 +36,7 @@ import {
 import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { actorOfEachNode, answeringAction, lastAnsweringAction } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
+import { watchTrialActor } from './trial/trial-watch.ts';
 
 /** Provides the supervisor machine and all its child machines. All nodes of a process share it; see `bindResources`. */
 export const providedSupervisor = provideSupervisor();
@@ -88,6 +90,7 @@ function provideSupervisor() {
       tree: treeActor as AnyActorLogic,
       reports: reportsActor as AnyActorLogic,
       publisher,
+      trial: trialMachine.provide({ actors: { watchTrial: actorOfEachNode(watchTrialActor) } }),
       paramActuator,
     },
   });

@@ -47,6 +47,7 @@ import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
 import { concernsReplaced } from './replaced/replaced-actor.ts';
+import { triedApps } from './trial/tried-apps.ts';
 
 export interface GroveSystemOptions {
   readonly ports: GrovePorts;
@@ -144,6 +145,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const reporter: Reporter = new Reporter({
     ports,
     shelf,
+    triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => supervisor.getSnapshot().context,
@@ -178,7 +180,10 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     if (event.type === 'request.settled') return desk.settle(event);
     if (event.type === 'node.failed') return options.failed?.(event.detail);
     const { context } = supervisor.getSnapshot();
-    if (event.type === 'grove.payload-applied') reporter.follow(context.standing, event.params_changed);
+    if (event.type === 'grove.payload-applied') {
+      reporter.follow(context.standing, event.params_changed);
+      apps.health.wake();
+    }
     events.append(event);
     if (concernsReplaced(event)) sendFrom(supervisor, supervisor.system.get(replacedName), event);
     const trigger = reportNews(event, context, options.inboundLinksMax !== undefined);

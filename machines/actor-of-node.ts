@@ -11,6 +11,8 @@ export const replacedName = 'replaced';
 export const enrolmentsName = 'enrolments';
 export const probesName = 'probes';
 export const actuatorName = 'paramActuator';
+export const trialName = 'trial';
+export const trialWatchName = 'trialWatch';
 
 export function peerName(linkId: string): string {
   return `peer.${linkId}`;

@@ -24,6 +24,11 @@ export const publisherDelays = {
   holdTimeout: 30_000,
 };
 
+export const trialDelays = {
+  /** A step of a trial that is still not published is requested again. Longer than the publisher's hold. */
+  stepRetry: 35_000,
+};
+
 export const joinDelays = {
   /** Time-out of a join. */
   joinTimeout: 30_000,

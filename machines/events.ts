@@ -40,6 +40,26 @@ export interface Standing {
   readonly members: readonly string[];
   /** The members that may lead next. Absent in a grove without standbys. */
   readonly succession?: StandingSuccession;
+  /** Absent while no change is on trial. */
+  readonly trial?: StandingTrial;
+}
+
+/** The course of the trial in the payload in force. Its members and values stay in the payload. */
+export interface StandingTrial {
+  /** Number of the payload that began the trial. */
+  readonly id: number;
+  /** Number of the payload that began the trial or last resumed it. */
+  readonly since: number;
+  /** Number of the payload that asked the members after the bake time; null before that. */
+  readonly asked: number | null;
+  readonly bakeSeconds: number;
+  readonly promotes: boolean;
+}
+
+/** How a trial ended, and the message of that version. */
+export interface TrialEnding {
+  readonly step: 'promote' | 'abort';
+  readonly message: string | null;
 }
 
 /** What the payload in force says of leaders. */
@@ -208,6 +228,8 @@ export type PayloadPublished = {
   readonly paramsChanged: readonly string[];
   /** Number of payloads that a recovery leaves out. */
   readonly setAside?: number;
+  /** Present when the change promoted or aborted a trial. */
+  readonly trialEnding?: TrialEnding;
 };
 /** A change was not published; nothing was numbered or signed. */
 export type PublishRefused = {

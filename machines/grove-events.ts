@@ -37,6 +37,18 @@ interface GroveEventShapes {
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
   /** Writing works again. */
   'grove.store-recovered': Record<never, never>;
+  /** A change is on trial. `trial` is the version that began it. Only the leader has the events of trials. */
+  'grove.trial-started': { trial: number; bake_secs: number; promotes: boolean };
+  /** Every member of the trial confirmed it again after the bake time. */
+  'grove.trial-passed': { trial: number };
+  /** The trial waits for an operator. */
+  'grove.trial-paused': { trial: number; reason: string };
+  /** An operator resumed the trial, and its bake time begins anew. */
+  'grove.trial-resumed': { trial: number; bake_secs: number };
+  /** Version `seq` gives the change to every member. */
+  'grove.trial-promoted': { trial: number; seq: number };
+  /** Version `seq` drops the change. */
+  'grove.trial-aborted': { trial: number; seq: number; reason: string };
   /** A param of an app follows a grove param from now on. */
   'grove.mapping-created': { app: string; app_param: string; grove_param: string };
   /** A param of an app follows nothing any more; its value stays. */
@@ -118,6 +130,12 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.store-degraded',
   'grove.store-recovered',
   'grove.store-repaired',
+  'grove.trial-started',
+  'grove.trial-passed',
+  'grove.trial-paused',
+  'grove.trial-resumed',
+  'grove.trial-promoted',
+  'grove.trial-aborted',
   'grove.mapping-created',
   'grove.mapping-removed',
   'grove.param-applied',

@@ -250,7 +250,11 @@ export const publisherMachine = setup({
 
 /** What the supervisor hears of a published change. */
 export function publishedOf(
-  { requestId, actor }: Pick<PublishRequest, 'requestId' | 'actor'>,
+  {
+    requestId,
+    actor,
+    change,
+  }: Pick<PublishRequest, 'requestId' | 'actor'> & Partial<Pick<PublishRequest, 'change'>>,
   { standing, patch, membersAdded, membersRemoved, paramsChanged, setAside }: PublishStored,
 ): PayloadPublished {
   return {
@@ -263,6 +267,9 @@ export function publishedOf(
     membersRemoved,
     paramsChanged,
     ...(setAside === undefined ? {} : { setAside }),
+    ...(change?.kind === 'trial' && (change.step === 'promote' || change.step === 'abort')
+      ? { trialEnding: { step: change.step, message: change.message ?? null } }
+      : {}),
   };
 }
 

@@ -17,6 +17,7 @@ const machines = [
   { title: 'Dial loop', file: 'dial/dial-machine', exported: 'dialMachine' },
   { title: 'Dial attempt', file: 'dial/dial-attempt-machine', exported: 'dialAttemptMachine' },
   { title: 'Publisher', file: 'publisher-machine', exported: 'publisherMachine' },
+  { title: 'Trial', file: 'trial/trial-machine', exported: 'trialMachine' },
   { title: 'Applier', file: 'applier/applier-machine', exported: 'applierMachine' },
   { title: 'Broadcast tree', file: '../actors/gossip/tree-actor', exported: 'treeActor' },
   { title: 'Reports', file: '../actors/gossip/reports-actor', exported: 'reportsActor' },
@@ -61,12 +62,14 @@ export async function drawMachines(root, load) {
  * @param {(file: string) => Promise<Record<string, any>>} load imports a file of machines/, named without its ending
  */
 export async function readMachines(root, load) {
-  const { peerDelays, applierDelays, publisherDelays, supervisorDelays, appDelays } = await load('delays');
+  const { peerDelays, applierDelays, publisherDelays, trialDelays, supervisorDelays, appDelays } =
+    await load('delays');
   const { dialDelays } = await load('dial/dial-delays');
   const delays = {
     ...peerDelays,
     ...applierDelays,
     ...publisherDelays,
+    ...trialDelays,
     ...supervisorDelays,
     ...dialDelays,
     ...appDelays,

@@ -3,6 +3,7 @@ import type { AppAsk, AppFailure } from '../../src/apps/rules/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
+import { HealthWatch } from '../trial/health-watch.ts';
 import { AppPace } from './app-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { LinkProbes } from './link-probes.ts';
@@ -38,6 +39,7 @@ export interface AppResources {
   readonly asks: AppAsks;
   readonly outcomes: OperationOutcomes;
   readonly files: FileWatch;
+  readonly health: HealthWatch;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
 }
@@ -48,6 +50,7 @@ export function createAppResources(ports: GrovePorts, log: GroveLog, links: Link
     asks: new Map(),
     outcomes: new Map(),
     files: new FileWatch({ ports, log, pace }),
+    health: new HealthWatch({ ports, log }),
     pace,
     probes: new LinkProbes(ports, links),
   };

@@ -78,7 +78,7 @@ function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTroub
 }
 
 // g[impl report.undone]
-function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
+export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
   const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
   const running = apps.running();
   return apps.failingApps().map(({ app, held, installed, attempts, step, exitCode }): AppTrouble => {
@@ -99,7 +99,7 @@ function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): rea
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */
-function lacksOwnValue(apps: AppStore, app: string): boolean {
+export function lacksOwnValue(apps: AppStore, app: string): boolean {
   const definition = apps.app(app)?.definition;
   if (definition === undefined) return false;
   const { params } = definition;

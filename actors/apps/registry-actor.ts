@@ -34,7 +34,7 @@ type Told = {
 };
 
 type RegistryNeeds = Needs<
-  'asks' | 'files' | 'pace' | 'log',
+  'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions'
 >;
 
@@ -65,10 +65,9 @@ export function registryActor(parts: RegistryNeeds) {
           const { apps, events } = readRegistry(parts);
           if (events.length > 0) tell({ type: 'app.happened', events });
           tell({ type: 'registry.read', apps });
-          parts.files.begin(
-            (app) => tell({ type: 'pending.found', apps: [{ app, params: [] }] }),
-            () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' }),
-          );
+          const report = () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
+          parts.files.begin((app) => tell({ type: 'pending.found', apps: [{ app, params: [] }] }), report);
+          parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report });
           return null;
         },
         (detail) => detail,
@@ -110,6 +109,7 @@ export function registryActor(parts: RegistryNeeds) {
       clock.clearTimeout(timer);
       clock.clearTimeout(wakeTimer);
       parts.files.end();
+      parts.health.end();
     };
   });
 }

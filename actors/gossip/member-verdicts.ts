@@ -1,5 +1,5 @@
 /** Reads what the actors of a node know of the members, and has each member judged by it. */
-import type { SnapshotFrom } from 'xstate';
+import type { ActorRefFrom, SnapshotFrom } from 'xstate';
 import type { supervisorMachine } from '../../machines/supervisor/supervisor-machine.ts';
 import type { Clock } from '../../src/ports/index.ts';
 import {
@@ -11,10 +11,14 @@ import {
   reportBytesMax,
   unknownParts,
 } from '../../src/protocol/index.ts';
-import type { GroveSystem } from '../system.ts';
+import type { NodeResources } from '../node-resources.ts';
 import { relayStateOf, treeStateOf } from './gossip-states.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;
+
+export interface JudgingNode extends Pick<NodeResources, 'shelf' | 'reporter'> {
+  readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
+}
 
 /** The dial loop's address book, by fingerprint. */
 export function bookOf({ children }: Supervisor) {
@@ -25,10 +29,7 @@ export function bookOf({ children }: Supervisor) {
 }
 
 /** The verdict on every member, as far as this node can know it. Null outside a grove. */
-export function verdictsOf(
-  { supervisor, shelf, reporter }: Pick<GroveSystem, 'supervisor' | 'shelf' | 'reporter'>,
-  clock: Clock,
-): GroveVerdicts | null {
+export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: Clock): GroveVerdicts | null {
   const snapshot = supervisor.getSnapshot();
   const { standing, degraded, input } = snapshot.context;
   const held = standing === null ? null : shelf.get(standing.version);
@@ -63,7 +64,7 @@ export function verdictsOf(
 
 /** Links that both sides greeted on. Of two links with one member, the one that stays. */
 function linksOf(
-  supervisor: GroveSystem['supervisor'],
+  supervisor: JudgingNode['supervisor'],
 ): ReadonlyMap<string, NonNullable<MemberEvidence['link']>> {
   const holdings = new Map(
     treeStateOf(supervisor.system)?.links.map(({ linkId, theirs }) => [linkId, theirs]),

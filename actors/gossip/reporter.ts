@@ -10,6 +10,7 @@ import {
   type PublishedVersion,
   parseTimestamp,
   reportProblemsMax,
+  type TriedApps,
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts, Version } from '../../src/protocol/types.ts';
@@ -17,10 +18,12 @@ import { reportedApps, withoutApps } from '../apps/app-summary.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
-  readonly ports: Pick<GrovePorts, 'clock' | 'store'>;
+  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>;
   readonly shelf: PayloadShelf;
+  readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
   readonly program: string;
   /** The operator's bound on inbound links. */
@@ -123,14 +126,27 @@ export class Reporter {
     return inbound.length >= inboundLinksMax && peers.size + 1 < (standing?.members.length ?? 0);
   }
 
+  /** The trial in the payload in force, if this node is one of its members. */
+  ownTrial(): OwnTrial | null {
+    const { ports, shelf } = this.#sources;
+    const standing = this.#standing;
+    const held = standing?.trial === undefined ? null : shelf.get(standing.version);
+    return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
+  }
+
   /** How this node stands now, while it holds that version. */
   account(version: Version, isDegraded: boolean): OwnAccount {
-    const { ports, shelf, program, supervisor } = this.#sources;
+    const { ports, shelf, program, supervisor, triedApps } = this.#sources;
+    const held = shelf.get(version);
+    const trial = held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
     const { apps, problems, ...ofApps } = whenStoreFails(
-      () => reportedApps(ports.store),
+      () => ({
+        ...reportedApps(ports.store),
+        ...(trial === null ? {} : { trial: triedApps(trial) }),
+      }),
       () => ({ ...withoutApps, problems: ['store-unreadable'] }),
     );
-    const payload = shelf.get(version)?.signed.payload;
+    const payload = held?.signed.payload;
     const ofNode = [
       ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),

@@ -4,7 +4,8 @@
  */
 import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
+import { reportsName, sendFrom, supervisorName, trialWatchName, wireOfLink } from '../../machines/index.ts';
+import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
   handleInRelay,
   initialRelay,
@@ -14,14 +15,16 @@ import {
 } from '../../src/protocol/index.ts';
 import { oncePerNode } from '../per-node.ts';
 import { treeStateOf } from './gossip-states.ts';
-import { reducerActor } from './reducer-actor.ts';
+import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
 
 const verify = oncePerNode(verifyReports);
 const make = oncePerNode(makeReport);
 const save = oncePerNode(saveReports);
 
-export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, ReportsInput, RelayOutput>({
+type Output = RelayOutput | { readonly do: 'tell-trial' };
+
+export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, ReportsInput, Output>({
   id: reportsName,
   begin: ({ ownFingerprint: fingerprint, known, standing }) => {
     const state = initialRelay({ fingerprint, known });
@@ -31,10 +34,10 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
       : handleInRelay(state, { type: 'standing.changed', standing });
   },
   step: (relay, event, { system }) => {
-    if (event.type === 'reports.heard') return handleInRelay(relay, verify(system)({ heard: event, relay }));
-    if (event.type === 'relay.due')
-      return handleInRelay(relay, { type: event.type, holdings: treeStateOf(system)?.links });
-    return handleInRelay(relay, event);
+    const next = handleInRelay(relay, completed(event, relay, system));
+    const isNews = next.state.known !== relay.known || next.state.lost !== relay.lost;
+    if (!isNews || system.get(trialWatchName) === undefined) return next;
+    return { state: next.state, outputs: [...next.outputs, { do: 'tell-trial' }] };
   },
   carryOut: (output, relay, { self, system, timers }) => {
     switch (output.do) {
@@ -49,6 +52,9 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
         sendFrom<LeaderHeard>(self, dialLoop, { type: 'leader.heard' });
         return;
       }
+      case 'tell-trial':
+        sendFrom<ReportsChanged>(self, system.get(trialWatchName), { type: 'reports.changed' });
+        return;
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));
         return;
@@ -57,3 +63,13 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
     }
   },
 });
+
+/** Adds to an event what the pure relay cannot find out: which signatures are good, and what each peer holds. */
+function completed(
+  event: RelayEvent | ReportsHeard,
+  relay: RelayState,
+  system: ReducerScope['system'],
+): RelayEvent {
+  if (event.type === 'reports.heard') return verify(system)({ heard: event, relay });
+  return event.type === 'relay.due' ? { type: event.type, holdings: treeStateOf(system)?.links } : event;
+}

@@ -125,7 +125,14 @@ export function standingOf(shelved: ShelvedPayload, ownFingerprint: string): Sta
     lineBytes: shelved.lineBytes,
     members: memberFingerprints(payload),
     ...successionOfStanding(payload),
+    ...trialOfStanding(payload),
   };
+}
+
+function trialOfStanding({ trial }: Payload): Pick<Standing, 'trial'> {
+  if (trial === undefined) return {};
+  const { id, since, asked = null, bake_secs: bakeSeconds, promotes } = trial;
+  return { trial: { id, since, asked, bakeSeconds, promotes } };
 }
 
 function successionOfStanding(payload: Payload): Pick<Standing, 'succession'> {

@@ -51,6 +51,14 @@ groups:
           summary: "Members that are off: {{ $value }}"
           description: "`seedling-ctl grove rollout` on {{ $labels.instance }} says which, and since when."
 
+      - alert: GroveTrialPaused
+        expr: grove_trial_state{state="paused"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A trial is paused, and its members run other values than the rest"
+          description: "`seedling-ctl grove trial` on {{ $labels.instance }} says why. Resume, promote or abort it."
+
       # What cannot wait: a copied key, two payloads under one number, a disk that takes nothing.
       - alert: GroveSeriousProblem
         expr: grove_problem{code=~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked"} > 0
@@ -61,7 +69,7 @@ groups:
           description: "`seedling-ctl status` on it says what to do."
 
       - alert: GroveProblem
-        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked|no-links|holding"} > 0
+        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked|no-links|holding|trial-paused"} > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -26,6 +26,7 @@ import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
 import type { PeerToSupervisor, SupervisorToPeer } from '../peer/peer-events.ts';
 import type { ToPublisher } from '../publisher-machine.ts';
+import type { SupervisorToTrial, TrialHappened } from '../trial/trial-events.ts';
 import type { JoinToSupervisor, SupervisorToJoin } from './join-events.ts';
 
 export interface SupervisorInput {
@@ -145,6 +146,7 @@ export type SupervisorEvent =
   | PeerToSupervisor
   | ApplierToSupervisor
   | PublisherToSupervisor
+  | TrialHappened
   | ActuatorToSupervisor
   | AppRequest
   | DialLoopToSupervisor
@@ -176,6 +178,7 @@ export type ServiceName =
   | 'dialLoop'
   | 'bookkeeper'
   | 'publisher'
+  | 'trial'
   | 'paramActuator';
 
 export type SupervisorEffect =
@@ -183,6 +186,7 @@ export type SupervisorEffect =
   | { readonly do: 'tree'; readonly event: SupervisorToTree }
   | { readonly do: 'dialLoop'; readonly event: SupervisorToDialLoop }
   | { readonly do: 'publisher'; readonly event: ToPublisher }
+  | { readonly do: 'trial'; readonly event: SupervisorToTrial }
   | { readonly do: 'join'; readonly event: SupervisorToJoin }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
   | { readonly do: 'endpoint'; readonly event: TrustSet | LinkReject }

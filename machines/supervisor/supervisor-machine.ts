@@ -14,6 +14,7 @@ import {
   replacedName,
   reportsName,
   treeName,
+  trialName,
 } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
@@ -27,6 +28,7 @@ import type { EnrolmentHeard, ProbeHeard } from '../peer/peer-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
 import type { ToReplaced } from '../replaced-events.ts';
+import { trialMachine } from '../trial/trial-machine.ts';
 import { unprovidedActor, unprovidedLogic } from '../unprovided.ts';
 import { joinMachine } from './join-machine.ts';
 import {
@@ -45,6 +47,7 @@ import * as payloads from './supervisor-payloads.ts';
 import * as requests from './supervisor-requests.ts';
 import * as services from './supervisor-services.ts';
 import * as takeOvers from './supervisor-take-over.ts';
+import * as trials from './supervisor-trial.ts';
 
 export const base = setup({
   types: {
@@ -66,6 +69,7 @@ export const base = setup({
     dialLoop: dialMachine,
     join: joinMachine,
     publisher: publisherMachine,
+    trial: trialMachine,
     paramActuator: actuatorMachine,
     peer: peerMachine,
   },
@@ -144,6 +148,15 @@ export const supervisorMachine = base
       startLeading: on('payload.applied', services.startLeading),
       dropPublisher: take(services.dropPublisher),
       stopPublisher: take(services.stopPublisher),
+      startTrial: take(trials.startTrial),
+      stopTrial: take(trials.stopTrial),
+      tellTrial: take((context, event) =>
+        event.type === 'payload.applied' || event.type === 'payload.published'
+          ? trials.tellTrial(context, event)
+          : nothing,
+      ),
+      passTrialRefusal: on('publish.refused', trials.passRefusal),
+      reportTrial: on('trial.happened', trials.reportTrial),
       replaceChild: take((context, event) =>
         isBroken(event) ? services.replaceChild(context, event.actorId) : nothing,
       ),
@@ -307,6 +320,7 @@ export const supervisorMachine = base
       'app.request': { actions: 'passAppRequest' },
       'app.settled': { actions: 'settleApp' },
       'app.happened': { actions: 'reportApp' },
+      'trial.happened': { actions: 'reportTrial' },
       'restart.forgiven': { actions: 'forgiveRestart' },
       'link.forgiven': { actions: 'forgiveLink' },
       'xstate.error.actor.*': [
@@ -397,17 +411,19 @@ export const supervisorMachine = base
         },
         states: {
           leading: {
-            exit: 'stopPublisher',
+            entry: 'startTrial',
+            exit: ['stopTrial', 'stopPublisher'],
             on: {
               // g[impl terms.replaced]
               'payload.applied': [
                 ...removals,
                 { guard: 'endsTerm', target: 'following', actions: 'followApplied' },
-                { actions: 'followApplied' },
+                { actions: ['tellTrial', 'followApplied'] },
               ],
               publish: { actions: 'passPublish' },
               'request.withdraw': { actions: 'passWithdrawal' },
-              'payload.published': { actions: 'followPublished' },
+              'payload.published': { actions: ['tellTrial', 'followPublished'] },
+              'publish.refused': { actions: ['settleRefused', 'passTrialRefusal'] },
               'peer.closed': { actions: ['hearRevocation', 'forgetLink'] },
             },
           },
@@ -660,6 +676,9 @@ export function take(decide: (context: SupervisorContext, event: SupervisorEvent
               break;
             case 'publisher':
               enqueue.spawnChild('publisher', { id: effect.name, input: services.publisherInput(after()) });
+              break;
+            case 'trial':
+              enqueue.spawnChild('trial', { ...named(trialName), input: trials.trialInput(after()) });
               break;
             default:
               enqueue.spawnChild(effect.name, { id: effect.name, input: {} });

@@ -23,7 +23,7 @@ import {
 import { doubtOf, isSuspected, membersToDial, suspect, trustCompanions } from './supervisor-links.ts';
 import { trustOf } from './supervisor-payloads.ts';
 
-/** Children of every node. Only a leader also has a publisher. */
+/** Children of every node. Only a leader also has a publisher and a trial. */
 const services: readonly ServiceName[] = [
   'endpoint',
   'bookkeeper',
@@ -151,7 +151,7 @@ export function replaceChild(context: SupervisorContext, actorId: string): Super
   const link = linkOf(context, actorId);
   if (link !== undefined) return closeFailed(context, link);
   const counted = { changes: { restarts: context.restarts + 1 }, forgive: { do: 'forgive-later' } as const };
-  const name = [...services, 'publisher' as const].find((service) => service === actorId);
+  const name = ([...services, 'publisher', 'trial'] as const).find((service) => service === actorId);
   if (name === undefined)
     return { changes: counted.changes, effects: [counted.forgive, { do: 'stop', id: actorId }] };
   return {

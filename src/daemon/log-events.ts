@@ -48,6 +48,10 @@ function troubleOf(event: GroveEvent): Trouble | null {
       return warning(`this leader was behind its members, and took version ${event.seq} from them`);
     case 'grove.leader-replaced':
       return event.set_aside === 0 ? null : warning('another member leads, and versions were set aside');
+    case 'grove.trial-paused':
+      return warning(`the trial of version ${event.trial} is paused, and waits for an operator`);
+    case 'grove.trial-aborted':
+      return warning(`the trial of version ${event.trial} was aborted`);
     case 'grove.store-repaired':
       return warning('the disk had damaged the stored grove');
     case 'grove.store-degraded':

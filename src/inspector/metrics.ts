@@ -23,6 +23,9 @@ const counted: { readonly [type: string]: string } = {
   'grove.publish-rejected': 'grove_publishes_rejected_total',
   'grove.peer-connected': 'grove_links_opened_total',
   'grove.peer-disconnected': 'grove_links_closed_total',
+  'grove.trial-started': 'grove_trials_started_total',
+  'grove.trial-promoted': 'grove_trials_promoted_total',
+  'grove.trial-aborted': 'grove_trials_aborted_total',
 };
 
 export function createMetrics(parts: MetricsParts): Metrics {

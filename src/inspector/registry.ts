@@ -3,7 +3,13 @@
  * size of the grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { GroveState, GroveStatus, MemberStanding, RolloutCounts } from '../operator/index.ts';
+import type {
+  GroveState,
+  GroveStatus,
+  MemberStanding,
+  RolloutCounts,
+  TrialState,
+} from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { PublishTimes } from './publish-times.ts';
@@ -63,6 +69,7 @@ export function createRegistry(parts: MetricsParts, values: MetricValues): Regis
   addGrove(gauge, values);
   addProblems(registry, values);
   addRollout(registry, gauge, values);
+  addTrial(registry, values);
   addNode(gauge, parts, values);
   addCounts(total, parts, values);
   addProcess(gauge, total, parts, values);
@@ -177,6 +184,24 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
   });
 }
 
+const runningTrial: readonly TrialState[] = ['confirming', 'baking', 'asking', 'passed', 'paused'];
+
+// g[impl trial.metrics]
+function addTrial(registry: Registry, { rollout }: MetricValues): void {
+  new Gauge({
+    name: 'grove_trial_state',
+    help: 'On the leader: 1 for the state of the running trial; all are 0 without a trial.',
+    labelNames: ['state'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      const counts = rollout();
+      if (counts === null) return;
+      for (const state of runningTrial) this.set({ state }, state === counts.trial?.state ? 1 : 0);
+    },
+  });
+}
+
 function addNode(gauge: Add, { node, feeds }: MetricsParts, { lag, busyShare }: MetricValues): void {
   gauge(
     'grove_connections',
@@ -219,6 +244,9 @@ const eventHelp: { readonly [name: string]: string } = {
   grove_publishes_rejected_total: 'Changes of operators that were refused.',
   grove_links_opened_total: 'Links on which both said hello.',
   grove_links_closed_total: 'Links that were up and are over.',
+  grove_trials_started_total: 'Trials that this node began as leader.',
+  grove_trials_promoted_total: 'Trials that this node promoted.',
+  grove_trials_aborted_total: 'Trials that this node aborted, by itself or for an operator.',
 };
 
 /** Under the names that every client library uses for its own process. */

@@ -22,6 +22,7 @@ import type {
 } from '../protocol/types.ts';
 import type { AppsControl } from './app-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
+import type { TrialControl, TrialState } from './trial-control.ts';
 
 export type GroveCommand =
   | { readonly type: 'init'; readonly label: string }
@@ -121,6 +122,7 @@ export type ProblemCode =
   | 'tcp-port-taken'
   | 'no-address-file'
   | 'not-enrolled'
+  | 'trial-paused'
   | 'holding';
 
 export interface Problem {
@@ -237,6 +239,13 @@ export interface MemberStanding {
   readonly is_older?: boolean;
   /** The longest time that one of its apps may wait and be on probation after a change. */
   readonly takes_seconds?: number;
+  /** Absent for a member without groups. */
+  readonly groups?: readonly string[];
+  /** It is a member of the running trial. */
+  readonly is_in_trial?: true;
+  /** With the newest version, an app of the member is on probation, or has undone a change. */
+  readonly is_on_probation?: true;
+  readonly has_undone?: true;
 }
 
 /** One sentence about the state of the grove, to be shown unchanged. */
@@ -265,10 +274,12 @@ export interface Rollout {
   readonly up_to_date: number;
   /** In the order of the payload; those removed lately last. */
   readonly members: readonly MemberStanding[];
+  /** On the leader, while a trial runs. `is_through` is about the version then, which gives most members nothing new. */
+  readonly trial?: { readonly id: number; readonly state: TrialState };
 }
 
 /** The figures of a rollout, without any words. */
-export interface RolloutCounts {
+export interface RolloutCounts extends Pick<Rollout, 'trial'> {
   readonly states: ReadonlyMap<MemberStanding['state'], number>;
   readonly lost: number;
   readonly older: number;
@@ -329,7 +340,7 @@ export interface LeadingKey {
   readonly is_destroyed: boolean;
 }
 
-export interface NodeControl {
+export interface NodeControl extends TrialControl {
   readonly ownFingerprint: string;
   /** Empty outside a grove. */
   leadingKeys(): readonly LeadingKey[];

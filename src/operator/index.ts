@@ -58,3 +58,4 @@ export { type GroveSettings, settingsOf } from './settings/embedded.ts';
 export type * from './settings/types.ts';
 export { showValue, sourceOf } from './settings/views.ts';
 export type { Timers } from './timers.ts';
+export type * from './trial-control.ts';

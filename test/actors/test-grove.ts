@@ -242,7 +242,12 @@ export class TestNode {
 
   change(
     change: Change,
-    more: { expectSeq?: number; force?: boolean; secretValue?: string } = {},
+    more: {
+      expectSeq?: number;
+      force?: boolean;
+      secretValue?: string;
+      secretValues?: readonly string[];
+    } = {},
   ): Promise<SettledRequest> {
     return this.#ask((requestId) =>
       this.system.request(
@@ -254,7 +259,7 @@ export class TestNode {
           force: more.force ?? false,
           actor: operator,
         },
-        more.secretValue,
+        more.secretValues ?? more.secretValue,
       ),
     );
   }

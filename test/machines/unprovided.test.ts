@@ -46,6 +46,7 @@ describe('a source that was not provided', () => {
       'replaced',
       'reports',
       'tree',
+      'trial/watchTrial',
     ]);
   });
 

@@ -160,6 +160,14 @@ export class MemoryControl implements NodeControl {
     return this.rollout().members.filter(({ fingerprint }) => fingerprints.has(fingerprint));
   }
 
+  async trial() {
+    return { ok: true as const, value: null };
+  }
+
+  chooseTrialMembers() {
+    return { ok: true as const, value: [] };
+  }
+
   rolloutCounts(): null {
     return null;
   }

@@ -4,6 +4,7 @@ import {
   type AppTrouble,
   type PublishedVersion,
   shortFingerprint,
+  troubleWords,
   type VerdictCause,
 } from '../../protocol/index.ts';
 
@@ -121,6 +122,8 @@ export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isNewest: boolean;
   /** The member vanished so soon after the publish that the version is the likely cause. */
   readonly isSoon: boolean;
+  /** That version began the running trial, and the member is one of those that try it. */
+  readonly isTrial?: boolean;
 }
 
 type MemberWords = Pick<MemberStanding, 'text' | 'reason' | 'next'>;
@@ -185,15 +188,19 @@ const otherPayload: Words = {
   next: 'compare `seedling-ctl grove status` on it and on this node',
 };
 
-function describeLost({ seq, changed, isNewest, isSoon }: LostAfter, gone: string): MemberWords {
+function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, gone: string): MemberWords {
   const change = changed.length === 0 ? `version ${seq}` : `version ${seq} (${changed.join(', ')})`;
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
   if (!isSoon) return { text: head, reason, next: 'see that it runs and reaches the network' };
+  const undo =
+    isTrial === true
+      ? 'see what is on trial with `seedling-ctl grove trial`, and end it with `seedling-ctl grove trial abort`'
+      : `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\``;
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,
-    next: `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\`; if the member stays away, somebody has to look at it on site`,
+    next: `${undo}; if the member stays away, somebody has to look at it on site`,
   };
 }
 
@@ -233,6 +240,10 @@ function describeFailing({ cause, problems, troubles = [], failing = 0 }: Descri
   }
   const head = 'has the new version, but';
   if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
+  if (cause === 'no-levels') {
+    const reason = "its program knows no groups, own values or trials, and takes the grove's values";
+    return described(head, { reason, next: upgradeNeeded.next });
+  }
   if (cause === 'no-key') {
     const next =
       'upgrade its program if it is an older one; else see `seedling-ctl grove status` on the leader';
@@ -249,70 +260,6 @@ function describeFailing({ cause, problems, troubles = [], failing = 0 }: Descri
 }
 
 const listApps = 'run `seedling-ctl apps list` on it, which says why';
-
-/** Follows the member's label: "shop failed 5 times, on_change exited with 3". */
-export function troubleWords(trouble: AppTrouble): { readonly reason: string; readonly next: string | null } {
-  const { app, code, count = 1, params = [] } = trouble;
-  const names = params.join(', ');
-  const how = failedStep(trouble);
-  const after = (separator: string) => (how === null ? '' : `${separator} ${how}`);
-  const show = `run \`seedling-ctl apps show ${app}\` on it`;
-  switch (code) {
-    case 'app-failing':
-      return { reason: `${app} failed ${count === 1 ? 'once' : `${count} times`}${after(',')}`, next: show };
-    case 'install-failed':
-      return { reason: `${app} could not be installed${after(',')}`, next: show };
-    case 'app-held':
-      return {
-        reason: `${app} is not tried again by itself${after(':')}`,
-        next: `${show}, and then \`seedling-ctl apps retry ${app}\``,
-      };
-    case 'app-rolled-back':
-      return {
-        reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':')}`,
-        next: `publish another value; \`seedling-ctl apps show ${app}\` on it says more, and \`apps retry ${app}\` tries this one again`,
-      };
-    case 'on-hold':
-      return {
-        reason: `${app} is held by an operator, and takes no change`,
-        next: `run \`seedling-ctl apps resume ${app}\` on it when the work there is done`,
-      };
-    case 'on-probation':
-      return { reason: `${app} has the new values, and is on probation`, next: null };
-    case 'param-missing':
-      return {
-        reason: `${app} follows ${names}, which the grove does not have`,
-        next: `set the param on the leader, or correct the name that ${app} follows on it`,
-      };
-    case 'mapping-incompatible':
-      return {
-        reason: `${app} cannot take the value of ${names}, and keeps the last good one`,
-        next: 'publish another value; `seedling-ctl grove mappings` on it says why this one does not fit',
-      };
-    case 'file-differs':
-      return {
-        reason: `a file of ${app} was changed by hand`,
-        next: `run \`seedling-ctl apps diff ${app}\` on it`,
-      };
-    case 'not-installed':
-      return {
-        reason: `${app} is not installed yet`,
-        next: `run \`seedling-ctl apps install ${app}\` on it`,
-      };
-    case 'value-missing':
-      return { reason: `${app} waits for a required value that only its own operator can set`, next: show };
-    default:
-      return { reason: `${app} reports ${code}`, next: show };
-  }
-}
-
-function failedStep({ step, exit }: AppTrouble): string | null {
-  if (step === undefined) return null;
-  if (step === 'confirm') return 'the health check failed';
-  if (step === 'link') return 'no new connection to the grove could be made';
-  if (step === 'undo') return 'the undo failed';
-  return exit === undefined ? `${step} failed` : `${step} exited with ${exit}`;
-}
 
 function firstOf(reasons: Reasons, problems: readonly string[]): Words | undefined {
   return reasons.find(([code]) => problems.includes(code))?.[1];

@@ -32,18 +32,20 @@ function rankOf({ state, lost }: MemberStanding): number {
 export function leaderSentences(
   current: readonly MemberStanding[],
   members: readonly MemberStanding[],
+  ofTrial: readonly RolloutSentence[] = [],
 ): RolloutSentence[] {
   const told = members
     .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
     .sort((left, right) => rankOf(left) - rankOf(right));
-  const rest = told.length - sentencesMax;
+  const room = sentencesMax - ofTrial.length;
+  const rest = told.length - room;
   const more: RolloutSentence = {
     text: `And ${rest} more.`,
     next: 'run `seedling-ctl grove rollout`',
     mood: 'bad',
     fingerprint: null,
   };
-  const named = [headline(current), ...told.slice(0, sentencesMax).map(sentenceOf)];
+  const named = [headline(current), ...ofTrial, ...told.slice(0, room).map(sentenceOf)];
   return rest > 0 ? [...named, more] : [...named, ...olderSentence(current)];
 }
 

@@ -8,14 +8,16 @@ import {
   detailsOf,
   formatTimestamp,
   type GroveVerdicts,
+  groupsByMember,
   type JudgedMember,
   linkedWithinMs,
+  troubleWords,
 } from '../../protocol/index.ts';
 import { momentText } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
-import { knownReports } from './grove-view.ts';
+import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
-import { describeMember, type LostAfter, troubleWords } from './member-words.ts';
+import { describeMember, type LostAfter } from './member-words.ts';
 import {
   doubtSentence,
   leaderSentences,
@@ -23,6 +25,7 @@ import {
   ownSentence,
   removalSentence,
 } from './rollout-sentences.ts';
+import { runningCourse, trialSentences } from './trial-view.ts';
 
 /** Removed members are listed this long. */
 const revokedShownMs = 24 * 60 * 60_000;
@@ -33,6 +36,9 @@ const likelyCauseMs = 15 * 60_000;
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
   readonly verdicts: GroveVerdicts;
+  /** The names of each member's groups, by fingerprint. */
+  readonly groups: ReadonlyMap<string, readonly string[]>;
+  readonly trialMembers: ReadonlySet<string>;
   readonly nowMs: number;
   readonly offsetMs: number;
   readonly dateOf: (atMs: number) => string;
@@ -46,10 +52,13 @@ function sceneOf(parts: ControlSources, timeZone?: string): Scene | null {
   if (standing === null || verdicts === null) return null;
   const nowMs = clock.monotonicMs();
   const offsetMs = system.reporter.wallOffsetMs;
+  const payload = currentPayload(parts);
   return {
     parts,
     standing,
     verdicts,
+    groups: groupsByMember(payload?.groups),
+    trialMembers: new Set(payload?.trial?.members),
     nowMs,
     offsetMs,
     say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
@@ -89,7 +98,12 @@ export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
   const states = new Map<MemberStanding['state'], number>([['revoked', revokedMembers(scene).length]]);
   for (const { verdict } of members) states.set(verdict.state, (states.get(verdict.state) ?? 0) + 1);
   const lost = members.filter(({ verdict }) => verdict.lostAfter?.seq === wanted.newest.seq).length;
-  return { states, lost, older: members.filter(runsOlderProgram).length, isThrough };
+  return { states, lost, older: members.filter(runsOlderProgram).length, isThrough, ...trialOf(scene) };
+}
+
+function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> {
+  const course = runningCourse(parts);
+  return trial === undefined || course === null ? {} : { trial: { id: trial.id, state: course.state } };
 }
 
 function runsOlderProgram({ evidence: { heard, link } }: JudgedMember): boolean {
@@ -110,13 +124,16 @@ export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
   const leaderSaid = knownReports(parts).known.get(standing.leaderFingerprint)?.report.seq ?? 0;
   return {
     is_member: true,
-    sentences: leads ? leaderSentences(current, members) : ofItself,
+    sentences: leads
+      ? leaderSentences(current, members, trialSentences(parts))
+      : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
     seq: leads ? standing.version.seq : Math.max(standing.version.seq, leaderSaid),
     published_at: standing.createdAt,
     is_through: verdicts.isThrough && doubt === null,
     is_complete: leads,
     up_to_date: current.filter(({ state }) => state === 'up-to-date').length,
     members,
+    ...trialOf(scene),
   };
 }
 
@@ -153,15 +170,17 @@ function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
     : Math.max(...held.map((version) => version.seq));
   const askedMs = () => (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
   const isDated = sinceMs !== null && (state === 'off' || state === 'silent' || state === 'behind');
+  const current = heard?.report.hash === newest.hash ? troubles : [];
+  const groups = scene.groups.get(fingerprint);
   const words = describeMember({
     state,
     fingerprint,
     problems,
     cause,
-    troubles: heard?.report.hash === newest.hash ? troubles : [],
+    troubles: current,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: isDated ? scene.say(sinceMs) : null,
-    lost: lostOf(member, newest.seq, details?.takesSeconds ?? 0),
+    lost: lostOf(scene, member, details?.takesSeconds ?? 0),
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   });
@@ -183,17 +202,22 @@ function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
     features: details?.features ?? null,
     is_older: isOlder,
     takes_seconds: details?.takesSeconds ?? 0,
+    ...(groups !== undefined && { groups }),
+    ...(scene.trialMembers.has(fingerprint) && { is_in_trial: true }),
+    ...(current.some(({ code }) => code === 'on-probation') && { is_on_probation: true }),
+    ...(heard?.report.hash === newest.hash && problems.includes('app-rolled-back') && { has_undone: true }),
     text: isOlder ? `${words.text} (older program)` : words.text,
     reason: words.reason,
     next: words.next,
   };
 }
 
-function lostOf({ verdict }: JudgedMember, newestSeq: number, takesSeconds: number): LostAfter | null {
+function lostOf(scene: Scene, { fp, verdict }: JudgedMember, takesSeconds: number): LostAfter | null {
   if (verdict.lostAfter === null) return null;
   const { seq, changed, publishedMs } = verdict.lostAfter;
   const isSoon = (verdict.sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesSeconds * 1_000;
-  return { seq, changed, isNewest: seq === newestSeq, isSoon };
+  const isTrial = seq === scene.standing.trial?.id && scene.trialMembers.has(fp);
+  return { seq, changed, isNewest: seq === scene.verdicts.wanted.newest.seq, isSoon, isTrial };
 }
 
 /** States that follow from silence: only the leader can tell, because every member reports to it. */

@@ -14,6 +14,7 @@ import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
+import { pausedTrial } from './paused-trial.ts';
 import { peersBehind } from './peers-behind.ts';
 import { noLinksMessage } from './reach.ts';
 import { removalProblems } from './removals.ts';
@@ -64,7 +65,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   problems.push(...appProblems(parts));
   if (standing === null) return problems;
   problems.push(...upgradeNeeded(parts), ...changesUndone(parts));
-  if (standing.role === 'leader') problems.push(...unfitParams(parts));
+  if (standing.role === 'leader') problems.push(...unfitParams(parts), ...pausedTrial(parts));
   problems.push(...parkedPayloads(parked), ...clockProblems(parts));
   if (isForkFresh(evidence, parts, standing.version.seq)) {
     add(

@@ -1,6 +1,14 @@
 /** What the reports of members show beside their state: followed params that do not exist, copied keys, full hubs, and who follows a param. */
 import type { ParamStatus, Problem } from '../../operator/index.ts';
-import { conflictsOf, countFollowers, detailsOf, shortFingerprint } from '../../protocol/index.ts';
+import {
+  conflictsOf,
+  countFollowers,
+  detailsOf,
+  likenessIn,
+  shortFingerprint,
+  valuesOf,
+} from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload, knownAddresses, knownReports } from '../control/grove-view.ts';
 
@@ -32,22 +40,38 @@ function missingElsewhere(
   parts: ControlSources,
   labelOf: (fingerprint: string) => string,
 ): readonly Problem[] {
+  const payload = currentPayload(parts);
+  if (payload === null) return [];
+  const hasValue = valueLookup(payload);
   const followers = new Map<string, Set<string>>();
   for (const [fingerprint, { report }] of knownReports(parts).known) {
     if (fingerprint === parts.ownFingerprint) continue;
     for (const { code, params = [] } of detailsOf(report).troubles) {
       if (code !== 'param-missing') continue;
-      for (const name of params) followers.set(name, (followers.get(name) ?? new Set()).add(fingerprint));
+      // A member that is off has not seen that the param was set meanwhile.
+      for (const name of params.filter((missed) => !hasValue(fingerprint, missed)))
+        followers.set(name, (followers.get(name) ?? new Set()).add(fingerprint));
     }
   }
-  // A member that is off has not seen that the param was set meanwhile.
-  const missing = [...followers].filter(([name]) => parts.store.apps.groveParam(name) === null);
-  return missing.map(([name, members]) => {
+  return [...followers].map(([name, members]) => {
     const more = members.size > labelsMax ? ` and ${members.size - labelsMax} more` : '';
     const who = `${[...members].slice(0, labelsMax).map(labelOf).join(', ')}${more}`;
     const message = `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
     return { code: 'param-missing', message };
   });
+}
+
+/** Whether a member has a value of a param on any level. Members with the same levels share one look at the payload. */
+function valueLookup(payload: Payload): (fingerprint: string, name: string) => boolean {
+  const known = new Map<string, ReadonlySet<string>>();
+  let likenessOf: ReturnType<typeof likenessIn> | undefined;
+  return (fingerprint, name) => {
+    likenessOf ??= likenessIn(payload);
+    const likeness = likenessOf(fingerprint);
+    const names = known.get(likeness) ?? new Set(valuesOf(payload, fingerprint).map((value) => value.name));
+    known.set(likeness, names);
+    return names.has(name);
+  };
 }
 
 // g[impl dial.hub-full]

@@ -7,11 +7,17 @@ import { each, type Fields, fields, plain, plainOr } from './shown.ts';
 const version = fields(plain('seq', 'hash'));
 /** An abort's reason, a close's, or a refusal's. */
 const reason = plainOr(plain('other', 'code', 'message', 'detail'));
+const trial = plainOr(plain('id', 'since', 'asked', 'bakeSeconds', 'promotes'));
+const judgement = fields({
+  ...plain('id', 'question', 'verdict', 'reason'),
+  members: each(fields(plain('label', 'state', 'text'))),
+});
 const standing = fields({
   ...plain('groveId', 'leaderFingerprint', 'leaderKey', 'role', 'createdAt', 'lineBytes'),
   version,
   signature: 'hidden',
   members: each('plain'),
+  trial,
 });
 const pin = fields(plain('leaderFingerprint', 'leaderKey', 'groveId', 'acceptRollback'));
 const requestActor = fields({ ...plain('kind', 'id', 'display'), session: 'hidden' });
@@ -41,6 +47,7 @@ const reportOfMember = fields({
   features: 'hidden',
   conflicts: 'hidden',
   troubles: 'hidden',
+  trial: fields(plain('id', 'followed', 'waiting', 'failing')),
   apps: fields(plain('followed', 'waiting', 'failing')),
   problems: each('plain'),
   lost: each(lostMember),
@@ -63,7 +70,7 @@ const message = fields({
 });
 const candidate = fields({ ...plain('linkId', 'fingerprint'), message });
 const change = fields({
-  ...plain('kind', 'fp', 'label'),
+  ...plain('kind', 'fp', 'label', 'id', 'step'),
   member: fields(plain('fp', 'label')),
   set: each(fields(plain('name', 'kind'))),
   unset: each('plain'),
@@ -237,6 +244,12 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     queue: each(publishRequest),
     request: publishRequest,
   },
+  trial: {
+    ...plain('ownFingerprint', 'seq', 'reason', 'bakeEndsMs', 'refusal'),
+    trial,
+    judgement,
+    lastAbort: fields(plain('id', 'seq', 'reason', 'hasFailed')),
+  },
   applier: {
     limits: each('plain'),
     ...plain('ownFingerprint', 'strictTimestampWindow', 'hash', 'lineBytes', 'degraded'),
@@ -347,6 +360,10 @@ export const eventShape: Fields = {
   rows: each(row),
   candidates: each(candidate),
   refusal: fields(plain('code', 'message')),
+  trial,
+  judgement,
+  ending: fields(plain('step')),
+  event: fields(plain('type', 'trial', 'seq')),
   farewell: fields(plain('code', 'reason')),
   signature: 'hidden',
 };

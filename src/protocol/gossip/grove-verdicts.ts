@@ -1,5 +1,7 @@
 /** Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the members. */
 import { isMesh } from '../dialling/index.ts';
+import { membersAwaitingKeys } from '../levels/level-secrets.ts';
+import { usesLevels } from '../levels/places.ts';
 import { identityConflictMs } from '../limits.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type { Member, Payload, ReportFacts } from '../types.ts';
@@ -19,7 +21,7 @@ import type { RelayState } from './report-relay.ts';
 /** Times are milliseconds by the node's monotonic clock. */
 export interface GroveEvidence {
   readonly ownFingerprint: string;
-  readonly payload: Pick<Payload, 'members' | 'secrets' | 'leader_fp'>;
+  readonly payload: Payload;
   readonly wanted: Wanted;
   /** The report that this node would make now. */
   readonly own: Omit<ReportFacts, 'lost'>;
@@ -55,15 +57,47 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
   const conflicts = conflictsOf(relay.known, grove.conflicts, nowMs);
   const needsKey = secretsOf(payload).some((secret) => secret.for === undefined);
   const keys = needsKey ? groveKeyOf(payload)?.keys : undefined;
+  const ofLevels = usesLevels(payload) ? levelNeedsOf(payload) : null;
   const members = payload.members.map(({ fp, label }, index): JudgedMember => {
     const presence =
       fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
-    const evidence = { ...presence, hasConflict: conflicts.has(fp), lacksKey: keys?.[index] === null };
+    const evidence: MemberEvidence = {
+      ...presence,
+      hasConflict: conflicts.has(fp),
+      lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
+      ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),
+    };
     return { fp, label, evidence, verdict: judgeMember(evidence, wanted, nowMs) };
   });
   const own = members.find(({ fp }) => fp === ownFingerprint)?.verdict ?? null;
   const others = members.flatMap(({ fp, verdict }) => (fp === ownFingerprint ? [] : [verdict]));
   return { wanted, members, isThrough: isThrough(own, others, wanted.newest.seq) };
+}
+
+interface LevelNeeds {
+  /** Members of a group or of the trial, members with an own value, and standbys, which would have to lead with all that. */
+  readonly concerned: ReadonlySet<string>;
+  /** Members whose key to a secret of a level or of the trial is on its way. */
+  readonly keyless: ReadonlySet<string>;
+}
+
+/** By payload, which never changes: the members are judged far more often than a payload is published. */
+const levelNeeds = new WeakMap<Payload, LevelNeeds>();
+
+// g[impl report.levels]
+function levelNeedsOf(payload: Payload): LevelNeeds {
+  const { groups = [], values = [], trial, standby = [] } = payload;
+  const needs = levelNeeds.get(payload) ?? {
+    concerned: new Set([
+      ...groups.flatMap(({ members }) => members),
+      ...values.flatMap(({ on }) => on ?? []),
+      ...(trial?.members ?? []),
+      ...standby.map(({ leader_fp }) => leader_fp),
+    ]),
+    keyless: membersAwaitingKeys(payload),
+  };
+  levelNeeds.set(payload, needs);
+  return needs;
 }
 
 type Presence = Omit<MemberEvidence, 'hasConflict' | 'lacksKey'>;

@@ -4,7 +4,7 @@
  */
 import type { ReportFacts, Version } from '../types.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
-import { detailsOf } from './report-details.ts';
+import { detailsOf, knowsLevels } from './report-details.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
 
@@ -36,7 +36,9 @@ export type VerdictCause =
   | 'other-payload'
   /** The member's program does not know all parts of the payload. */
   | 'upgrade-needed'
-  /** The payload has secrets for every member, and no key for this one. */
+  /** The member's program takes the grove's values where a group, the member itself or a trial has others. */
+  | 'no-levels'
+  /** The payload has a secret for this member, and no key to it yet. */
   | 'no-key'
   /** The last report is from another process than the one that is linked. */
   | 'restarted'
@@ -75,6 +77,8 @@ export interface MemberEvidence {
   readonly hasJoined: boolean;
   readonly hasConflict: boolean;
   readonly lacksKey: boolean;
+  /** Absent in a grove without groups, own values and a trial. `concerned`: the member needs a program that knows them. */
+  readonly levels?: 'concerned' | 'unconcerned';
 }
 
 export interface PublishedVersion {
@@ -147,10 +151,18 @@ function verdict(
 }
 
 /** The member holds the newest payload. A program that sends no reports says nothing of its apps. */
-function judgeHolder({ heard, lacksKey }: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+function judgeHolder(
+  { heard, lacksKey, levels }: MemberEvidence,
+  wanted: Wanted,
+  nowMs: number,
+): MemberVerdict {
   const sinceMs = heard?.sinceMs ?? null;
   const isOlder = heard === null || detailsOf(heard.report).features === null;
   if (isOlder && wanted.needsFeatures) return verdict('failing', sinceMs, 'upgrade-needed');
+  // g[impl report.levels]
+  if (levels !== undefined && heard === null) return verdict('failing', sinceMs, 'upgrade-needed');
+  if (levels === 'concerned' && heard !== null && !knowsLevels(heard.report))
+    return verdict('failing', sinceMs, 'no-levels');
   if (lacksKey) {
     // The leader publishes the key by itself, soon after the member's first report.
     const isDue = nowMs - (sinceMs ?? wanted.newest.publishedMs) < linkedWithinMs;

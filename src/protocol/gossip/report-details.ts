@@ -26,6 +26,20 @@ export interface AppTrouble {
   readonly params?: readonly string[];
 }
 
+/** The apps of a trial's member that follow a param which the trial changes. */
+export interface TriedApps {
+  /** Of the trial. */
+  readonly id: number;
+  /** Apps that run well with the tried values. */
+  readonly followed: number;
+  /** Apps that have not run with the tried values yet, or are on probation. */
+  readonly waiting: number;
+  /** Apps that failed with the tried values, or undid them. */
+  readonly failing: number;
+  /** Of a failing app, or else of a waiting one. */
+  readonly trouble?: AppTrouble;
+}
+
 /** What a node has to say, before it is cut to the size of a report. */
 export interface OwnDetails {
   readonly program: string;
@@ -39,6 +53,8 @@ export interface OwnDetails {
   readonly follows: readonly string[];
   /** The longest time that an app may wait and be on probation after a change. */
   readonly takesSeconds: number;
+  /** Absent unless the node is a member of a trial. */
+  readonly trial?: TriedApps;
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -53,6 +69,7 @@ export interface ReportDetails {
   /** False when the author follows more names than `follows` has, or cannot say. */
   readonly hasAllFollows: boolean;
   readonly takesSeconds: number;
+  readonly trial: TriedApps | null;
 }
 
 export type DetailFields = { readonly [field: string]: Json };
@@ -65,13 +82,21 @@ const takesSecondsMax = 86_400;
 const digestCharacters = 5;
 
 // g[impl report.details]
-/** The fields for a report that has `bytesMax` left. Empty lists are left out; conflicts and troubles get room first. */
+/** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
   const fields: { [field: string]: Json } = { boot, features: programFeatures, program };
   if (takesSeconds > 0) fields['takes'] = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
+  if (own.trial !== undefined) {
+    const { trouble: _trouble, ...counts } = own.trial;
+    const trial = [own.trial, counts].find((said) => bytesOf({ trial: said }) <= room);
+    if (trial !== undefined) {
+      fields['trial'] = trial as unknown as Json;
+      room -= bytesOf({ trial });
+    }
+  }
   const addList = (field: string, list: readonly (string | AppTrouble)[]) => {
     const fitting = [...list];
     while (fitting.length > 0 && bytesOf({ [field]: fitting }) > room) fitting.pop();
@@ -97,7 +122,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 }
 
 function readDetails(fields: DetailFields): ReportDetails {
-  const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes } = fields;
+  const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
   const isDigests = typeof follows === 'string' && follows.length % digestCharacters === 0;
   return {
@@ -109,7 +134,21 @@ function readDetails(fields: DetailFields): ReportDetails {
     follows: isDigests ? follows : '',
     hasAllFollows: words !== null && isDigests && follows_cut === undefined,
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
+    trial: trial === undefined ? null : readTriedApps(trial),
   };
+}
+
+/** Whether the author's program knows groups, values on levels, and trials. */
+export function knowsLevels(report: Pick<ReportFacts, 'seq'>): boolean {
+  return detailsOf(report).features?.includes('levels') === true;
+}
+
+function readTriedApps(value: Json): TriedApps | null {
+  if (!isObject(value)) return null;
+  const { id, followed, waiting, failing } = value;
+  if (!isCount(id) || !isCount(followed) || !isCount(waiting) || !isCount(failing)) return null;
+  const [trouble] = readTrouble(value['trouble'] ?? null);
+  return { id, followed, waiting, failing, ...(trouble === undefined ? {} : { trouble }) };
 }
 
 function readTrouble(value: Json): AppTrouble[] {

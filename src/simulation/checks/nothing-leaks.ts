@@ -9,7 +9,7 @@ import type { Check, World } from '../world/world.ts';
 
 /**
  * The supervisor, the endpoint, the bookkeeper, the applier, the broadcast tree, the reports, the replaced payloads, the probes, the enrolments, the dial loop, the actuator
- * of params and its registry; a leader has a publisher too.
+ * of params and its registry; a leader has a publisher, a trial and its watch too.
  */
 const services = 12;
 /** An app has its machine, and what it runs. */
@@ -58,7 +58,10 @@ function surplus(world: World, node: SimulatedNode, silent: ReadonlySet<string>)
   const { finished, actors, dialling } = census(system.supervisor.getSnapshot());
   if (finished.length > 0) return `keeps actors that are done: ${finished.slice(0, 4).join(', ')}`;
   const known = Object.keys(context.links).length;
-  const own = services + (context.publishes ? 1 : 0) + actorsPerApp * node.store.apps.appsCount();
+  const own =
+    services +
+    (context.publishes ? (context.standing?.trial === undefined ? 2 : 3) : 0) +
+    actorsPerApp * node.store.apps.appsCount();
   const actorsMax = own + actorsPerLink * known;
   if (actors > actorsMax) return `has ${actors} actors for ${known} links`;
   if (dialling > dialsMax * actorsPerDial) return `has ${dialling} actors that dial`;

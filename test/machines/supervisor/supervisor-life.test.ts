@@ -90,6 +90,7 @@ describe('founding', () => {
           verdict: { ok: true, value: { grove_id: groveId, seq: 1, leader_fp, members_count: 1 } },
         },
       },
+      { spawn: 'trial', input: { ownFingerprint: own, seq: 1, trial: null } },
     ]);
   });
 
@@ -259,7 +260,7 @@ describe('leaving', () => {
     expect(met.rows.filter((row) => 'to' in row && row.to === 'publisher')).toEqual([]);
     const { value, rows } = step(supervisorMachine, met.snapshot, { type: 'depart.failed', detail: '' });
     const heard = { to: 'publisher', event: { type: 'member.heard', fingerprint: third, seq: 42 } };
-    expect([value, rows.filter((row) => 'spawn' in row).length]).toEqual([{ member: 'leading' }, 1]);
+    expect([value, rows.filter((row) => 'spawn' in row).length]).toEqual([{ member: 'leading' }, 2]);
     expect(rows).toContainEqual(heard);
   });
 
@@ -273,7 +274,7 @@ describe('leaving', () => {
       [refusedWith('p', 'operation_in_progress', expect.stringContaining('stopped leading'))],
       [],
     ]);
-    expect(rows[0]).toEqual({ stop: 'publisher' });
+    expect(rows.slice(0, 2)).toEqual([{ stop: 'trial' }, { stop: 'publisher' }]);
   });
 });
 

@@ -51,6 +51,17 @@ it.each<[string, Partial<MemberEvidence>, unknown[]]>([
   expect(judged(evidence)).toEqual(verdict);
 });
 
+// g[verify report.levels]
+it('where groups or a trial are in use, only a program that knows them is up to date with other values than the grove has', () => {
+  const knowing = { ...current, features: ['details', 'levels'] };
+  const withoutReports = { link: { ...link, sendsReports: false } };
+  expect(judged({ ...heard(knowing), levels: 'concerned' })).toEqual(['up-to-date', null]);
+  expect(judged({ ...heard(older), levels: 'unconcerned' })).toEqual(['up-to-date', null]);
+  for (const report of [older, current])
+    expect(judged({ ...heard(report), levels: 'concerned' })).toEqual(['failing', 'no-levels']);
+  expect(judged({ ...withoutReports, levels: 'unconcerned' })).toEqual(['failing', 'upgrade-needed']);
+});
+
 // g[verify report.standing]
 it('an older program is not up to date with a payload that only newer programs understand', () => {
   expect(judged(heard(older), 10_000, true)).toEqual(['failing', 'upgrade-needed']);

@@ -44,6 +44,7 @@ const titles: { readonly [Code in ProblemCode]: string } = {
   'tcp-port-taken': 'Members without QUIC cannot link here',
   'no-address-file': 'Commands on this machine do not find the node',
   'not-enrolled': 'This node could not join its grove yet',
+  'trial-paused': 'A trial is paused',
   holding: 'The leader waits before it publishes',
 };
 

@@ -1,0 +1,167 @@
+/**
+ * On a member of a trial: goes on running the health checks of the apps that have tried values. A probation ends with
+ * its verdict, so without this a release that breaks ten minutes later would pass its bake time.
+ */
+import { effectiveValues } from '../../src/apps/rules/index.ts';
+import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
+import { readApp, stampOf } from '../apps/app-values.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
+
+interface HealthParts {
+  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
+  readonly log: GroveLog;
+}
+
+interface HealthListener {
+  readonly ownTrial: () => OwnTrial | null;
+  /** Called when an app stands otherwise than before. */
+  readonly report: () => void;
+}
+
+/** The checks of one app with one set of values. */
+interface Checks {
+  readonly stamp: string;
+  running: RunningTask | null;
+  /** By the monotonic clock. */
+  dueMs: number;
+  /** The payload in force when the last check began, and when the last one began that passed. */
+  begunSeq: number;
+  passedSeq: number;
+  /** In a row. */
+  failures: number;
+  exit: number | null;
+}
+
+const lookMs = 500;
+/** The pause between two checks is a twentieth of `within`, as on probation, inside these bounds. */
+const pauseMsMin = 1_000;
+const pauseMsMax = 5_000;
+/** One failed check may be a busy machine. So many in a row fail the trial. */
+const failuresMax = 3;
+
+// g[impl trial.health]
+export class HealthWatch {
+  readonly #parts: HealthParts;
+  readonly #checks = new Map<string, Checks>();
+  /** Null while the registry of apps does not run. */
+  #listener: HealthListener | null = null;
+  #timer: unknown = null;
+  #count = 0;
+
+  constructor(parts: HealthParts) {
+    this.#parts = parts;
+  }
+
+  begin(listener: HealthListener): void {
+    this.#listener = listener;
+    this.wake();
+  }
+
+  end(): void {
+    this.#listener = null;
+    this.#parts.ports.clock.clearTimeout(this.#timer);
+    this.#timer = null;
+    this.#keepOnly(new Map());
+  }
+
+  /** Another payload is in force. A node outside a trial has no timer. */
+  wake(): void {
+    if (this.#timer !== null || (this.#listener?.ownTrial() ?? null) === null) return;
+    this.#timer = this.#parts.ports.clock.setTimeout(() => this.#look(), lookMs);
+  }
+
+  /** Of an app at rest. After the leader's question only a check counts that began after the question. */
+  standingOf(row: AppRow, { asked }: OwnTrial): TriedStanding {
+    if (!hasHealthCheck(row)) return { is: 'followed' };
+    const app = row.definition.name;
+    const known = this.#checks.get(app);
+    const { failures = 0, passedSeq = 0, exit = null } = known?.stamp === stampOf(row) ? known : {};
+    if (failures > 0) {
+      const trouble = { app, code: 'health-failing', count: failures, ...(exit === null ? {} : { exit }) };
+      return { is: failures < failuresMax ? 'waiting' : 'failing', trouble };
+    }
+    const isAnswered = asked === null || passedSeq >= asked;
+    return isAnswered ? { is: 'followed' } : { is: 'waiting', trouble: { app, code: 'health-awaited' } };
+  }
+
+  #look(): void {
+    this.#timer = null;
+    whenStoreFails(
+      () => this.#checkDue(),
+      (detail) => this.#parts.log.warn('the health of apps on trial could not be checked', { detail }),
+    );
+    this.wake();
+  }
+
+  #checkDue(): void {
+    const { store, clock } = this.#parts.ports;
+    const trial = this.#listener?.ownTrial() ?? null;
+    const rows = new Map<string, AppRow>();
+    for (const [app, mappings] of trial === null ? [] : triedMappings(store.apps, trial)) {
+      const row = store.apps.app(app);
+      const isTaken = mappings.every(({ pendingSeq }) => pendingSeq === null);
+      if (row !== null && isTaken && isAtRest(row) && hasHealthCheck(row)) rows.set(app, row);
+    }
+    this.#keepOnly(rows);
+    if (trial === null) return;
+    for (const [app, row] of rows) {
+      const checks = this.#checks.get(app) ?? firstChecks(row);
+      this.#checks.set(app, checks);
+      const isDue = clock.monotonicMs() >= checks.dueMs || checks.begunSeq < (trial.asked ?? 0);
+      if (checks.running === null && isDue) this.#check(row, checks, trial.seq);
+    }
+  }
+
+  /** A change of the app waits behind a running check, so the check of an app that is no longer at rest is ended. */
+  #keepOnly(rows: ReadonlyMap<string, AppRow>): void {
+    for (const [app, { stamp, running }] of this.#checks) {
+      const row = rows.get(app);
+      if (row !== undefined && stampOf(row) === stamp) continue;
+      running?.cancel();
+      this.#checks.delete(app);
+    }
+  }
+
+  #check(row: AppRow, checks: Checks, seq: number): void {
+    const { clock, changes } = this.#parts.ports;
+    const { definition } = row;
+    const values = effectiveValues(definition, readApp(this.#parts, row).values);
+    const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, (definition.confirm?.within_ms ?? 0) / 20));
+    let isOver = false;
+    const done = ({ failure, exitCode }: ChangeOutcome) => {
+      const failures = failure === null ? 0 : Math.min(failuresMax, checks.failures + 1);
+      const isNews = failures !== checks.failures || (failure === null && seq !== checks.passedSeq);
+      isOver = true;
+      Object.assign(checks, {
+        running: null,
+        dueMs: clock.monotonicMs() + pauseMs,
+        failures,
+        exit: exitCode,
+      });
+      if (failure === null) checks.passedSeq = seq;
+      else if (failures === 1)
+        this.#parts.log.warn('the health check of an app on trial failed', {
+          app: definition.name,
+          detail: failure.message,
+        });
+      if (isNews) this.#listener?.report();
+    };
+    this.#count += 1;
+    checks.begunSeq = seq;
+    const task = changes.confirm(
+      { id: `health-${this.#count}`, definition, values, step: 'probe' },
+      { done },
+    );
+    if (!isOver) checks.running = task;
+  }
+}
+
+function firstChecks(row: AppRow): Checks {
+  return { stamp: stampOf(row), running: null, dueMs: 0, begunSeq: 0, passedSeq: 0, failures: 0, exit: null };
+}
+
+function hasHealthCheck({ definition }: AppRow): boolean {
+  return (definition.confirm?.command ?? null) !== null;
+}

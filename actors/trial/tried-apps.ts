@@ -1,0 +1,87 @@
+/** On a member of a trial: how the apps stand whose values the trial changes, apart from all other apps. */
+import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
+import { type AppTrouble, type TriedApps, troubleParamsMax } from '../../src/protocol/index.ts';
+import { failedApps, lacksOwnValue } from '../apps/app-summary.ts';
+import { groveValueOf } from '../apps/grove-value.ts';
+import type { Needs } from '../node-resources.ts';
+import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
+
+type TriedNeeds = Needs<'health', 'store' | 'signer'>;
+
+/** Codes of waiting apps that need an operator of the member come first, so that the leader hears of them. */
+const isPassing = ({ code }: AppTrouble) =>
+  code === 'changing' || code === 'on-probation' || code === 'health-awaited';
+
+// g[impl trial.report]
+export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
+  const { apps } = needs.ports.store;
+  const failures = new Map(failedApps(apps, apps.safety()).map((trouble) => [trouble.app, trouble]));
+  const standings = [...triedMappings(apps, trial)].flatMap(([app, mappings]) => {
+    const row = apps.app(app);
+    return row === null ? [] : [standingOf(needs, trial, { row, mappings, failure: failures.get(app) })];
+  });
+  const failing = standings.flatMap((standing) => (standing.is === 'failing' ? [standing.trouble] : []));
+  const waiting = standings.flatMap((standing) => (standing.is === 'waiting' ? [standing.trouble] : []));
+  const trouble = failing[0] ?? waiting.find((one) => !isPassing(one)) ?? waiting[0];
+  return {
+    id: trial.id,
+    followed: standings.length - failing.length - waiting.length,
+    waiting: waiting.length,
+    failing: failing.length,
+    ...(trouble === undefined ? {} : { trouble }),
+  };
+}
+
+interface TriedApp {
+  readonly row: AppRow;
+  readonly mappings: readonly MappingRow[];
+  /** The app's last failure, with whatever values. */
+  readonly failure: AppTrouble | undefined;
+}
+
+function standingOf(needs: TriedNeeds, trial: OwnTrial, { row, mappings, failure }: TriedApp): TriedStanding {
+  const { apps } = needs.ports.store;
+  const app = row.definition.name;
+  const waits = (code: string): TriedStanding => ({ is: 'waiting', trouble: { app, code } });
+  const isTaken = mappings.every(({ pendingSeq }) => pendingSeq === null);
+  const misfit = isTaken ? misfitOf(needs, mappings) : null;
+  if (misfit !== null) return misfit;
+  if (isTaken && failure !== undefined && hasRunWith(apps, app, mappings))
+    return { is: 'failing', trouble: failure };
+  if (row.safety.hold !== null) return waits('on-hold');
+  if (!row.installed) return waits('not-installed');
+  if (!isTaken) return waits('changing');
+  if (row.safety.trial?.phase === 'probation') return waits('on-probation');
+  if (!isAtRest(row)) return waits(lacksOwnValue(apps, app) ? 'value-missing' : 'changing');
+  return needs.health.standingOf(row, trial);
+}
+
+/** A secret that does not open yet is no failure: the leader publishes its key by itself. */
+function misfitOf(needs: TriedNeeds, mappings: readonly MappingRow[]): TriedStanding | null {
+  const misfits = mappings.filter(({ misfit }) => misfit !== null);
+  const [first] = misfits;
+  if (first === undefined) return null;
+  const unfit = misfits.filter(({ groveParam }) => {
+    const row = needs.ports.store.apps.groveParam(groveParam);
+    return row === null || groveValueOf(needs, row).isKeyAwaited !== true;
+  });
+  const about = (some: readonly MappingRow[]) => ({
+    app: first.app,
+    params: [...new Set(some.map(({ groveParam }) => groveParam))].slice(0, troubleParamsMax),
+  });
+  return unfit.length > 0
+    ? { is: 'failing', trouble: { ...about(unfit), code: 'mapping-incompatible' } }
+    : { is: 'waiting', trouble: { ...about(misfits), code: 'key-awaited' } };
+}
+
+/** One operation may run, and a few before it may have been cut short by restarts. */
+const operationsLooked = 8;
+
+/** Whether the last operation that came to its end had the tried values. An earlier failure says nothing of them. */
+function hasRunWith(apps: AppStore, app: string, mappings: readonly MappingRow[]): boolean {
+  const tried = apps.values(app).filter(({ name }) => mappings.some(({ appParam }) => appParam === name));
+  const ended = apps
+    .operations(app, operationsLooked)
+    .find(({ state }) => state === 'failed' || state === 'succeeded');
+  return ended !== undefined && tried.every(({ generation }) => generation <= ended.generation);
+}

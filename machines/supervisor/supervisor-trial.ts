@@ -1,0 +1,52 @@
+/** The supervisor and the trial's machine, which runs while the node leads. */
+import type { PayloadApplied, PayloadPublished, PublishRefused } from '../events.ts';
+import {
+  type TrialChanged,
+  type TrialHappened,
+  type TrialInput,
+  trialRequestPrefix,
+} from '../trial/trial-events.ts';
+import { nothing, type SupervisorContext, type SupervisorStep } from './supervisor-context.ts';
+
+export function startTrial(): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'spawn-service', name: 'trial' }] };
+}
+
+export function stopTrial(): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'stop', id: 'trial' }] };
+}
+
+export function trialInput({ input, standing }: SupervisorContext): TrialInput {
+  return {
+    ownFingerprint: input.ownFingerprint,
+    seq: standing?.version.seq ?? 0,
+    trial: standing?.trial ?? null,
+  };
+}
+
+/** Runs before the payload is taken into the context. A grove without a trial sends the machine nothing. */
+export function tellTrial(
+  { standing: before }: SupervisorContext,
+  event: PayloadApplied | PayloadPublished,
+): SupervisorStep {
+  const { trial = null, version } = event.standing;
+  if (trial === null && before?.trial === undefined) return nothing;
+  const isOwn = event.type === 'payload.published';
+  const changed: TrialChanged = {
+    type: 'trial.changed',
+    seq: version.seq,
+    trial,
+    actor: isOwn ? event.actor : null,
+    ending: (isOwn ? event.trialEnding : undefined) ?? null,
+  };
+  return { changes: {}, effects: [{ do: 'trial', event: changed }] };
+}
+
+export function passRefusal(_context: SupervisorContext, event: PublishRefused): SupervisorStep {
+  if (!event.requestId.startsWith(trialRequestPrefix)) return nothing;
+  return { changes: {}, effects: [{ do: 'trial', event }] };
+}
+
+export function reportTrial(_context: SupervisorContext, { event }: TrialHappened): SupervisorStep {
+  return { changes: {}, effects: [{ do: 'emit', event }] };
+}

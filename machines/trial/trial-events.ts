@@ -1,0 +1,45 @@
+/** The input and the events of the trial's machine. It requests its steps with `publish`, as an operator does. */
+import type { TrialJudgement } from '../../src/protocol/trials/judge-trial.ts';
+import type { RequestActor } from '../../src/protocol/types.ts';
+import type { PublishRefused, StandingTrial, TrialEnding } from '../events.ts';
+import type { GroveEvent } from '../grove-events.ts';
+
+export interface TrialInput {
+  readonly ownFingerprint: string;
+  /** Of the payload in force. */
+  readonly seq: number;
+  readonly trial: StandingTrial | null;
+}
+
+/** The ids of the machine's own requests begin so. */
+export const trialRequestPrefix = 'trial.';
+
+// Supervisor → trial (PublishRefused too).
+/** Another payload is in force, and it or the previous one has a trial. */
+export type TrialChanged = {
+  readonly type: 'trial.changed';
+  readonly seq: number;
+  readonly trial: StandingTrial | null;
+  /** Null for a payload that a restored leader took back from a member. */
+  readonly actor: RequestActor | null;
+  readonly ending: TrialEnding | null;
+};
+export type SupervisorToTrial = TrialChanged | PublishRefused;
+
+// Trial → supervisor (Publish and RequestWithdraw too).
+/** An event about the trial for operators. */
+export type TrialHappened = { readonly type: 'trial.happened'; readonly event: GroveEvent };
+
+// Reports → watch.
+/** Reports of members arrived, or a link was lost. */
+export type ReportsChanged = { readonly type: 'reports.changed' };
+
+// Watch → trial.
+/** The members of the trial stand otherwise than before. `now` is by the monotonic clock. */
+export type TrialJudged = {
+  readonly type: 'trial.judged';
+  readonly judgement: TrialJudgement;
+  readonly now: number;
+};
+
+export type ToTrial = SupervisorToTrial | TrialJudged;

@@ -1,0 +1,175 @@
+/**
+ * The leader's trial: its members confirm a change, run it for the bake time and confirm it again, and only then is it
+ * promoted. A failure aborts the trial, and every doubt pauses it until an operator decides. The payload is the record:
+ * the machine requests a step, and goes on when a payload shows it.
+ */
+import { setup } from 'xstate';
+import { toSupervisor, trialWatchName } from '../actor-of-node.ts';
+import { expectType, hasChanges } from '../changes.ts';
+import { trialDelays } from '../delays.ts';
+import { unprovidedActor } from '../unprovided.ts';
+import type { ReportsChanged, ToTrial, TrialInput } from './trial-events.ts';
+import * as steps from './trial-steps.ts';
+
+const base = setup({
+  types: {
+    input: {} as TrialInput,
+    context: {} as steps.TrialContext,
+    events: {} as ToTrial,
+  },
+  actors: { watchTrial: unprovidedActor<Record<never, never>, ReportsChanged>('watchTrial') },
+  guards: {
+    hasTrial: ({ context }) => context.trial !== null,
+    ends: ({ event }) => event.type === 'trial.changed' && event.trial === null,
+    /** The leader was restored from a backup, so it has not watched the trial in this payload. */
+    isFromMember: ({ event }) => event.type === 'trial.changed' && event.actor === null,
+    resumes: ({ context, event }) =>
+      event.type === 'trial.changed' && event.trial?.since !== context.trial?.since,
+    asks: ({ event }) =>
+      event.type === 'trial.changed' && event.actor !== null && event.trial?.asked === event.seq,
+    fails: ({ context, event }) => steps.verdictIn(context, event) === 'failed',
+    isInDoubt: ({ context, event }) => steps.verdictIn(context, event) === 'in-doubt',
+    isConfirmed: ({ context, event }) => steps.verdictIn(context, event) === 'confirmed',
+    isWaiting: ({ context, event }) => steps.verdictIn(context, event) === 'waiting',
+    promotes: ({ context }) => context.trial?.promotes === true,
+    refusesQuestion: ({ context, event }) => steps.refuses(context, event, 'ask'),
+    refusesPromotion: ({ context, event }) => steps.refuses(context, event, 'promote'),
+    refusesAbort: ({ context, event }) => steps.refuses(context, event, 'abort'),
+  },
+  delays: {
+    ...trialDelays,
+    bakeTime: ({ context }) => steps.trialOf(context).bakeSeconds * 1_000,
+  },
+});
+
+export const trialMachine = base
+  .extend({
+    actions: {
+      notePayload: on('trial.changed', steps.notePayload),
+      begin: on('trial.changed', steps.begin),
+      resume: on('trial.changed', steps.resume),
+      takeBack: on('trial.changed', steps.takeBack),
+      end: on('trial.changed', steps.end),
+      noteJudgement: on('trial.judged', steps.noteJudgement),
+      noteReason: on('trial.judged', steps.noteReason),
+      beginBake: on('trial.judged', steps.beginBake),
+      pass: on('trial.judged', steps.pass),
+      pauseAsRefused: on('publish.refused', steps.pauseAsRefused),
+      noteRefusal: on('publish.refused', steps.noteRefusal),
+      reportPaused: take(steps.reportPaused),
+      requestQuestion: take((context) => steps.request(context, 'ask')),
+      withdrawQuestion: take((context) => steps.withdraw(context, 'ask')),
+      requestPromotion: take((context) => steps.request(context, 'promote')),
+      withdrawPromotion: take((context) => steps.withdraw(context, 'promote')),
+      requestAbort: take((context) => steps.request(context, 'abort')),
+      withdrawAbort: take((context) => steps.withdraw(context, 'abort')),
+    },
+  })
+  .createMachine({
+    id: 'trial',
+    context: ({ input }) => steps.initialTrialContext(input),
+    initial: 'deciding',
+    states: {
+      // g[impl trial.paused-after-start]
+      deciding: { always: [{ guard: 'hasTrial', target: 'running.paused' }, { target: 'idle' }] },
+      idle: {
+        on: {
+          'trial.changed': [
+            { guard: 'isFromMember', target: 'running.paused', actions: 'takeBack' },
+            { target: 'running', actions: 'begin' },
+          ],
+        },
+      },
+      running: {
+        invoke: { src: 'watchTrial', id: trialWatchName, systemId: trialWatchName, input: {} },
+        initial: 'advancing',
+        on: {
+          'trial.changed': [
+            { guard: 'ends', target: 'idle', actions: 'end' },
+            { guard: 'isFromMember', target: '.paused', reenter: true, actions: 'takeBack' },
+            { guard: 'resumes', target: '.advancing', actions: 'resume' },
+            { actions: 'notePayload' },
+          ],
+          // g[impl trial.failed]
+          'trial.judged': [
+            { guard: 'fails', target: '.aborting', actions: 'noteReason' },
+            { actions: 'noteJudgement' },
+          ],
+        },
+        states: {
+          // g[impl trial.passed]
+          advancing: {
+            initial: 'confirming',
+            // g[impl trial.paused]
+            on: { 'trial.judged': { guard: 'isInDoubt', target: 'paused', actions: 'noteReason' } },
+            states: {
+              confirming: {
+                on: { 'trial.judged': { guard: 'isConfirmed', target: 'baking', actions: 'beginBake' } },
+              },
+              baking: { after: { bakeTime: 'asking' } },
+              asking: {
+                entry: 'requestQuestion',
+                exit: 'withdrawQuestion',
+                after: { stepRetry: { target: 'asking', reenter: true } },
+                on: {
+                  'trial.changed': { guard: 'asks', target: 'confirmingAgain', actions: 'notePayload' },
+                  'publish.refused': {
+                    guard: 'refusesQuestion',
+                    target: '#trial.running.paused',
+                    actions: 'pauseAsRefused',
+                  },
+                },
+              },
+              confirmingAgain: {
+                on: { 'trial.judged': { guard: 'isConfirmed', target: 'concluding', actions: 'pass' } },
+              },
+              concluding: {
+                always: [{ guard: 'promotes', target: 'promoting' }, { target: '#trial.running.passed' }],
+              },
+              promoting: {
+                entry: 'requestPromotion',
+                exit: 'withdrawPromotion',
+                after: { stepRetry: { target: 'promoting', reenter: true } },
+                on: {
+                  'trial.judged': { guard: 'isWaiting', target: 'confirmingAgain', actions: 'noteJudgement' },
+                  'publish.refused': {
+                    guard: 'refusesPromotion',
+                    target: '#trial.running.paused',
+                    actions: 'pauseAsRefused',
+                  },
+                },
+              },
+            },
+          },
+          passed: {},
+          paused: { entry: 'reportPaused' },
+          aborting: {
+            entry: 'requestAbort',
+            exit: 'withdrawAbort',
+            after: { stepRetry: { target: 'aborting', reenter: true } },
+            on: {
+              'trial.judged': { actions: 'noteJudgement' },
+              'publish.refused': { guard: 'refusesAbort', actions: 'noteRefusal' },
+            },
+          },
+        },
+      },
+    },
+  });
+
+/** An action that takes one step and sends its messages to the supervisor. */
+function take(decide: (context: steps.TrialContext, event: ToTrial) => steps.TrialStep) {
+  return base.enqueueActions(({ context, event, enqueue }) => {
+    const { changes, effects } = decide(context, event);
+    if (hasChanges(changes)) enqueue.assign(changes);
+    for (const effect of effects) enqueue.sendTo(toSupervisor, effect);
+  });
+}
+
+/** An action for one type of event. */
+function on<Type extends ToTrial['type']>(
+  type: Type,
+  decide: (context: steps.TrialContext, event: Extract<ToTrial, { type: Type }>) => steps.TrialStep,
+) {
+  return take((context, event) => decide(context, expectType(event, type)));
+}

@@ -1,0 +1,185 @@
+/** The context of the trial's machine, and its steps: pure functions from context and event to changes and messages. */
+import { questionOf, type TrialJudgement } from '../../src/protocol/index.ts';
+import type { Publish, PublishRefused, RequestWithdraw, StandingTrial } from '../events.ts';
+import type { GroveEvent } from '../grove-events.ts';
+import {
+  type ToTrial,
+  type TrialChanged,
+  type TrialHappened,
+  type TrialInput,
+  type TrialJudged,
+  trialRequestPrefix,
+} from './trial-events.ts';
+
+export interface TrialContext {
+  readonly ownFingerprint: string;
+  /** Of the payload in force. */
+  readonly seq: number;
+  readonly trial: StandingTrial | null;
+  /** The last judgement. It stays when the trial has ended. */
+  readonly judgement: TrialJudgement | null;
+  /** Why the trial is paused, or is being aborted. */
+  readonly reason: string | null;
+  /** When the bake time ends, by the monotonic clock; null until it has begun. */
+  readonly bakeEndsMs: number | null;
+  /** Why the publisher refused the abort. */
+  readonly refusal: string | null;
+  /** The last abort that this machine saw: the trial, the version that dropped it, and whether a failure was the cause. */
+  readonly lastAbort: {
+    readonly id: number;
+    readonly seq: number;
+    readonly reason: string;
+    readonly hasFailed: boolean;
+  } | null;
+}
+
+export interface TrialStep {
+  readonly changes: Partial<TrialContext>;
+  /** For the supervisor. */
+  readonly effects: readonly (Publish | RequestWithdraw | TrialHappened)[];
+}
+
+/** The steps that the machine publishes by itself. Only an operator resumes. */
+export type OwnStep = 'ask' | 'promote' | 'abort';
+
+const unwatched = 'the leader was restarted or replaced while the trial ran';
+const restored = 'the leader was behind its members, and took the trial from them';
+const afresh = { reason: null, bakeEndsMs: null, refusal: null } as const;
+
+export function initialTrialContext({ ownFingerprint, seq, trial }: TrialInput): TrialContext {
+  const reason = trial === null ? null : unwatched;
+  return { ownFingerprint, seq, trial, judgement: null, ...afresh, reason, lastAbort: null };
+}
+
+/** The verdict of a judgement that is about the present question; null for every other event. */
+export function verdictIn({ trial }: TrialContext, event: ToTrial): TrialJudgement['verdict'] | null {
+  if (event.type !== 'trial.judged' || trial === null) return null;
+  return event.judgement.question === questionOf(trial) ? event.judgement.verdict : null;
+}
+
+/** The publisher also refuses a request that the machine has withdrawn, and that is no news. */
+export function refuses({ trial }: TrialContext, event: ToTrial, step: OwnStep): boolean {
+  if (event.type !== 'publish.refused' || trial === null) return false;
+  return event.requestId === requestIdOf(trial, step) && event.refusal.details?.withdrawn !== true;
+}
+
+export function notePayload(_context: TrialContext, { seq, trial }: TrialChanged): TrialStep {
+  return { changes: { seq, trial }, effects: [] };
+}
+
+export function begin(_context: TrialContext, event: TrialChanged): TrialStep {
+  const { id, bakeSeconds: bake_secs, promotes } = trialOf(event);
+  return {
+    changes: { seq: event.seq, trial: event.trial, judgement: null, ...afresh },
+    effects: [happened({ type: 'grove.trial-started', trial: id, bake_secs, promotes, ...actorOf(event) })],
+  };
+}
+
+export function resume(_context: TrialContext, event: TrialChanged): TrialStep {
+  const { id, bakeSeconds: bake_secs } = trialOf(event);
+  return {
+    changes: { seq: event.seq, trial: event.trial, ...afresh },
+    effects: [happened({ type: 'grove.trial-resumed', trial: id, bake_secs, ...actorOf(event) })],
+  };
+}
+
+export function takeBack(_context: TrialContext, { seq, trial }: TrialChanged): TrialStep {
+  return { changes: { seq, trial, judgement: null, ...afresh, reason: restored }, effects: [] };
+}
+
+/** A payload from a member ends a trial without an event: the leader reported that end before it was restored. */
+export function end(context: TrialContext, event: TrialChanged): TrialStep {
+  const { seq, actor, ending } = event;
+  const changes = { seq, trial: null, ...afresh };
+  if (actor === null) return { changes, effects: [] };
+  const about = { trial: trialOf(context).id, seq, actor };
+  if (ending?.step === 'promote')
+    return { changes, effects: [happened({ type: 'grove.trial-promoted', ...about })] };
+  const reason = ending?.message ?? abortedWithoutReason;
+  const lastAbort = { id: about.trial, seq, reason, hasFailed: actor.kind === 'node' };
+  return {
+    changes: { ...changes, lastAbort },
+    effects: [happened({ type: 'grove.trial-aborted', ...about, reason })],
+  };
+}
+
+export const abortedWithoutReason = 'an operator ended it';
+
+export function noteJudgement(_context: TrialContext, { judgement }: TrialJudged): TrialStep {
+  return { changes: { judgement }, effects: [] };
+}
+
+export function noteReason(_context: TrialContext, { judgement }: TrialJudged): TrialStep {
+  return { changes: { judgement, reason: judgement.reason }, effects: [] };
+}
+
+export function beginBake(context: TrialContext, { judgement, now }: TrialJudged): TrialStep {
+  return { changes: { judgement, bakeEndsMs: now + trialOf(context).bakeSeconds * 1_000 }, effects: [] };
+}
+
+export function pass(context: TrialContext, { judgement }: TrialJudged): TrialStep {
+  const passed = happened({ type: 'grove.trial-passed', trial: trialOf(context).id });
+  return { changes: { judgement }, effects: [passed] };
+}
+
+export function reportPaused(context: TrialContext): TrialStep {
+  const reason = context.reason ?? unwatched;
+  return {
+    changes: {},
+    effects: [happened({ type: 'grove.trial-paused', trial: trialOf(context).id, reason })],
+  };
+}
+
+export function pauseAsRefused(_context: TrialContext, { refusal }: PublishRefused): TrialStep {
+  return { changes: { reason: `its next step could not be published: ${refusal.message}` }, effects: [] };
+}
+
+export function noteRefusal(_context: TrialContext, { refusal }: PublishRefused): TrialStep {
+  return { changes: { refusal: refusal.message }, effects: [] };
+}
+
+// g[impl trial.steps]
+/** A promotion holds for the payload that was judged: while it waited in the publisher, a newer one may have come. */
+export function request(context: TrialContext, step: OwnStep): TrialStep {
+  const { ownFingerprint, seq, reason } = context;
+  const trial = trialOf(context);
+  const publish: Publish = {
+    type: 'publish',
+    requestId: requestIdOf(trial, step),
+    change: {
+      kind: 'trial',
+      id: trial.id,
+      step,
+      ...(step === 'abort' && reason !== null ? { message: reason } : {}),
+    },
+    expectSeq: step === 'promote' ? seq : null,
+    force: false,
+    actor: { kind: 'node', id: ownFingerprint, display: 'trial' },
+  };
+  return { changes: {}, effects: [publish] };
+}
+
+/** Changes nothing when the step is published already. */
+export function withdraw(context: TrialContext, step: OwnStep): TrialStep {
+  return {
+    changes: {},
+    effects: [{ type: 'request.withdraw', requestId: requestIdOf(trialOf(context), step) }],
+  };
+}
+
+function requestIdOf({ id }: StandingTrial, step: OwnStep): string {
+  return `${trialRequestPrefix}${id}.${step}`;
+}
+
+function happened(event: GroveEvent): TrialHappened {
+  return { type: 'trial.happened', event };
+}
+
+function actorOf({ actor }: TrialChanged) {
+  return actor === null ? {} : { actor };
+}
+
+export function trialOf({ trial }: { readonly trial: StandingTrial | null }): StandingTrial {
+  if (trial === null) throw new Error('no trial runs');
+  return trial;
+}

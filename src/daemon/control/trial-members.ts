@@ -1,0 +1,39 @@
+/** Chooses the members for `--try-on NUMBER`, or says why there are too few. */
+import { verdictsOf } from '../../../actors/index.ts';
+import { changedNames, chooseMembers, likenessIn } from '../../protocol/index.ts';
+import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
+
+// g[impl trial.choice]
+/** `after`: the payload with the change in force for every member. */
+export function chooseTrialMembers(
+  { system, clock }: Pick<ControlSources, 'system' | 'clock'>,
+  before: Payload,
+  after: Payload,
+  count: number,
+): Verdict<readonly string[], Refusal> {
+  const [likenessBefore, likenessAfter] = [likenessIn(before), likenessIn(after)];
+  const changes = new Map<string, readonly string[]>();
+  const changedFor = (fp: string) => {
+    const likeness = `${likenessBefore(fp)} ${likenessAfter(fp)}`;
+    const names = changes.get(likeness) ?? changedNames(before, after, fp);
+    changes.set(likeness, names);
+    return names;
+  };
+  const members = verdictsOf(system, clock)?.members ?? [];
+  const chosen = chooseMembers({ members, payload: before, changedFor }, count);
+  if (chosen.length === count) return { ok: true, value: chosen };
+  const found = chosen.length;
+  const who =
+    found === 0
+      ? 'no reachable member has'
+      : found === 1
+        ? 'only 1 reachable member has'
+        : `only ${found} reachable members have`;
+  const remedy = found === 0 ? 'see `grove rollout`' : `use --try-on ${found}`;
+  const message = `${who} an app that follows a param which this changes for it: ${remedy}, or name the members`;
+  return {
+    ok: false,
+    reason: { code: 'requirements_invalid', message, details: { field: 'try_on', found } },
+  };
+}

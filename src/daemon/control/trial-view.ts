@@ -1,0 +1,206 @@
+/** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
+import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
+import { abortedWithoutReason } from '../../../machines/index.ts';
+import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
+import {
+  diffPayloads,
+  formatTimestamp,
+  type JudgedMember,
+  listChanges,
+  payloadView,
+  triedNames,
+} from '../../protocol/index.ts';
+import type { Payload, Refusal, Trial, Verdict } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload } from './grove-view.ts';
+import { receivedMsOf } from './history-cache.ts';
+import { readHistory } from './read-history.ts';
+import { describeTrial, listText, type TrialCourse, trialSubject } from './trial-words.ts';
+
+type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
+
+// g[impl trial.shown]
+export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialStatus | null, Refusal>> {
+  const before = currentPayload(parts);
+  const ended = before === null || before.trial !== undefined ? null : await lastEnded(parts, before);
+  // Reading the history takes turns of the event loop.
+  const payload = currentPayload(parts);
+  if (payload === null) {
+    const message = 'this node is in no grove: run `grove init` or `grove join` first';
+    return { ok: false, reason: { code: 'not_found', message } };
+  }
+  const { trial, leader_fp } = payload;
+  if (trial === undefined) {
+    if (before?.seq !== payload.seq) return trialStatusOf(parts);
+    return { ok: true, value: ended === null ? null : endedStatus(parts, ended) };
+  }
+  const course = runningCourse(parts);
+  if (course === null) {
+    const message = `not the leader: a trial of ${trialSubject(payload, trial)} is running, and only the leader knows how it stands`;
+    return {
+      ok: false,
+      reason: { code: 'requirements_invalid', message, details: { leader_fp, trial: trial.id } },
+    };
+  }
+  const members = judgementOf(parts.system, parts.clock)?.members ?? [];
+  return { ok: true, value: { ...statusOf(parts, payload, trial, course), ended_seq: null, members } };
+}
+
+/** Null without a trial, and on a node that does not lead. */
+export function runningCourse({ system, clock }: Pick<TrialSources, 'system' | 'clock'>): TrialCourse | null {
+  const machine = trialMachineOf(system.supervisor.system);
+  if (machine === undefined || !machine.matches('running')) return null;
+  const { reason, refusal, bakeEndsMs } = machine.context;
+  const plain = { verdict: null, reason: null, bake_left_secs: null };
+  if (machine.matches({ running: 'aborting' })) {
+    const refused = refusal === null ? '' : `; the abort was refused: ${refusal}`;
+    return { ...plain, state: 'paused', verdict: 'failed', reason: `${reason}${refused}` };
+  }
+  if (machine.matches({ running: 'paused' })) return { ...plain, state: 'paused', verdict: 'paused', reason };
+  if (machine.matches({ running: 'passed' }) || machine.matches({ running: { advancing: 'promoting' } }))
+    return { ...plain, state: 'passed', verdict: 'passed' };
+  if (machine.matches({ running: { advancing: 'confirming' } })) return { ...plain, state: 'confirming' };
+  if (!machine.matches({ running: { advancing: 'baking' } })) return { ...plain, state: 'asking' };
+  const leftMs = (bakeEndsMs ?? 0) - clock.monotonicMs();
+  return { ...plain, state: 'baking', bake_left_secs: Math.max(0, Math.ceil(leftMs / 1_000)) };
+}
+
+// g[impl trial.words]
+/** What "up to date" leaves unsaid: only some members have the change, or the newest version has dropped it. */
+export function trialSentences(parts: TrialSources): readonly RolloutSentence[] {
+  const payload = currentPayload(parts);
+  if (payload === null) return [];
+  const { trial } = payload;
+  const about = { next: null, fingerprint: null };
+  if (trial === undefined) {
+    const abort = trialMachineOf(parts.system.supervisor.system)?.context.lastAbort;
+    if (abort?.seq !== payload.seq) return [];
+    const text = `Version ${abort.seq} aborted the trial of version ${abort.id}: ${abort.reason.replace(/\.$/, '')}.`;
+    return [{ text, mood: abort.hasFailed ? 'bad' : 'good', ...about }];
+  }
+  const course = runningCourse(parts);
+  if (course !== null) {
+    const mood = course.state === 'paused' ? 'bad' : 'working';
+    return [{ ...about, ...describeTrial(payload, trial, course), mood }];
+  }
+  const names = triedNames(payload, parts.ownFingerprint);
+  const text =
+    names.length === 0
+      ? `A trial of ${trialSubject(payload, trial)} is running; this node keeps its values.`
+      : `This node tries a change of ${listText(names, '')}, which is not promoted yet.`;
+  return [{ text, mood: 'working', ...about }];
+}
+
+function statusOf({ store }: TrialSources, payload: Payload, trial: Trial, course: TrialCourse) {
+  const { trial: _trial, ...withoutTrial } = payload;
+  const changes = listChanges(diffPayloads(withoutTrial, payload)).filter((change) => 'tried' in change);
+  const startedMs = receivedMsOf(store, trial.id);
+  return {
+    id: trial.id,
+    ...course,
+    ...describeTrial(payload, trial, course),
+    started_at: startedMs === null ? payload.created_at : formatTimestamp(startedMs),
+    bake_secs: trial.bake_secs,
+    promotes: trial.promotes,
+    changes,
+  };
+}
+
+interface EndedTrial {
+  /** The last stored payload that had the trial. */
+  readonly payload: Payload;
+  readonly trial: Trial;
+  /** Of the version that ended it. */
+  readonly entry: HistoryEntry;
+  readonly isPromoted: boolean;
+}
+
+/** What the history held up to a version. The page asks often, and then only newer versions are read. */
+const searched = new WeakMap<
+  GroveSystem,
+  { readonly term: string; readonly seq: number; readonly found: EndedTrial | null }
+>();
+/** A trial that somebody asks about has mostly just ended, so a few versions are read before all. */
+const searchLimits = [4, 200];
+
+async function lastEnded(
+  parts: TrialSources,
+  { grove_id, leader_fp, seq }: Payload,
+): Promise<EndedTrial | null> {
+  const term = `${grove_id} ${leader_fp}`;
+  const last = searched.get(parts.system);
+  const known = last?.term === term && last.seq <= seq ? last : { seq: 0, found: null };
+  let found: EndedTrial | null = null;
+  if (known.seq < seq) parts.system.events.flush();
+  for (const most of searchLimits) {
+    const limit = Math.min(most, seq - known.seq);
+    if (limit > 0) found = endedIn(parts, await readHistory(parts, { limit, beforeSeq: seq + 1 }));
+    if (found !== null || limit < most) break;
+  }
+  found ??= known.found;
+  searched.set(parts.system, { term, seq, found });
+  return found;
+}
+
+function endedIn({ store }: TrialSources, entries: readonly HistoryEntry[]): EndedTrial | null {
+  for (const entry of entries) {
+    const end = entry.changes.find(({ change }) => change === 'trial-promoted' || change === 'trial-aborted');
+    if (end === undefined || entry.set_aside_by !== undefined) continue;
+    const [stored] = store.history({ limit: 1, beforeSeq: entry.seq });
+    const payload = stored === undefined ? null : payloadView(stored.signed.payload);
+    if (payload?.trial === undefined) return null;
+    return { payload, trial: payload.trial, entry, isPromoted: end.change === 'trial-promoted' };
+  }
+  return null;
+}
+
+function endedStatus(parts: TrialSources, ended: EndedTrial): TrialStatus {
+  const { payload, trial, entry, isPromoted } = ended;
+  const isByItself = entry.actor?.kind === 'node';
+  // The message of a version is kept by the leader that published it.
+  const reason = entry.message ?? (entry.actor === null ? null : abortedWithoutReason);
+  const course: TrialCourse = isPromoted
+    ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
+    : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
+  const members = membersAtEnd(parts, ended);
+  const status = { ...statusOf(parts, payload, trial, course), ended_seq: entry.seq, members };
+  const keeping = members.flatMap(({ label, has_tried_values }) => (has_tried_values ? [label] : []));
+  if (keeping.length === 0) return status;
+  const [verb, pronoun] = keeping.length === 1 ? ['has', 'it is'] : ['have', 'they are'];
+  const text = `${status.text} ${listText(keeping, '')} ${verb} the tried values until ${pronoun} back.`;
+  return { ...status, text, next: 'see `seedling-ctl grove rollout`' };
+}
+
+/** As they stood when the trial ended, if this process has judged them. */
+function membersAtEnd(parts: TrialSources, ended: EndedTrial): TrialStatus['members'] {
+  const { system, clock } = parts;
+  const machine = trialMachineOf(system.supervisor.system);
+  const { id, members: judged = [] } = machine?.context.judgement ?? {};
+  const atEnd = new Map(id === ended.trial.id ? judged.map((member) => [member.fingerprint, member]) : []);
+  const chosen = new Set(ended.trial.members);
+  const now = (verdictsOf(system, clock)?.members ?? []).filter(({ fp }) => chosen.has(fp));
+  return now.map((member) => {
+    const { fp: fingerprint, label } = member;
+    const { state = 'no-evidence', text = 'its reports from the trial are not kept' } =
+      atEnd.get(fingerprint) ?? {};
+    if (machine === undefined || !keepsTriedValues(parts, member, ended))
+      return { fingerprint, label, state, text };
+    const away = 'has not been heard since the abort, and has the tried values until it is back';
+    return { fingerprint, label, state, text: away, has_tried_values: true };
+  });
+}
+
+// g[impl trial.shown]
+/** A member that vanished before its first report may have the values too, unless it was off before the trial began. */
+function keepsTriedValues(
+  { store, system }: TrialSources,
+  { fp, evidence, verdict }: JudgedMember,
+  { payload, trial, entry, isPromoted }: EndedTrial,
+): boolean {
+  const seq = Math.max(evidence.heard?.report.seq ?? 0, evidence.link?.holds.seq ?? 0);
+  const isAway = ['off', 'silent', 'behind'].includes(verdict.state);
+  if (isPromoted || !isAway || seq >= entry.seq || triedNames(payload, fp).length === 0) return false;
+  const offMs = verdict.state === 'off' ? verdict.sinceMs : null;
+  const startedMs = receivedMsOf(store, trial.id) ?? 0;
+  return seq >= trial.id || offMs === null || offMs + system.reporter.wallOffsetMs >= startedMs;
+}

@@ -1,0 +1,60 @@
+/** The sentences about a trial, for `grove trial`, `status`, the problem `trial-paused` and the page. */
+import type { TrialState, TrialStatus } from '../../operator/index.ts';
+import type { Payload, Trial } from '../../protocol/types.ts';
+
+/** How far a trial has come. */
+export type TrialCourse = Pick<TrialStatus, 'state' | 'verdict' | 'reason' | 'bake_left_secs'>;
+
+/** Params and members that one sentence names. */
+const namedMax = 3;
+
+export const promoteOrAbort =
+  'run `seedling-ctl grove trial promote` to give the change to every member, or `seedling-ctl grove trial abort`';
+
+// g[impl trial.words]
+/** `payload` is one that has the trial. */
+export function describeTrial(
+  payload: Pick<Payload, 'members'>,
+  trial: Trial,
+  { state, verdict, reason, bake_left_secs }: TrialCourse,
+): Pick<TrialStatus, 'text' | 'next'> {
+  const subject = `The trial of ${trialSubject(payload, trial)}`;
+  const others = 'no other member has the change';
+  if (state === 'paused' && verdict === 'failed') {
+    const next = 'the leader publishes the abort as soon as it can: see `seedling-ctl status`';
+    return { text: `${subject} has failed, and is not aborted yet: ${reason}.`, next };
+  }
+  const words: { readonly [State in TrialState]: readonly [text: string, next: string | null] } = {
+    confirming: [`waits for its members; ${others}`, null],
+    baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}; ${others}`, null],
+    asking: [`has baked, and its members are asked again; ${others}`, null],
+    passed: [`has passed; ${others} yet`, trial.promotes ? null : promoteOrAbort],
+    paused: [
+      `is paused: ${reason}`,
+      'run `seedling-ctl grove trial resume` to bake it again, or `seedling-ctl grove trial promote` or `seedling-ctl grove trial abort`',
+    ],
+    promoted: ['was promoted', null],
+    aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],
+  };
+  const [text, next] = words[state];
+  return { text: `${subject} ${text.replace(/\.$/, '')}.`, next };
+}
+
+/** "release on clinic-1 and clinic-2". */
+export function trialSubject({ members }: Pick<Payload, 'members'>, trial: Trial): string {
+  const chosen = new Set(trial.members);
+  const labels = members.flatMap(({ fp, label }) => (chosen.has(fp) ? [label] : [])).sort();
+  const names = [...new Set([...trial.set, ...trial.unset].map(({ name }) => name))];
+  return `${listText(names, 'no param')} on ${listText(labels, 'no member')}`;
+}
+
+export function listText(words: readonly string[], none: string): string {
+  const more = words.length - namedMax;
+  const shown = more > 1 ? [...words.slice(0, namedMax), `${more} more`] : words;
+  return shown.length < 2 ? (shown[0] ?? none) : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}
+
+function secondsText(seconds: number): string {
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7_200 ? `${Math.ceil(seconds / 60)} min` : `${Math.ceil(seconds / 3_600)} h`;
+}

@@ -1,0 +1,382 @@
+/** Trials on whole nodes: what the apps of members run with, and what the leader does with their reports. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
+import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
+import type { TrialStatus } from '../../../src/operator/index.ts';
+import { createPureSigner } from '../../../src/protocol/index.ts';
+import type { SettingsEdit, TrialChange } from '../../../src/protocol/types.ts';
+import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
+import { StoreError } from '../../../src/store/index.ts';
+import { appOf, create, paramOf } from '../apps/app-fixture.ts';
+import { lookAtCommits, problemsOf, rollout, TestGrove, type TestNode, until } from '../test-grove.ts';
+
+const health = { command: ['health'], timeout_ms: 5_000, working_directory: null };
+const confirm = { command: health, link: false, for_ms: 2_000, within_ms: 10_000 };
+const bakeMs = 60_000;
+
+let grove: TestGrove;
+let directories: Map<number, string>;
+let isDiskFull: boolean;
+/** The leader, the two members of the trial, and a member outside it. */
+let [leader, one, two, other] = [] as unknown as [TestNode, TestNode, TestNode, TestNode];
+
+/** A value that names a command, such as `confirm`, makes that command fail. */
+function byValue(hooks: SimulatedHooks): void {
+  hooks.manner = ({ environment: { OPERATION = '', PARAM_RELEASE = '' } }) => ({
+    exitCode: PARAM_RELEASE.includes(OPERATION) ? 1 : 0,
+  });
+}
+
+function optionsOf(number: number) {
+  const directory = directories.get(number) ?? grove.directory();
+  directories.set(number, directory);
+  const refuseWhenFull = () => {
+    if (number === 1 && isDiskFull) throw new StoreError('disk_full', 'the disk is full');
+  };
+  return {
+    directory,
+    prepare: byValue,
+    wrapStore: (store: Parameters<typeof lookAtCommits>[0]) => lookAtCommits(store, refuseWhenFull),
+  };
+}
+
+const started = ({ number }: TestNode) => grove.node(number, optionsOf(number));
+const shop = (change: Partial<AppDefinition> = {}) =>
+  appOf('shop', { params: [paramOf('release')], follow: { release: 'release' }, confirm, ...change });
+
+beforeEach(async () => {
+  grove = new TestGrove();
+  directories = new Map();
+  isDiskFull = false;
+  [leader, one, two, other] = (await grove.formed(4, optionsOf)) as [TestNode, TestNode, TestNode, TestNode];
+  await leader.set('release', '1.5');
+  grove.advance(1_000);
+});
+afterEach(() => grove.close());
+
+async function install(definition = shop(), nodes = [one, two, other]): Promise<void> {
+  for (const node of nodes) await create(node, definition);
+  grove.advance(20_000);
+}
+
+async function tryEdit(edit: SettingsEdit, promotes = true, secretValues?: string[]): Promise<number> {
+  const tryOn = { members: [one.fingerprint, two.fingerprint], bakeSeconds: bakeMs / 1_000, promotes };
+  const more = secretValues === undefined ? {} : { secretValues };
+  expect(await leader.change({ kind: 'settings', ...edit, tryOn }, more)).toMatchObject({ ok: true });
+  return leader.seq;
+}
+
+const tryRelease = (value: string, promotes = true) =>
+  tryEdit({ set: [{ name: 'release', kind: 'text', value }] }, promotes);
+
+async function step(wanted: TrialChange['step'], id: number, node = leader): Promise<void> {
+  expect(await node.change({ kind: 'trial', id, step: wanted })).toMatchObject({ ok: true });
+}
+
+const partsOf = (node: TestNode) => ({ ...node, ownFingerprint: node.fingerprint });
+
+async function status(node = leader): Promise<TrialStatus> {
+  const answer = await until(grove, trialStatusOf(partsOf(node)));
+  if (!answer.ok || answer.value === null) throw new Error(`no trial: ${JSON.stringify(answer)}`);
+  return answer.value;
+}
+
+async function seen({ fingerprint }: TestNode) {
+  return (await status()).members.find((member) => member.fingerprint === fingerprint);
+}
+
+/** The values of one param that any command of the node has received. */
+function ranWith({ hooks }: TestNode, variable = 'PARAM_RELEASE'): readonly string[] {
+  return [...new Set(hooks.runs.flatMap(({ environment }) => environment[variable] ?? []))];
+}
+
+const told = (node = leader) => node.events.flatMap(({ type }) => /^grove\.trial-(.*)/.exec(type)?.[1] ?? []);
+
+describe('a change that is good', () => {
+  // g[verify trial.passed] g[verify trial.shown] g[verify trial.words]
+  it('is promoted after its bake time, and reaches no other member before', async () => {
+    await install();
+    const id = await tryRelease('1.6');
+    grove.advance(1_500);
+    expect(await seen(one)).toMatchObject({
+      state: 'waiting',
+      text: expect.stringContaining('on probation'),
+    });
+    expect(rollout(leader).members.filter(({ is_on_probation }) => is_on_probation)).toHaveLength(2);
+    grove.advance(bakeMs - 2_000);
+    expect(await status()).toMatchObject({
+      ...{ id, state: 'baking', verdict: null },
+      changes: [{ name: 'release', old_value: '1.5', new_value: '1.6', tried: true }],
+      members: [{ state: 'confirmed' }, { state: 'confirmed' }],
+    });
+    expect(rollout(leader).sentences.map(({ text }) => text)).toEqual([
+      'All 4 members are up to date.',
+      expect.stringMatching(
+        /^The trial of release on node-2 and node-3 bakes for another \d s; no other member has the change/,
+      ),
+    ]);
+    expect(rollout(one).sentences[1]?.text).toBe(
+      'This node tries a change of release, which is not promoted yet.',
+    );
+    expect(await trialStatusOf(partsOf(one))).toMatchObject({
+      reason: { details: { leader_fp: leader.fingerprint } },
+    });
+    expect(ranWith(other)).toEqual(['1.5']);
+
+    grove.advance(20_000);
+    expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed', ended_seq: id + 2 });
+    expect(told()).toEqual(['started', 'passed', 'promoted']);
+    expect(ranWith(other)).toEqual(['1.5', '1.6']);
+    expect(one.told('OperationStarted')).toHaveLength(2);
+  });
+
+  it('waits for an operator when it is not to be promoted, and other changes go on meanwhile', async () => {
+    await install();
+    const id = await tryRelease('1.6', false);
+    for (let round = 0; round < 20; round += 1) {
+      await leader.set('motto', `${round}`);
+      grove.advance(5_000);
+    }
+    expect(await status()).toMatchObject({ state: 'passed', next: expect.stringContaining('trial promote') });
+    expect(other.param('release')).toBe('1.5');
+    await step('promote', id);
+    grove.advance(1_000);
+    expect(other.param('release')).toBe('1.6');
+  });
+
+  // g[verify trial.report]
+  it('mends an app that failed before, and is not aborted by another app that fails', async () => {
+    await leader.set('release', 'breaks on_change');
+    const { confirm: _confirm, ...unguarded } = shop({ rest_ms: 20_000 });
+    await install(unguarded);
+    await leader.set('motto', 'breaks on_change');
+    await install({ ...unguarded, name: 'till', follow: { release: 'motto' } }, [one]);
+    const before = one.hooks.manner;
+    one.hooks.manner = (run) => ({ ...before(run), ms: 8_000 });
+    await tryRelease('1.6');
+    grove.advance(4 * bakeMs);
+    expect(told()).toEqual(['started', 'passed', 'promoted']);
+  });
+
+  // g[verify trial.verdict]
+  it('passes on the word of one member when the other has no such app, and pauses when none has', async () => {
+    const id = await tryRelease('1.6');
+    grove.advance(5_000);
+    expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('no evidence') });
+    await install(shop(), [one]);
+    await step('resume', id);
+    grove.advance(bakeMs + 10_000);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+    expect(await seen(two)).toMatchObject({ state: 'no-evidence' });
+  });
+
+  it('gives a secret to the members of the trial alone, until it is promoted', async () => {
+    const secrets = [{ name: 'key', kind: 'password' as const }];
+    await leader.change({ kind: 'settings', secrets }, { secretValues: ['the key from before'] });
+    await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
+    await tryEdit({ secrets }, true, ['the key that is tried']);
+    const keysOf = ({ hooks }: TestNode) => [
+      ...new Set(hooks.runs.map(({ input }) => (input.params as { key: string }).key)),
+    ];
+    grove.advance(bakeMs);
+    expect([keysOf(one), keysOf(other)]).toEqual([
+      ['the key from before', 'the key that is tried'],
+      ['the key from before'],
+    ]);
+    expect(JSON.stringify(await status())).not.toContain('the key');
+    grove.advance(20_000);
+    expect(keysOf(other)).toContain('the key that is tried');
+    expect(one.told('OperationStarted')).toHaveLength(2);
+  });
+});
+
+describe('a change that is bad', () => {
+  // g[verify trial.failed]
+  it('is undone and aborted, and no other member runs it, also not one that comes back in the middle', async () => {
+    await install();
+    await other.stop();
+    await tryRelease('breaks confirm');
+    grove.advance(1_000);
+    other = started(other);
+    grove.advance(8_000);
+    expect(other.seq).toBe(leader.seq);
+    grove.advance(4_000);
+    const reason = expect.stringMatching(/^node-\d undid release: the health check failed/);
+    expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed', reason });
+    expect(leader.told('grove.trial-aborted')).toMatchObject([{ reason }]);
+    expect([one, two].map((node) => node.told('AppRolledBack').length)).toEqual([1, 1]);
+    expect(ranWith(other)).toEqual([]);
+
+    grove.advance(20_000);
+    expect(rollout(leader)).toMatchObject({
+      up_to_date: 4,
+      sentences: [{ mood: 'good' }, { mood: 'bad', text: expect.stringContaining('aborted the trial') }],
+    });
+    await leader.stop();
+    expect(await status(started(leader))).toMatchObject({ state: 'aborted', verdict: 'failed', reason });
+  });
+
+  it('is aborted when an app without a health check fails with it, or cannot take it', async () => {
+    const { confirm: _confirm, ...unguarded } = shop({ params: [paramOf('release', { pattern: '[^!]*' })] });
+    await install(unguarded);
+    for (const [value, reason] of [
+      ['breaks on_change', /shop failed .*on_change exited with 1/],
+      ['1.6!', /shop cannot take the value of release/],
+    ] as const) {
+      await tryRelease(value);
+      grove.advance(20_000);
+      expect(await status()).toMatchObject({ state: 'aborted', reason: expect.stringMatching(reason) });
+      expect(rollout(leader).up_to_date).toBe(4);
+    }
+  });
+
+  // g[verify trial.health]
+  it.each([
+    ['in the middle of the bake time', bakeMs / 2],
+    ['just before the question', bakeMs + 2_200],
+  ])('is aborted when its health check begins to fail %s', async (_when, afterMs) => {
+    await install();
+    await tryRelease('1.6');
+    grove.advance(afterMs);
+    expect(await status()).toMatchObject({ state: 'baking' });
+    two.hooks.manner = ({ environment }) => ({ exitCode: environment.PARAM_RELEASE === '1.6' ? 7 : 0 });
+    grove.advance(30_000);
+    expect(await status()).toMatchObject({
+      state: 'aborted',
+      reason: 'node-3: the health check of shop has failed 3 times in a row',
+    });
+    const runs = two.hooks.runs.length;
+    grove.advance(bakeMs);
+    expect(two.hooks.runs).toHaveLength(runs);
+  });
+
+  // g[verify trial.steps]
+  it('is aborted as soon as the disk of the leader takes the abort', async () => {
+    await install();
+    await tryRelease('breaks confirm');
+    isDiskFull = true;
+    grove.advance(bakeMs);
+    expect(await status()).toMatchObject({
+      state: 'paused',
+      verdict: 'failed',
+      reason: expect.stringContaining('refused'),
+    });
+    isDiskFull = false;
+    grove.advance(bakeMs);
+    expect(await status()).toMatchObject({
+      state: 'aborted',
+      reason: expect.stringContaining('undid release'),
+    });
+  });
+});
+
+describe('a trial in doubt', () => {
+  beforeEach(() => install());
+
+  // g[verify trial.paused]
+  it('is paused while a member is off, and stays so when the member is back', async () => {
+    const id = await tryRelease('1.6');
+    grove.advance(10_000);
+    await two.crash();
+    grove.advance(2 * bakeMs);
+    expect(await status()).toMatchObject({ state: 'paused', reason: 'node-3 is off' });
+    expect(problemsOf(leader)).toMatchObject([{ code: 'trial-paused' }]);
+    two = started(two);
+    grove.advance(5 * bakeMs);
+    expect(await status()).toMatchObject({
+      state: 'paused',
+      members: [{ state: 'confirmed' }, { state: 'confirmed' }],
+    });
+    await step('resume', id);
+    grove.advance(bakeMs - 1_000);
+    expect(other.param('release')).toBe('1.5');
+    grove.advance(10_000);
+    expect(told()).toEqual(['started', 'paused', 'resumed', 'passed', 'promoted']);
+  });
+
+  it('is paused when a member is cut off unnoticed, and says after the abort that it has the tried values', async () => {
+    const id = await tryRelease('1.6');
+    grove.advance(bakeMs);
+    for (const link of two.transport.links) link.send = () => true;
+    grove.advance(20_000);
+    expect(await status()).toMatchObject({ state: 'paused', reason: 'node-3 does not answer' });
+    await step('abort', id);
+    grove.advance(10_000);
+    expect(await status()).toMatchObject({
+      ...{ state: 'aborted', verdict: null },
+      text: expect.stringContaining('node-3 has the tried values until it is back'),
+    });
+    expect((await seen(one))?.has_tried_values).toBeUndefined();
+  });
+
+  it('is paused when a member is removed, or an operator holds its app', async () => {
+    await one.askApp('shop', { what: 'hold', lastGood: false, forMs: null });
+    const id = await tryRelease('1.6');
+    grove.advance(20_000);
+    expect(await status()).toMatchObject({
+      state: 'paused',
+      reason: expect.stringContaining('shop is held'),
+    });
+    await one.askApp('shop', { what: 'resume' });
+    await step('resume', id);
+    grove.advance(15_000);
+    expect(await status()).toMatchObject({ state: 'baking' });
+    await leader.change({ kind: 'revoke', fp: two.fingerprint });
+    grove.advance(2 * bakeMs);
+    expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('removed') });
+  });
+
+  // g[verify trial.paused-after-start]
+  it('is paused after a restart of the leader, and still aborted by a failure', async () => {
+    await tryRelease('breaks confirm');
+    grove.advance(1_000);
+    await leader.crash();
+    leader = started(leader);
+    expect(await status()).toMatchObject({ state: 'paused' });
+    grove.advance(bakeMs);
+    expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed' });
+  });
+
+  it.each(['take-over', 'hand-over'] as const)(
+    'is paused after a %s, until the new leader resumes it',
+    async (kind) => {
+      await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+      await leader.change({ kind: 'standby', add: true, fp: other.fingerprint });
+      const id = await tryRelease('1.6');
+      grove.advance(bakeMs - 5_000);
+      if (kind === 'take-over') await leader.crash();
+      const moved =
+        kind === 'take-over' ? other.change({ kind }) : leader.change({ kind, fp: other.fingerprint });
+      expect(await moved).toMatchObject({ ok: true });
+      grove.advance(5 * bakeMs);
+      expect(await status(other)).toMatchObject({
+        id,
+        state: 'paused',
+        reason: expect.stringContaining('replaced'),
+      });
+      expect(ranWith(other)).toEqual(['1.5']);
+      await step('resume', id, other);
+      grove.advance(bakeMs + 10_000);
+      expect(told(other)).toEqual(['paused', 'resumed', 'passed', 'promoted']);
+    },
+  );
+});
+
+// g[verify trial.choice]
+it('chooses reachable members whose apps follow a changed param, and the leader last', async () => {
+  await install(shop(), [leader, one, two]);
+  await install(shop({ follow: { release: 'motto' } }), [other]);
+  const { standing, shelf } = leader.system;
+  const before = standing === null ? undefined : shelf.get(standing.version)?.payload;
+  if (before === undefined) throw new Error('no payload');
+  const after = { ...before, params: [{ name: 'release', kind: 'text' as const, value: '1.6' }] };
+  const choose = (count: number) => chooseTrialMembers(leader, before, after, count);
+  expect(choose(3)).toEqual({ ok: true, value: [one, two, leader].map(({ fingerprint }) => fingerprint) });
+  await one.stop();
+  grove.advance(5_000);
+  expect(choose(1)).toEqual({ ok: true, value: [two.fingerprint] });
+  expect(choose(3)).toMatchObject({
+    reason: { message: expect.stringContaining('only 2 reachable members') },
+  });
+});

@@ -1,0 +1,125 @@
+/** What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it tells operators. */
+import type { Publish, StandingTrial } from '../../../machines/events.ts';
+import type { ToTrial, TrialChanged, TrialInput } from '../../../machines/trial/trial-events.ts';
+import { demand, type Happening, to } from '../model.ts';
+import { labelOf, lives } from '../surroundings.ts';
+
+type Step = 'ask' | 'promote' | 'abort';
+type Seen = Omit<Happening<unknown>, 'event' | 'planned'>;
+
+/** What is known of the trial since it began or was last resumed. */
+interface Facts {
+  readonly isConfirmed: boolean;
+  readonly isBaked: boolean;
+  /** The last judgement of the question after the bake time confirmed it. */
+  readonly isConfirmedAgain: boolean;
+  readonly isPaused: boolean;
+  readonly hasFailed: boolean;
+}
+
+export interface TrialMemory extends Facts {
+  readonly seq: number;
+  readonly trial: StandingTrial | null;
+  /** The step that was requested and not withdrawn. */
+  readonly requested: Step | null;
+}
+
+const unknown: Facts = {
+  isConfirmed: false,
+  isBaked: false,
+  isConfirmedAgain: false,
+  isPaused: false,
+  hasFailed: false,
+};
+
+export function beginTrial({ seq, trial }: TrialInput, first: Seen): TrialMemory {
+  const memory = { ...unknown, seq, trial, isPaused: trial !== null, requested: null };
+  return judgeOutputs(memory, trial === null ? [] : ['paused'], first);
+}
+
+export function judgeTrialStep(before: TrialMemory, happening: Happening<ToTrial>): TrialMemory {
+  const [known, news] = hear(before, happening);
+  const isRetry = happening.planned && happening.event.type.includes('stepRetry');
+  const requests = to(happening.rows, 'parent').filter(({ type }) => type === 'publish');
+  demand(!isRetry || requests.length === 1, 'a step that is not published is requested again');
+  return judgeOutputs(known, news, happening);
+}
+
+/** The memory after the event, and the events that operators are due. */
+function hear(memory: TrialMemory, { event, planned }: Happening<ToTrial>): [TrialMemory, string[]] {
+  const { trial, isPaused, hasFailed, isConfirmedAgain } = memory;
+  if (planned) return [{ ...memory, isBaked: memory.isBaked || event.type.includes('bakeTime') }, []];
+  if (event.type === 'trial.changed') return hearPayload(memory, event);
+  if (trial === null) return [memory, []];
+  if (event.type === 'publish.refused') {
+    const isOwn = event.requestId.endsWith(`.${memory.requested}`) && event.refusal.details === undefined;
+    return isOwn && !hasFailed ? [{ ...memory, isPaused: true }, ['paused']] : [memory, []];
+  }
+  const { question, verdict } = event.judgement;
+  if (question !== (trial.asked ?? trial.since)) return [memory, []];
+  if (verdict === 'failed') return [{ ...memory, hasFailed: true }, []];
+  const awaitsOperator = isPaused || (isConfirmedAgain && !trial.promotes);
+  if (hasFailed || awaitsOperator) return [memory, []];
+  if (verdict === 'in-doubt') return [{ ...memory, isPaused: true }, ['paused']];
+  const confirms = verdict === 'confirmed';
+  if (trial.asked === null || !memory.isBaked)
+    return [{ ...memory, isConfirmed: memory.isConfirmed || confirms }, []];
+  return [{ ...memory, isConfirmedAgain: confirms }, confirms && !isConfirmedAgain ? ['passed'] : []];
+}
+
+function hearPayload(
+  memory: TrialMemory,
+  { seq, trial, actor, ending }: TrialChanged,
+): [TrialMemory, string[]] {
+  const afresh = { ...memory, ...unknown, seq, trial };
+  if (trial === null)
+    return [afresh, actor === null ? [] : [ending?.step === 'promote' ? 'promoted' : 'aborted']];
+  if (actor === null) return [{ ...afresh, isPaused: true }, ['paused']];
+  if (memory.trial === null) return [afresh, ['started']];
+  return trial.since === memory.trial.since ? [{ ...memory, seq, trial }, []] : [afresh, ['resumed']];
+}
+
+function wantedStep({ trial, hasFailed, isPaused, isBaked, isConfirmedAgain }: TrialMemory): Step | null {
+  if (trial === null) return null;
+  if (hasFailed) return 'abort';
+  if (isPaused || !isBaked) return null;
+  if (trial.asked === null) return 'ask';
+  return isConfirmedAgain && trial.promotes ? 'promote' : null;
+}
+
+function judgeOutputs(memory: TrialMemory, news: readonly string[], { rows, after }: Seen): TrialMemory {
+  let { requested } = memory;
+  const told: string[] = [];
+  for (const output of to(rows, 'parent')) {
+    if (output.type === 'request.withdraw') requested = null;
+    else if (output.type === 'publish') {
+      demand(requested === null, 'one step is requested at a time');
+      requested = judgeRequest(memory, output as Publish);
+    } else
+      told.push((output as unknown as { event: { type: string } }).event.type.replace('grove.trial-', ''));
+  }
+  const wanted = wantedStep(memory);
+  demand(requested === wanted, `requests ${requested}, should request ${wanted}`);
+  demand(told.join() === news.join(), `tells [${told}], should tell [${news}]`);
+  const { trial, isConfirmed, isBaked, isPaused, hasFailed } = memory;
+  const bakes = isConfirmed && !isBaked && !isPaused && !hasFailed;
+  const timers = [...(bakes ? ['after bakeTime'] : []), ...(wanted === null ? [] : ['after stepRetry'])];
+  demand(after.planned.map(labelOf).join() === timers.join(), `should wait for [${timers}]`);
+  for (const row of rows)
+    if ('after' in row && row.after === 'bakeTime')
+      demand(row.delay === (trial?.bakeSeconds ?? 0) * 1_000, 'the bake time is that of the payload');
+  demand(lives(after, 'watchTrial') === (trial !== null), 'the members are judged as long as the trial runs');
+  return { ...memory, requested };
+}
+
+function judgeRequest({ trial, seq }: TrialMemory, { change, expectSeq, force }: Publish): Step {
+  demand(change.kind === 'trial' && change.id === trial?.id, 'a step names the running trial');
+  demand(change.step !== 'resume', 'only an operator resumes');
+  demand(!force, 'a step waits for the members like any change');
+  demand(
+    expectSeq === (change.step === 'promote' ? seq : null),
+    'a promotion holds for the judged payload only',
+  );
+  demand((change.message === 'failed') === (change.step === 'abort'), 'an abort carries its reason');
+  return change.step;
+}
