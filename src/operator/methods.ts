@@ -12,6 +12,7 @@ import { serverMethods } from './handlers/server.ts';
 import { settingsMethods } from './handlers/settings.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
+import { trialMethods } from './handlers/trial.ts';
 import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
@@ -25,6 +26,7 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...groveMethods,
     ...inviteMethods,
     ...settingsMethods,
+    ...trialMethods,
     revokeMethod,
     ...successionMethods,
     ...tokenMethods,

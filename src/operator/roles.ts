@@ -23,6 +23,7 @@ export const methodRoles: { readonly [method: string]: Role } = {
   '/grove/standby/list': 'read',
   '/grove/status': 'read',
   '/grove/token/list': 'read',
+  '/grove/trial': 'read',
   '/grove/undone': 'read',
   '/grove/values': 'read',
   '/keys/list': 'read',
@@ -35,6 +36,9 @@ export const methodRoles: { readonly [method: string]: Role } = {
   '/grove/params/set': 'publish',
   '/grove/params/unset': 'publish',
   '/grove/revert': 'publish',
+  '/grove/trial/abort': 'publish',
+  '/grove/trial/promote': 'publish',
+  '/grove/trial/resume': 'publish',
   '/grove/withdraw': 'publish',
 
   // Members, groups and leaders.

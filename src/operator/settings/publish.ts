@@ -82,7 +82,8 @@ export async function publishSettings(
     const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
     return { ok: false, reason: namingTheLeader(call, reason) };
   }
-  const members = typeof try_on === 'number' ? refuse('invalid_request', 'try_on: name the members') : named;
+  const members =
+    typeof try_on === 'number' ? call.control.chooseTrialMembers(held, after.value, try_on) : named;
   if (!members.ok) return members;
   const tryOn = { members: members.value, bakeSeconds, promotes };
   return publishChange(call, { ...wanted, tryOn }, options, { secretValues });
