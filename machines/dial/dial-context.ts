@@ -48,8 +48,8 @@ export interface DialContext {
   readonly leads: boolean;
   readonly metered: boolean;
   readonly book: Book;
-  /** Links that are up, by fingerprint of the peer; absent means none. */
-  readonly linked: Readonly<Record<string, number>>;
+  /** Ids of the links that are up, by fingerprint of the peer; absent means none. */
+  readonly linked: Readonly<Record<string, readonly string[]>>;
   /** Canonical text; advertised names are among them. */
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;

@@ -29,6 +29,7 @@ export type MembershipChanged = {
 /** A peer accepted a link: its first message is here. One for each link. */
 export type LinkUp = {
   readonly type: 'link.up';
+  readonly linkId: string;
   readonly fingerprint: string;
   readonly address: string;
   readonly direction: 'inbound' | 'outbound';
@@ -41,6 +42,7 @@ export type LinkUp = {
  */
 export type LinkDown = {
   readonly type: 'link.down';
+  readonly linkId: string;
   readonly fingerprint: string;
   readonly error: boolean;
   readonly reason: string;

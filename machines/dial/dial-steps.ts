@@ -170,7 +170,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   const row = context.book[fingerprint] ?? emptyRow;
   const { direction } = event;
   const addresses = proveAddress(row.addresses, event.address, direction);
-  const linked = recordWith(context.linked, [[fingerprint, (context.linked[fingerprint] ?? 0) + 1]]);
+  const linkIds = [...(context.linked[fingerprint] ?? []), event.linkId];
+  const linked = recordWith(context.linked, [[fingerprint, linkIds]]);
   // g[impl dial.crossing]
   const phase = row.phase === 'dialling' ? 'dialling' : 'idle';
   const unsteady = row.unsteady + 1;
@@ -220,13 +221,16 @@ function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): b
 export function linkDown(context: DialContext, event: LinkDown): DialStep {
   const { fingerprint } = event;
   const row = context.book[fingerprint];
-  const count = context.linked[fingerprint] ?? 0;
+  const linkIds = context.linked[fingerprint] ?? [];
   if (row === undefined) return nothing;
-  if (count === 0 || event.greeted === false) {
-    return row.phase === 'settling' ? failed(context, fingerprint, event.reason) : nothing;
+  // The link was never accepted, or it dates from before the peer was removed and invited again.
+  if (!linkIds.includes(event.linkId)) {
+    const isRefusal = row.phase === 'settling' && (linkIds.length === 0 || event.greeted === false);
+    return isRefusal ? failed(context, fingerprint, event.reason) : nothing;
   }
   const { [fingerprint]: _, ...others } = context.linked;
-  if (count > 1) return { changes: { linked: { ...others, [fingerprint]: count - 1 } }, effects: [] };
+  const left = linkIds.filter((linkId) => linkId !== event.linkId);
+  if (left.length > 0) return { changes: { linked: { ...others, [fingerprint]: left } }, effects: [] };
   const at = event.at ?? context.at;
   const lastError = event.error ? printable(event.reason, lastErrorCharactersMax) : row.lastError;
   const book = changeRow(context.book, fingerprint, {

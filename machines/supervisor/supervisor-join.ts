@@ -82,7 +82,10 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
         ? []
         : [
             { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
-            { do: 'dialLoop', event: { type: 'link.up', fingerprint, address, direction, at: greetedAt } },
+            {
+              do: 'dialLoop',
+              event: { type: 'link.up', linkId, fingerprint, address, direction, at: greetedAt },
+            },
           ],
   );
   // What the invite names stays worth dialling.

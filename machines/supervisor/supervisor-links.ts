@@ -144,7 +144,7 @@ export function welcomePeer(context: SupervisorContext, event: PeerGreeted): Sup
   const { direction, address } = record;
   const effects: SupervisorEffect[] = [
     { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
-    { do: 'dialLoop', event: { type: 'link.up', fingerprint, address, direction, at } },
+    { do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at } },
   ];
   const claimed = claimOf(event);
   const leads = context.standing?.role === 'leader';
@@ -300,6 +300,7 @@ export function forgetLink(context: SupervisorContext, event: PeerClosed): Super
     const { greeted } = event;
     const down = {
       type: 'link.down' as const,
+      linkId,
       fingerprint,
       greeted,
       error: !isOrderly(event, links),

@@ -183,7 +183,7 @@ function closeFailed(
       { do: 'endpoint', event: { type: 'link.reject', linkId, code: closeCodes.protocolError, reason } },
       { do: 'tree', event: { type: 'link.gone', linkId } },
       ...told,
-      { do: 'dialLoop', event: { type: 'link.down', fingerprint, greeted, error: true, reason } },
+      { do: 'dialLoop', event: { type: 'link.down', linkId, fingerprint, greeted, error: true, reason } },
     ],
   };
 }
@@ -200,7 +200,7 @@ export function turnAwayFailing(
     event: { type: 'link.reject', linkId, code: closeCodes.busy, reason },
   };
   if (type === 'link.accepted') return { changes: {}, effects: [reject] };
-  const down = { type: 'link.down' as const, fingerprint, greeted: false, error: true, reason };
+  const down = { type: 'link.down' as const, linkId, fingerprint, greeted: false, error: true, reason };
   return { changes: {}, effects: [reject, { do: 'dialLoop', event: down }] };
 }
 
@@ -256,10 +256,10 @@ function linksAgain({ links }: SupervisorContext): SupervisorEffect[] {
 
 function linksUp({ links }: SupervisorContext): SupervisorEffect[] {
   return Object.values(links).flatMap(
-    ({ fingerprint, address, direction, greetedAt: at }): SupervisorEffect[] =>
+    ({ linkId, fingerprint, address, direction, greetedAt: at }): SupervisorEffect[] =>
       at === null
         ? []
-        : [{ do: 'dialLoop', event: { type: 'link.up', fingerprint, address, direction, at } }],
+        : [{ do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at } }],
   );
 }
 

@@ -215,7 +215,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     ...plain('roundsSinceTelling', 'roundsToTrade', 'at', 'replacing'),
     members: each('plain'),
     book: each(row),
-    linked: each('plain'),
+    linked: each(each('plain')),
     ownAddresses: each('plain'),
     random: 'hidden',
     hintsLooked: each('plain'),

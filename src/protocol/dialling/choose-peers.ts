@@ -10,7 +10,7 @@ import { parseNamedAddress } from './named-address.ts';
 
 export interface PeersView {
   readonly book: Book;
-  readonly linked: Readonly<Record<string, number>>;
+  readonly linked: Readonly<Record<string, unknown>>;
   readonly own: {
     readonly fingerprint: string;
     readonly addresses: readonly string[];

@@ -7,7 +7,7 @@ export interface LinksView {
   /** Fingerprints of all members of the grove, ourselves included. */
   readonly members: readonly string[];
   /** Links up, by fingerprint of the peer; absent means none. */
-  readonly linked: Readonly<Record<string, number>>;
+  readonly linked: Readonly<Record<string, unknown>>;
   /** This node leads the grove. */
   readonly leads: boolean;
   readonly book?: Book;

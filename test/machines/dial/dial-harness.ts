@@ -135,6 +135,7 @@ export function startLoop(
     return child;
   };
   const context = (): DialContext => loop().getSnapshot().context;
+  let linksMade = 0;
   return {
     clock,
     network,
@@ -153,24 +154,28 @@ export function startLoop(
       told.splice(0, told.length, ...told.filter((event) => !isOfType(event)));
       return taken;
     },
-    linkUp: (index: number, direction: LinkUp['direction'] = 'inbound', address = addressOf(index)) =>
-      actor.send({ type: 'to.loop', event: linkUpOf(index, direction, address) }),
-    linkDown: (index: number, error: boolean, extra: { greeted?: boolean } = {}) =>
+    /** Returns the id of the link. */
+    linkUp(index: number, direction: LinkUp['direction'] = 'inbound', address = addressOf(index)): string {
+      linksMade += 1;
+      const linkId = `link ${linksMade}`;
+      const [fingerprint, at] = [fingerprintOf(index), '2026-05-07T12:34:56Z'];
       actor.send({
         type: 'to.loop',
-        event: { type: 'link.down', fingerprint: fingerprintOf(index), error, reason: 'gone', ...extra },
-      }),
+        event: { type: 'link.up', linkId, fingerprint, address, direction, at },
+      });
+      return linkId;
+    },
+    /** Ends the oldest link to the peer, or a link that it never accepted. */
+    linkDown(index: number, error: boolean, extra: { greeted?: boolean; linkId?: string } = {}): void {
+      const fingerprint = fingerprintOf(index);
+      const oldest = extra.greeted === false ? undefined : context().linked[fingerprint]?.[0];
+      const link = { linkId: oldest ?? 'not accepted', greeted: oldest !== undefined, ...extra };
+      actor.send({
+        type: 'to.loop',
+        event: { type: 'link.down', fingerprint, error, reason: 'gone', ...link },
+      });
+    },
     stop: () => actor.stop(),
-  };
-}
-
-function linkUpOf(index: number, direction: LinkUp['direction'], address: string): LinkUp {
-  return {
-    type: 'link.up',
-    fingerprint: fingerprintOf(index),
-    address,
-    direction,
-    at: '2026-05-07T12:34:56Z',
   };
 }
 

@@ -133,10 +133,10 @@ describe('links', () => {
     loop.clock.advance(50);
     expect(loop.take('link.dialled')).toHaveLength(1);
     loop.linkUp(1, 'outbound');
-    expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: 2 });
+    expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: ['link 1', 'link 2'] });
     loop.linkDown(1, false);
     loop.clock.advance(600_000);
-    expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: 1 });
+    expect(loop.context().linked).toEqual({ [fingerprintOf(1)]: ['link 2'] });
     expect(loop.network.dials).toHaveLength(1);
   });
 
@@ -156,4 +156,16 @@ describe('links', () => {
     loop.linkDown(1, false);
     expect(loop.network.dials).toHaveLength(traded + 1);
   });
+});
+
+// g[verify dial.members]
+it('keeps the new link of a member that was removed and invited again, when its old link ends later', () => {
+  const loop = startLoop(inputFor(1, { rows: [] }));
+  const linkId = loop.linkUp(1, 'outbound');
+  loop.send({ type: 'membership.changed', members: [fingerprintOf(0)] });
+  loop.send({ type: 'membership.changed', members: [fingerprintOf(0), fingerprintOf(1)] });
+  loop.linkUp(1);
+  loop.linkDown(1, true, { linkId });
+  loop.clock.advance(120_000);
+  expect(loop.network.dials).toEqual([]);
 });

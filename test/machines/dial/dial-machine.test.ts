@@ -306,6 +306,7 @@ it('in a large grove a new link is news for peers only while links are missing, 
   const fingerprint = fingerprintOf(7);
   loop.send({
     type: 'link.up',
+    linkId: 'a link',
     fingerprint,
     address: '192.0.2.77:7891',
     direction: 'inbound',

@@ -104,6 +104,7 @@ describe('a child that fails', () => {
         to: 'dialLoop',
         event: {
           type: 'link.up',
+          linkId,
           fingerprint: index === 0 ? second : third,
           address: `${address}${linkId}`,
           direction: 'inbound',

@@ -178,6 +178,7 @@ describe('joining', () => {
         to: 'dialLoop',
         event: {
           type: 'link.up',
+          linkId: expect.any(String),
           fingerprint: second,
           address,
           direction: 'outbound',

@@ -134,6 +134,7 @@ describe('a link', () => {
         to: 'dialLoop',
         event: {
           type: 'link.up',
+          linkId: '1',
           fingerprint: second,
           address: `${address}1`,
           direction: 'inbound',
@@ -222,6 +223,7 @@ describe('a link', () => {
         to: 'dialLoop',
         event: {
           type: 'link.down',
+          linkId: '1',
           fingerprint: second,
           greeted: true,
           error,

@@ -144,9 +144,11 @@ function endings(peer: string, fails: boolean): readonly Possible<DialMachine>[]
   ];
 }
 
-function upOf(fingerprint: string, direction: 'inbound' | 'outbound' = 'inbound'): DialEvent {
+/** Links to one peer are numbered from 1, and the newest ends first. */
+function upOf(fingerprint: string, direction: 'inbound' | 'outbound' = 'inbound', number = 1): DialEvent {
   return {
     type: 'link.up',
+    linkId: `${fingerprint}${number}`,
     fingerprint,
     address: addressOf(fingerprint),
     direction,
@@ -166,6 +168,7 @@ function linkEvents(memory: DialMemory, peer: string, times: number): readonly P
   const down = (what: string, error: boolean, greeted = true) =>
     possible(`${peer} ${what}`, {
       type: 'link.down',
+      linkId: `${peer}${greeted ? known.links : 0}`,
       fingerprint: peer,
       error,
       greeted,
@@ -173,7 +176,8 @@ function linkEvents(memory: DialMemory, peer: string, times: number): readonly P
       at: seenAt(peer),
     });
   if (known.links < (times === Infinity ? 2 : 1) && known.unsteady < times) {
-    may.push(possible(`${peer} is linked`, upOf(peer, known.phase === 'settling' ? 'outbound' : 'inbound')));
+    const direction = known.phase === 'settling' ? 'outbound' : 'inbound';
+    may.push(possible(`${peer} is linked`, upOf(peer, direction, known.links + 1)));
   }
   if (known.links > 0) may.push(down('is lost', true), down('ends', false));
   for (const links of known.links > 0 ? [2, 6] : []) {
@@ -222,7 +226,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
         .filter((member) => member !== 'us')
         .map((peer) => {
           const { phase, failures, unsteady, addresses, trading } = context.book[peer] ?? emptyRow;
-          const links = context.linked[peer] ?? 0;
+          const links = context.linked[peer]?.length ?? 0;
           const hasEnough = context.members.length > 8 && context.book[peer]?.links === 6;
           return [
             peer,
