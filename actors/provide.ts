@@ -21,7 +21,7 @@ import { registryActor } from './apps/registry-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
 import { arrivalActor } from './links/arrival-watch.ts';
-import { dialerActor } from './links/dialer-actor.ts';
+import { dialerActor, proberActor } from './links/dialer-actor.ts';
 import { enrolmentsActor } from './links/enrolment-lines.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
@@ -43,7 +43,9 @@ export const providedSupervisor = provideSupervisor();
 
 function provideSupervisor() {
   const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorOfEachNode(dialerActor) } });
-  const dialLoop = dialMachine.provide({ actors: { dialAttempt } });
+  const dialLoop = dialMachine.provide({
+    actors: { dialAttempt, probeAddress: actorOfEachNode(proberActor) },
+  });
   const peer = peerMachine.provide({ actors: { wire: actorOfEachNode(wireActor) } });
   const applier = applierMachine.provide({
     actions: {

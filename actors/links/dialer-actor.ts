@@ -1,9 +1,10 @@
-/** One dial of one address as an actor. Stopping it cancels the dial. */
+/** One dial, or one probe, of one address as an actor. */
 import { fromCallback } from 'xstate';
-import type { AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
-import { parseNamedAddress } from '../../src/protocol/index.ts';
+import type { AddressProbed, AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
+import { type DialTarget, parseNamedAddress } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 
+/** Stopping the actor cancels the dial. */
 export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
   return fromCallback<{ type: string }, DialAddressInput>(({ input, sendBack }) => {
     const { address, fingerprint } = input;
@@ -19,5 +20,15 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
         failed: ({ kind, code, detail }) => tell({ type: 'address.failed', address, kind, code, detail }),
       },
     );
+  });
+}
+
+/** Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself within seconds. */
+export function proberActor({ ports: { transport } }: Needs<never, 'transport'>) {
+  return fromCallback<{ type: string }, DialTarget>(({ input, sendBack }) => {
+    const tell = (isReached: boolean) =>
+      sendBack({ type: 'address.probed', ...input, isReached } satisfies AddressProbed);
+    if (transport.probe === undefined) tell(false);
+    else transport.probe(input, tell);
   });
 }

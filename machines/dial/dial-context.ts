@@ -69,6 +69,8 @@ export interface DialContext {
   readonly isInDoubt: boolean;
   /** A member has dialled this node without the help of a NAT mapping. */
   readonly wasDialled: boolean;
+  /** A probe of a peer is under way. */
+  readonly isProbing: boolean;
   /** The links that this node last told its peers that it has. */
   readonly linksTold: number;
   /** Addresses looked at since the last round, by sender. */
@@ -89,12 +91,13 @@ export interface DialContext {
 export type DialEffect =
   | { readonly do: 'dial'; readonly fingerprint: string; readonly targets: readonly DialTarget[] }
   | { readonly do: 'stop-dial'; readonly fingerprint: string }
+  | { readonly do: 'probe'; readonly target: DialTarget }
   | { readonly do: 'rest'; readonly fingerprint: string; readonly delayMs: number; readonly retry: boolean }
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
   /** Dial these, or whoever waits, if this is a time to dial. */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
-  | { readonly do: 'save-later' | 'save-never' | 'tell-later' | 'want-round' }
+  | { readonly do: 'save-later' | 'save-never' | 'tell-later' | 'want-round' | 'stop-probe' }
   | { readonly do: 'send'; readonly event: DialLoopToSupervisor };
 
 export interface DialStep {
@@ -124,6 +127,7 @@ export function initialContext(input: DialInput): DialContext {
     roundsUnheard: 0,
     isInDoubt: true,
     wasDialled: false,
+    isProbing: false,
     linksTold: 1,
     hintsLooked: {},
     unsaved: [],

@@ -89,6 +89,10 @@ export type SupervisorToDialLoop =
 /** A new report of the leader has come, so the node has a way to the leader. */
 export type LeaderHeard = { readonly type: 'leader.heard' };
 
+// Probe address → dial loop.
+/** Whether a new connection from a new source port reached the member at this address. */
+export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & DialTarget;
+
 // Dial loop → supervisor.
 /** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */
 export type LinkDialled = {

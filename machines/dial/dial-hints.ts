@@ -10,6 +10,7 @@ import {
   markAddresses,
   mayAnswer,
   missesLinks,
+  missesOwnLinks,
   peersEntriesMax,
   recordWith,
 } from '../../src/protocol/index.ts';
@@ -75,10 +76,11 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     if (rests) effects.push({ do: 'stop-waiting', fingerprint });
   }
   const book = recordWith(context.book, rows);
-  const misses = missesLinks({ ...context, book });
   // Most hints come to nodes that miss nobody.
-  if (misses && fresh.size > 0) effects.push({ do: 'want', fingerprints: [...fresh] });
+  if (fresh.size > 0 && missesLinks({ ...context, book }))
+    effects.push({ do: 'want', fingerprints: [...fresh] });
   const changed = [...rows.keys()].filter((name) => book[name]?.addresses !== context.book[name]?.addresses);
+  const misses = changed.length > 0 && missesOwnLinks({ ...context, book });
   const news = changed.filter((fingerprint) =>
     isNews(context, { fingerprint, from, misses }, book[fingerprint]),
   );

@@ -3,13 +3,16 @@
  * the address book. It has no IO: it spawns an attempt for each dial and sends everything else to its parent.
  */
 import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
+import type { DialTarget } from '../../src/protocol/index.ts';
 import { toSupervisor } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
+import { unprovidedActor } from '../unprovided.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
 import { type DialContext, type DialInput, type DialStep, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
-import type { LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
+import type { AddressProbed, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
 import { hintsHeard } from './dial-hints.ts';
+import { probeEnded, probeNext } from './dial-probing.ts';
 import { hasSought } from './dial-seeking.ts';
 import {
   acceptanceOver,
@@ -18,6 +21,7 @@ import {
   attemptEnded,
   dialWanted,
   haveRound,
+  leaderHeard,
   linkDown,
   linkUp,
   membershipChanged,
@@ -39,7 +43,13 @@ type OwnEvent =
   | { readonly type: 'save.due' }
   | { readonly type: 'tell.due' };
 
-export type DialEvent = SupervisorToDialLoop | LeaderHeard | AttemptDone | AttemptBroke | OwnEvent;
+export type DialEvent =
+  | SupervisorToDialLoop
+  | LeaderHeard
+  | AddressProbed
+  | AttemptDone
+  | AttemptBroke
+  | OwnEvent;
 
 const base = setup({
   types: {
@@ -49,6 +59,7 @@ const base = setup({
   },
   actors: {
     dialAttempt: dialAttemptMachine,
+    probeAddress: unprovidedActor<DialTarget>('probeAddress'),
   },
   guards: {
     hasSought: ({ context }) => hasSought(context),
@@ -78,6 +89,12 @@ function take(decide: (context: DialContext, event: DialEvent) => DialStep) {
         case 'stop-dial':
           // A finished attempt stays among the children until it is stopped.
           enqueue.stopChild(`dial.${effect.fingerprint}`);
+          break;
+        case 'probe':
+          enqueue.spawnChild('probeAddress', { id: 'probe', input: effect.target });
+          break;
+        case 'stop-probe':
+          enqueue.stopChild('probe');
           break;
         case 'rest': {
           const { fingerprint, retry, delayMs } = effect;
@@ -147,6 +164,9 @@ export const dialMachine = base
       noteLinkUp: on('link.up', linkUp),
       noteLinkDown: on('link.down', linkDown),
       takeHints: on('hints', hintsHeard),
+      probeSender: on('hints', (context, { from }) => probeNext(context, [from])),
+      probeNext: take((context) => probeNext(context)),
+      endProbe: on('address.probed', probeEnded),
       changeMembers: on('membership.changed', membershipChanged),
       takeAddresses: on('addresses.told', addressesTold),
       changeAddresses: on('addresses.changed', addressesChanged),
@@ -156,7 +176,7 @@ export const dialMachine = base
         changes: { replacing: null },
         effects: [{ do: 'send', event: { type: 'members.sought' } }],
       })),
-      noteLeaderHeard: take(() => ({ changes: { roundsUnheard: 0, isInDoubt: false }, effects: [] })),
+      noteLeaderHeard: take(leaderHeard),
       saveBook: take(saveBook),
       tellPeers: take(tellPeers),
     },
@@ -173,7 +193,8 @@ export const dialMachine = base
       'addresses.changed': { actions: 'changeAddresses' },
       'link.up': { actions: 'noteLinkUp' },
       'link.down': { actions: 'noteLinkDown' },
-      hints: { actions: 'takeHints' },
+      hints: { actions: ['takeHints', 'probeSender'] },
+      'address.probed': { actions: ['endProbe', 'probeNext'] },
       'leader.heard': { actions: 'noteLeaderHeard' },
       wake: { actions: 'endAllRests' },
       'rest.over': { actions: 'endRest' },
@@ -187,7 +208,7 @@ export const dialMachine = base
     states: {
       // g[impl dial.round] g[impl dial.idle]
       looking: {
-        entry: 'haveRound',
+        entry: ['haveRound', 'probeNext'],
         after: { roundInterval: { target: 'looking', reenter: true } },
         on: {
           'dial.wanted': { actions: 'dialWanted' },

@@ -25,6 +25,7 @@ import {
   lastReachedMax,
   mayAnswer,
   missesLinks,
+  missesOwnLinks,
   nextFloat,
   normalisePeerAddresses,
   peersEntriesMax,
@@ -61,8 +62,6 @@ import {
 import { dialDelays, dialTimings } from './dial-delays.ts';
 import type { AddressesChanged, AddressesTold, LinkDown, LinkUp, MembershipChanged } from './dial-events.ts';
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
-
-export { hintsHeard } from './dial-hints.ts';
 
 // g[impl dial.round]
 /** A round: budgets are refilled, links that lasted count as steady, then whoever is due is dialled. */
@@ -112,6 +111,13 @@ function countRound(context: DialContext) {
 // g[impl dial.trade]
 function roundsToNextTrade(context: DialContext): number {
   return isSearching(context) && !context.metered ? roundsBetweenSearches : roundsBetweenTrades;
+}
+
+// g[impl dial.trade]
+/** The node has a way to the leader, so the trade that was to look for one is not needed. */
+export function leaderHeard(context: DialContext): DialStep {
+  const roundsToTrade = isSearching(context) ? roundsBetweenTrades : context.roundsToTrade;
+  return { changes: { roundsUnheard: 0, isInDoubt: false, roundsToTrade }, effects: [] };
 }
 
 /** Between rounds: dials some, or whoever waits, as far as links are missing. */
@@ -180,6 +186,7 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
     phase,
     trading: false,
     isFresh: false,
+    isProbed: false,
     direction,
     ...proof,
   });
@@ -214,7 +221,7 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
   const mayHaveMoved = addresses.length > 1;
-  return !mayAnswer({ addresses }) || (!missesLinks(context) && !mayHaveMoved);
+  return !mayAnswer({ addresses }) || (!mayHaveMoved && !missesOwnLinks(context));
 }
 
 // g[impl dial.redial]

@@ -1,4 +1,4 @@
-/** Groves behind NAT: links stay, changes arrive, and idle members are quiet. `HUB_MEMBERS=1000` plays the large one. */
+/** Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand members. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { verdictsOf } from '../../actors/index.ts';
 import { waitingPayloadsMax } from '../../actors/links/send-slots.ts';
@@ -106,23 +106,30 @@ describe('behind one hub', () => {
 });
 
 describe('behind two hubs', () => {
-  // g[verify hint.marks]
-  it(
-    'a change takes six latencies at most, and all are linked within two minutes when the first hub dies',
-    () => {
-      const nodes = Number(process.env.HUB_MEMBERS ?? 12);
-      const world = started({ nodes, sites: { hubs: [1, 2], metered: [3, 4] } });
-      // The first change builds the tree: in a large grove each hop is announced and grafted.
-      expectChangeWithin(world, 12);
-      world.run(3_000);
-      expectChangeWithin(world, 6);
-      world.node(1).crash();
-      expect(world.runUntil(() => isWhole(world), 2 * minute, 1_000)).toBe(true);
-      world.run(10_000);
-      expectChangeWithin(world, 6);
-    },
-    30 * minute,
-  );
+  // g[verify hint.marks] g[verify gossip.patch-first]
+  it('a change takes six latencies at most, and all are linked within two minutes when the first hub dies', () => {
+    // With this filler the payload is long, as that of a thousand members is.
+    const world = started(
+      { nodes: 30, fillerBytes: 9_000, sites: { hubs: [1, 2], metered: [3, 4] } },
+      minute,
+    );
+    expectChangeWithin(world, 6);
+    world.node(1).crash();
+    expect(world.runUntil(() => isWhole(world), 2 * minute, 1_000)).toBe(true);
+    world.run(10_000);
+    expectChangeWithin(world, 6);
+  });
+
+  // g[verify dial.find-hubs]
+  it('members link with a second hub that joined by dialling, after they spent their failed dials on each other', () => {
+    const world = new World({ seed: 1, nodes: 16, checks: standardChecks(), sites: { hubs: [1, 2] } });
+    onTestFinished(() => world.close());
+    for (const node of world.nodes) if (node.number !== 2) node.start();
+    world.run(10 * minute);
+    world.node(2).start();
+    world.run(10_000);
+    expect(linksOf(world.node(2))).toBe(15);
+  });
 
   // g[verify dial.cut-off]
   it('the grove grows together after an hour in which each hub had its own members', () => {

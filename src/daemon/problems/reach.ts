@@ -3,8 +3,7 @@ import type { Advice, PeerStatus } from '../../operator/index.ts';
 import {
   type BookRow,
   hasAnswered,
-  hasReach,
-  mayAnswer,
+  isBehindNat,
   natWaysOut,
   parseAddress,
   parseTimestamp,
@@ -34,10 +33,6 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
   // A member that has just joined names its own addresses only after a moment.
   const isUntold = row !== undefined && row.direction !== null && row.links === null;
   return isBehindNat(row) && !isUntold ? { behind_nat: true } : {};
-}
-
-function isBehindNat(row: BookRow | undefined): boolean {
-  return hasReach(row, 'source') && !mayAnswer(row);
 }
 
 // i[impl nat.ways-out]

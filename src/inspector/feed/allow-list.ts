@@ -94,6 +94,7 @@ const row = fields({
     'links',
     'metered',
     'isFresh',
+    'isProbed',
   ),
   addresses: each(fields(plain('address', 'source', 'proven', 'from', 'reach'))),
 });
@@ -211,7 +212,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   dialLoop: {
     ...plain('fingerprint', 'leads', 'listensOnLoopback', 'roundMs', 'more', 'unverifiedLeft'),
     ...plain('metered', 'failedDialsLeft', 'roundsSinceAllowance', 'roundsUnheard', 'isInDoubt'),
-    ...plain('wasDialled', 'linksTold'),
+    ...plain('wasDialled', 'isProbing', 'linksTold'),
     ...plain('roundsSinceTelling', 'roundsToTrade', 'at', 'replacing'),
     members: each('plain'),
     book: each(row),

@@ -64,6 +64,8 @@ export interface BookRow {
   readonly metered: boolean;
   /** A hint brought a new address or a mark since the last dial. */
   readonly isFresh: boolean;
+  /** This node has probed the peer since the link came up. */
+  readonly isProbed: boolean;
 }
 
 /** By fingerprint. Members without a known address have no row. */
@@ -90,6 +92,7 @@ export const emptyRow: BookRow = {
   links: null,
   metered: false,
   isFresh: false,
+  isProbed: false,
 };
 
 /** Builds the book from stored and configured rows. Rows of non-members and invalid addresses are dropped. */
@@ -181,6 +184,14 @@ export function hasReach(row: Pick<BookRow, 'addresses'> | undefined, reach: Add
 /** A dial has reached the member: one of this node, or of another as a hint says. */
 export function hasAnswered(row: Pick<BookRow, 'addresses'> | undefined): boolean {
   return hasReach(row, 'dialled') || hasReach(row, 'marked');
+}
+
+// g[impl hint.marks]
+/** A mark is passed on only for an address that this node has proven. */
+export function isMarkTold(row: Pick<BookRow, 'addresses'> | undefined): boolean {
+  return (
+    row?.addresses.some(({ proven, reach }) => proven && (reach === 'dialled' || reach === 'marked')) === true
+  );
 }
 
 /** The member has answered a dial, an operator gave its address, or a link came from an address that no NAT changed. */

@@ -4,7 +4,7 @@ import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
 import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits.ts';
 import type { PeerEntry } from '../types.ts';
 import { parseAddress } from './address.ts';
-import { type Book, type BookRow, mayAnswer } from './book.ts';
+import { type Book, type BookRow, isMarkTold, mayAnswer } from './book.ts';
 import { isTellable } from './judge-hints.ts';
 import { parseNamedAddress } from './named-address.ts';
 
@@ -26,7 +26,8 @@ export interface PeersView {
 // g[impl hint.tell]
 /**
  * At most 64 entries of 4 addresses: ourselves, the peers we are linked to, then others at random, so that different
- * nodes tell of different members. Members behind NAT come last, because a hub has more peers than a list has room.
+ * nodes tell of different members. Marked members come first and those behind NAT last, because a hub has more peers
+ * than a list has room.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -37,8 +38,8 @@ export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
     view.random,
   );
   const all = [...known.filter(isLinked), ...others];
-  const isLikely = (fingerprint: string) => mayAnswer(book[fingerprint]);
-  const ordered = [...all.filter(isLikely), ...all.filter((fingerprint) => !isLikely(fingerprint))];
+  const ranks = all.map((name) => [isMarkTold(book[name]), mayAnswer(book[name]), true].indexOf(true));
+  const ordered = [0, 1, 2].flatMap((rank) => all.filter((_, index) => ranks[index] === rank));
   return [entriesOf(view, [own.fingerprint, ...ordered]), random];
 }
 
@@ -57,14 +58,6 @@ export function entriesOf(view: PeersView, fingerprints: readonly string[]): rea
 /** The entries that are worth their bytes on a metered line: the sender's own, and those of members that can be dialled. */
 export function entriesForMetered(entries: readonly PeerEntry[], sender: string): readonly PeerEntry[] {
   return entries.filter(({ fingerprint, dialled }) => dialled === true || fingerprint === sender);
-}
-
-// g[impl hint.marks]
-/** A mark is passed on only for an address that this node has proven. */
-export function isMarkTold(row: Pick<BookRow, 'addresses'> | undefined): boolean {
-  return (
-    row?.addresses.some(({ proven, reach }) => proven && (reach === 'dialled' || reach === 'marked')) === true
-  );
 }
 
 function entryOf(

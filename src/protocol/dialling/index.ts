@@ -4,6 +4,7 @@ export * from './back-off.ts';
 export * from './book.ts';
 export * from './choose-peers.ts';
 export * from './dial-limits.ts';
+export * from './find-hubs.ts';
 export * from './judge-hints.ts';
 export * from './needed-links.ts';
 export * from './plan-round.ts';

@@ -53,11 +53,21 @@ export function countedLinks(view: LinksView): readonly string[] {
   });
 }
 
+/** Whether links will be missing once no dependant counts any more. A hub that has just started has many links that still count. */
+export function missesOwnLinks(view: LinksView): boolean {
+  const own = Object.keys(view.linked).filter((fingerprint) => {
+    const row = view.book?.[fingerprint];
+    return row?.direction !== 'inbound' || !dependsOnUs(view, row);
+  });
+  return isMesh(view) || own.length < linkBounds(view).enough;
+}
+
 /** A metered node keeps the only link of a peer that dialled it, and no other link for a peer's sake. */
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
-  if (row.links === null) return row.direction === 'inbound' && !hasReach(row, 'dialled');
-  return row.links < (metered ? 2 : linksMin);
+  if (row.links !== null) return row.links < (metered ? 2 : linksMin);
+  // A restarted hub may have dialled the peer, through the NAT mapping of its earlier link.
+  return (row.direction === 'inbound' || hasReach(row, 'source')) && !hasReach(row, 'dialled');
 }
 
 // g[impl hint.links]

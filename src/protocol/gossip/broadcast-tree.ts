@@ -7,6 +7,7 @@
  * without clock, randomness or IO.
  */
 
+import { leaderLinksMax } from '../dialling/dial-limits.ts';
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import { isLater, isSameLine } from '../payload/payload-order.ts';
@@ -888,7 +889,8 @@ class Turn {
     if (link.lacksPush) return true;
     if (link.theyWant !== 'version') return false;
     // g[impl gossip.announce-first]
-    if (lineBytes <= this.state.announceFirstBytes) return true;
+    const patch = occasion === 'verified' && isFirstToHave(this.state) ? this.#patchFor(link) : null;
+    if ((patch?.lineBytes ?? lineBytes) <= this.state.announceFirstBytes) return true;
     if (occasion === 'hello') return link.grafted || (told !== null && isLater(told, theirs));
     // g[impl gossip.branch]
     return occasion === 'verified' && (sent !== null || link.grafted);
@@ -943,6 +945,12 @@ class Turn {
 
 function hasLongPayloads({ newest, announceFirstBytes }: TreeState): boolean {
   return newest.lineBytes > announceFirstBytes;
+}
+
+// g[impl gossip.patch-first]
+/** The leader and a hub have a new payload before most of their peers, so an announcement would seldom save a copy. */
+function isFirstToHave({ claim, links }: TreeState): boolean {
+  return claim?.role === 'leader' || links.length > leaderLinksMax;
 }
 
 /** The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because new links depend on them. */

@@ -9,6 +9,7 @@ import type {
   LinkUp,
 } from '../../../machines/dial/dial-events.ts';
 import { type DialEvent, dialMachine } from '../../../machines/dial/dial-machine.ts';
+import type { DialTarget } from '../../../src/protocol/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 
 /** How an address answers a dial; `null` for never. */
@@ -22,10 +23,12 @@ export interface FakeNetwork {
   /** Addresses of dials under way. */
   readonly open: Set<string>;
   readonly cancelled: string[];
+  /** Addresses of all probes, in order. */
+  readonly probes: string[];
 }
 
 export function fakeNetwork(): FakeNetwork {
-  return { answers: new Map(), dials: [], open: new Set(), cancelled: [] };
+  return { answers: new Map(), dials: [], open: new Set(), cancelled: [], probes: [] };
 }
 
 export function fakeDialAddress(network: FakeNetwork, clock: ManualClock) {
@@ -60,6 +63,14 @@ export function fakeDialAddress(network: FakeNetwork, clock: ManualClock) {
       network.open.delete(address);
       if (!answered) network.cancelled.push(address);
     };
+  });
+}
+
+function fakeProbeAddress(network: FakeNetwork, clock: ManualClock) {
+  return fromCallback<AnyEventObject, DialTarget>(({ input, sendBack }) => {
+    network.probes.push(input.address);
+    const isReached = network.answers.has(input.address);
+    clock.setTimeout(() => sendBack({ type: 'address.probed', ...input, isReached }), 100);
   });
 }
 
@@ -114,7 +125,11 @@ export function startLoop(
   });
   const parent = setup({
     types: { events: {} as AnyEventObject },
-    actors: { dialLoop: dialMachine.provide({ actors: { dialAttempt } }) },
+    actors: {
+      dialLoop: dialMachine.provide({
+        actors: { dialAttempt, probeAddress: fakeProbeAddress(network, clock) },
+      }),
+    },
     actions: {
       note: ({ event }) => {
         told.push(event as DialLoopToSupervisor);

@@ -59,7 +59,7 @@ describe('a node that hears the leader', () => {
   });
 
   // g[verify dial.trade]
-  it('trades a link once an hour', () => {
+  it('trades a link once an hour, first an hour after its start', () => {
     const loop = startLoop(inputFor(40), ({ answers }) => {
       for (let index = 1; index <= 40; index += 1) answers.set(addressOf(index), { afterMs: 5 });
     });
@@ -74,7 +74,7 @@ describe('a node that hears the leader', () => {
         loop.linkDown(Number.parseInt(fingerprint, 16), false);
       }
     }
-    expect(trades).toBe(4);
+    expect(trades).toBe(3);
   });
 });
 
@@ -146,6 +146,56 @@ describe('a hub', () => {
     }
     expect(closed).toHaveLength(2);
     expect(Math.min(...closed)).toBeGreaterThan(30);
+  });
+
+  // g[verify dial.dependants]
+  it('keeps the links of an earlier release that it dialled through the NAT mappings of lost links', () => {
+    const loop = startLoop(inputFor(20, { rows: [] }));
+    for (let index = 1; index <= 20; index += 1) {
+      loop.linkUp(index);
+      loop.linkDown(index, false);
+      loop.linkUp(index, 'outbound');
+    }
+    loop.clock.advance(2 * minute);
+    expect(loop.take('link.retire')).toEqual([]);
+  });
+
+  // g[verify dial.find-hubs]
+  it('probes each peer with a public address once, and marks the one that answers', () => {
+    const [open, forwarded, closed, metered] = [
+      '192.0.2.2:7891',
+      '192.0.2.3:7891',
+      '192.0.2.4:7891',
+      '192.0.2.5:7891',
+    ];
+    const loop = startLoop(inputFor(5, { rows: [] }));
+    loop.network.answers.set(open, { afterMs: 5 }).set(forwarded, { afterMs: 5 });
+    const link = (index: number, source: string, said: Partial<PeerEntry>) => {
+      loop.linkUp(index, 'inbound', source);
+      hint(loop, index, entry(index, { links: 1, ...said }));
+    };
+    link(2, open, { addresses: [open] });
+    link(3, '192.0.2.3:50003', { addresses: [addressOf(3), forwarded] });
+    link(4, closed, { addresses: [closed] });
+    link(5, metered, { addresses: [metered], metered: true });
+    link(1, '192.0.2.1:50001', {});
+    loop.clock.advance(10 * minute);
+    expect(loop.network.probes.toSorted()).toEqual([open, forwarded, closed]);
+    const told = loop.take('peers.changed').flatMap(({ news }) => news);
+    const marked = told.filter(({ dialled, fingerprint }) => dialled && fingerprint !== own);
+    expect(new Set(marked.map(({ addresses }) => addresses[0]))).toEqual(new Set([open, forwarded]));
+  });
+
+  // g[verify hint.marks]
+  it('tells its members of a newly marked peer also in its first round, while their links still count', () => {
+    const loop = startLoop(inputFor(99, { rows: [] }));
+    for (let index = 1; index <= 20; index += 1) loop.linkUp(index);
+    loop.clock.advance(dialDelays.tellPeersDelay);
+    hint(loop, 2, entry(2, { links: 2, dialled: true }));
+    loop.clock.advance(dialDelays.tellPeersDelay);
+    expect(loop.take('peers.changed').at(-1)?.news).toContainEqual(
+      expect.objectContaining({ fingerprint: fingerprintOf(2), dialled: true }),
+    );
   });
 
   // g[verify dial.reach]

@@ -12,6 +12,7 @@ import {
   beginDial,
   type DialEvent,
   type DialMemory,
+  dialledPeers,
   judgeDial,
   newcomer,
 } from './dial-oracle.ts';
@@ -59,10 +60,12 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
   const { start, memory, surroundings, reach } = moment;
   const times = timesOf(moment);
   const free = reach === 'walk';
-  const peerOf = ({ id }: { readonly id: string }) => id.replace('dial.', '');
+  const children = surroundings.children.map(({ id }) => id);
   // Each attempt ends once. A stopped dial attempt may have sent its result just before.
-  const stopped = surroundings.gone.map(peerOf).filter((peer) => !(peer in memory.peers));
-  const attempts = [...surroundings.children.map(peerOf), ...stopped];
+  const stopped = dialledPeers(surroundings.gone.map(({ id }) => id)).filter(
+    (peer) => !(peer in memory.peers),
+  );
+  const attempts = [...dialledPeers(children), ...stopped];
   // With many members, the order in which dials and links end makes no difference.
   const isOrdered = Object.keys(memory.peers).length > 3 && !free;
   const heard = isOrdered ? attempts.slice(0, 1) : attempts;
@@ -76,6 +79,7 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
   return [
     ...heard.flatMap((peer) => endings(peer, (memory.peers[peer]?.failures ?? 0) < times)),
     ...happens.flatMap((peer) => linkEvents(memory, peer, times)),
+    ...(children.includes('probe') ? [failedProbe] : []),
     possible('linked to ourselves!', upOf('us')),
     possible('a tells of b and c', {
       type: 'hints',
@@ -108,6 +112,13 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
     ...memberships(start.input, memory),
   ];
 }
+
+const failedProbe = possible('the probe fails', {
+  type: 'address.probed',
+  fingerprint: 'a',
+  address: addressOf('a'),
+  isReached: false,
+});
 
 function memberships({ members, rows }: DialInput, { peers }: DialMemory): readonly Possible<DialMachine>[] {
   const without = members.filter((member) => member !== 'b');
@@ -210,6 +221,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     { name: 'seven members', input: inputOf(6), only: /^[a-f] is (reached|linked)|unreachable/ },
     { name: 'a larger grove', input: inputOf(10), only: large },
     { name: 'a hub', input: inputOf(10, { known: 0 }), only: /^[a-j] is linked$|^round$|^a has/ },
+    { name: 'a small hub', input: inputOf(2, { known: 1 }), only: /^[ab] is linked$|^a tells|^the probe/ },
     {
       name: 'a larger grove that this node leads',
       input: inputOf(10, { leads: true }),

@@ -121,7 +121,10 @@ function judge(
   course: Course,
   { rows, after }: Omit<Happening<never>, 'event' | 'planned'>,
 ) {
-  const dialled = rows.flatMap((row) => ('spawn' in row ? [row.spawn.replace('dial.', '')] : []));
+  const spawned = rows.flatMap((row) => ('spawn' in row ? [row.spawn] : []));
+  const isHub = linked(course.memory).some((peer) => course.memory.peers[peer]?.reach === 'source');
+  demand(isHub || !spawned.includes('probe'), 'only a hub probes its peers');
+  const dialled = dialledPeers(spawned);
   const { count, from, trading } = course.dials;
   demand(
     dialled.every((peer) => from.includes(peer)),
@@ -140,10 +143,15 @@ function judge(
   );
   judgeSaid(course, rows);
   judgeRests(course, rows);
-  const running = after.children.map(({ id }) => id.replace('dial.', '')).toSorted();
+  const running = dialledPeers(after.children.map(({ id }) => id)).toSorted();
   const dialling = inPhase(next, 'dialling').toSorted();
   demand(running.join() === dialling.join(), `attempts for ${running}, should be for ${dialling}`);
   return judgePlans(before, next, rows, after);
+}
+
+/** The peers of the dial attempts among these actors. */
+export function dialledPeers(ids: readonly string[]): readonly string[] {
+  return ids.flatMap((id) => (id.startsWith('dial.') ? [id.slice('dial.'.length)] : []));
 }
 
 function judgePlans(
@@ -239,8 +247,10 @@ function happens(memory: DialMemory, event: DialEvent): Course {
       const rested = still(withPeer(memory, event.fingerprint, idle));
       return event.retry ? wants(rested, [event.fingerprint]) : rested;
     }
-    case 'leader.heard':
-      return still({ ...memory, unheard: 0, doubts: false });
+    case 'leader.heard': {
+      const untilTrade = searches(memory) ? limits.roundsOfTrade : memory.untilTrade;
+      return still({ ...memory, unheard: 0, doubts: false, untilTrade });
+    }
     case 'acceptance.over':
       return fails(course, event.fingerprint);
     case 'link.up':
@@ -319,7 +329,7 @@ function roundsOfTrade(memory: DialMemory): number {
 
 function depends({ peers }: DialMemory, peer: string): boolean {
   const { says, inbound, reach } = peers[peer] ?? newcomer;
-  return says === null ? inbound && reach !== 'dialled' : says === 'few';
+  return says === null ? (inbound || reach === 'source') && reach !== 'dialled' : says === 'few';
 }
 
 function spare(memory: DialMemory): readonly string[] {

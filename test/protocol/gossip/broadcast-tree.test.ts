@@ -267,6 +267,15 @@ describe('a verified payload', () => {
   ]);
 });
 
+// g[verify gossip.patch-first]
+it('a hub sends the short patch of a long payload at once over new links, and a member with few links does not', () => {
+  const linkIds = Array.from({ length: 27 }, (_, index) => 'x'.repeat(index + 1));
+  expect(lines(linked('l5', 'a', ...linkIds), brings('a', 'l6'))).toEqual(
+    linkIds.map((linkId) => `${linkId}: l6 as patch of l5`),
+  );
+  expect(lines(linked('l5', 'a', 'b'), brings('a', 'l6'))).toEqual([]);
+});
+
 describe('a stored payload', () => {
   const one = linked('p5', 'a', 'b');
   const longStored = walk(one, brings('a', 'l6'));

@@ -1,0 +1,29 @@
+/** The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can be dialled. */
+import { changeRow, nextProbe, proveAddress } from '../../src/protocol/index.ts';
+import { type DialContext, type DialStep, join, nothing, remember } from './dial-context.ts';
+import type { AddressProbed } from './dial-events.ts';
+import { newsOf, tellLater } from './dial-telling.ts';
+
+// g[impl dial.find-hubs]
+export function probeNext(context: DialContext, among = Object.keys(context.linked)): DialStep {
+  const target = context.isProbing ? null : nextProbe(context, among);
+  if (target === null) return nothing;
+  const book = changeRow(context.book, target.fingerprint, { isProbed: true });
+  return { changes: { book, isProbing: true }, effects: [{ do: 'probe', target }] };
+}
+
+export function probeEnded(
+  context: DialContext,
+  { fingerprint, address, isReached }: AddressProbed,
+): DialStep {
+  const ended: DialStep = { changes: { isProbing: false }, effects: [{ do: 'stop-probe' }] };
+  const row = context.book[fingerprint];
+  if (!isReached || row === undefined) return ended;
+  const addresses = proveAddress(row.addresses, address, 'outbound');
+  return join(
+    ended,
+    { changes: { book: changeRow(context.book, fingerprint, { addresses }) }, effects: [] },
+    remember(context, [fingerprint]),
+    tellLater(context, newsOf(fingerprint)),
+  );
+}

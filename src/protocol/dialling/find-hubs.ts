@@ -1,0 +1,51 @@
+/**
+ * How a hub finds the other hubs. A public machine that joined by dialling has never been dialled, so nobody has marked it,
+ * and members behind NAT spend their few failed dials on each other. The hub probes such a peer and marks it for them.
+ */
+import { isPrivateAddress } from '../joining/behind-nat.ts';
+import { type Book, type BookRow, hasReach, isMarkTold, mayAnswer } from './book.ts';
+import { parseNamedAddress } from './named-address.ts';
+import type { DialTarget } from './plan-round.ts';
+
+interface HubView {
+  readonly book: Book;
+  readonly linked: Readonly<Record<string, unknown>>;
+}
+
+/** The member's links come from an address that it does not know as its own. */
+export function isBehindNat(row: BookRow | undefined): boolean {
+  return hasReach(row, 'source') && !mayAnswer(row);
+}
+
+/** A linked peer is behind NAT. A peer that has just linked has not named its addresses yet, and does not count. */
+export function isHub({ book, linked }: HubView): boolean {
+  return Object.keys(linked).some((fingerprint) => {
+    const row = book[fingerprint];
+    return isBehindNat(row) && row?.addresses.some(({ source }) => source === 'hint');
+  });
+}
+
+// g[impl dial.find-hubs]
+/** Which of these linked peers a hub probes next, and where: the one that linked last. */
+export function nextProbe(view: HubView, among: readonly string[]): DialTarget | null {
+  const due = among.flatMap((fingerprint) => {
+    const row = view.book[fingerprint];
+    if (row?.direction !== 'inbound' || row.isProbed || row.metered || isMarkTold(row)) return [];
+    const address = ownAddressOf(fingerprint, row);
+    return address === undefined ? [] : [{ fingerprint, address, at: row.lastConnectedAt ?? '' }];
+  });
+  if (due.length === 0 || !isHub(view)) return null;
+  const { fingerprint, address } = due.reduce((latest, next) => (next.at > latest.at ? next : latest));
+  return { fingerprint, address };
+}
+
+/** An address that the member names itself: the one that its link comes from, or else a public one, as of a forwarded port. */
+function ownAddressOf(fingerprint: string, { addresses }: BookRow): string | undefined {
+  const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
+  const advertised = addresses.filter(
+    ({ address, from }) =>
+      from === fingerprint && !isPrivateAddress(address) && parseNamedAddress(address) === null,
+  );
+  // Most machines behind NAT have a public IPv6 address behind a firewall.
+  return (direct ?? advertised.find(({ address }) => !address.startsWith('[')) ?? advertised[0])?.address;
+}
