@@ -1,6 +1,7 @@
 /**
  * `npm run bench [-- transport node apps convergence lossy traffic field scale inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
+ * `--part NAME` runs only that part of `field`.
  */
 import { parseArgs } from 'node:util';
 import { buildReleased } from './lib/builds.mjs';
@@ -30,7 +31,8 @@ const benches = {
     (await import('./convergence/bench.mjs')).benchLossy({ ...settings.group, ...settings.convergence }, log),
   traffic: async (settings, log) =>
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
-  field: async (settings) => (await import('./field/bench.mjs')).benchField(settings.field),
+  field: async (settings, log) =>
+    (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log),
   inspector: async (settings, log) =>
     (await import('./inspector/bench.mjs')).benchInspector(settings.inspector, log),
@@ -38,7 +40,12 @@ const benches = {
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { quick: { type: 'boolean' }, long: { type: 'boolean' }, record: { type: 'boolean' } },
+  options: {
+    quick: { type: 'boolean' },
+    long: { type: 'boolean' },
+    record: { type: 'boolean' },
+    part: { type: 'string', multiple: true },
+  },
 });
 const unknown = positionals.filter((name) => !(name in benches));
 if (unknown.length > 0) {

@@ -7,12 +7,13 @@ import { builds, released } from './lib/builds.mjs';
 export const long = {
   field: {
     starSize: 50,
+    releasedSites: 4,
     meshSizes: [9, 50],
     crowdSize: 500,
+    simulatedSize: 1_000,
     delayMs: 20,
-    settleMs: 30_000,
     windowMs: 900_000,
-    // The start of the window, in which the changes are published and new nodes try each other. Bytes are counted after it.
+    // The start of the window, in which new nodes try each other. Bytes are counted after it.
     busyMs: 180_000,
     changes: 21,
     catchUp: { kilobytes: 182, kbits: 128, afterMs: 15_000 },
@@ -122,8 +123,9 @@ export const quick = {
     ...long.field,
     starSize: 8,
     meshSizes: [9],
+    releasedSites: 1,
     crowdSize: 20,
-    settleMs: 2_000,
+    simulatedSize: 100,
     windowMs: 45_000,
     busyMs: 12_000,
     changes: 5,

@@ -1,106 +1,154 @@
-/** Real nodes behind NATs of their own. `groves.mjs` measures, in namespaces that end with it; this file prints the rows. */
+/** Real nodes behind NATs of their own. Each part measures in namespaces that end with it; this file prints the rows. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { loadavg } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { released } from '../lib/builds.mjs';
 import { endWithRun } from '../lib/ending.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 
 const title = 'Behind NAT, on slow lines and on metered ones';
-const program = fileURLToPath(new URL('groves.mjs', import.meta.url));
+const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 const apart = ['--map-root-user', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const needed =
   'mount -t tmpfs own /run && ip netns add trial && nft add table ip trial && tc -V && python3 -V';
 /** `MemoryMax` of the service. */
 const unitMebibytes = 512;
 
-export async function benchField(settings) {
-  const trial = spawnSync('unshare', [...apart, 'sh', '-c', needed], { encoding: 'utf8' });
-  if (trial.status !== 0) {
-    const why = trial.error?.message ?? trial.stderr.trim();
-    return {
-      title,
-      tables: [],
-      notes: [`Not measured: it needs network namespaces, nft, tc and Python (${why}).`],
-      data: null,
-    };
-  }
-  const child = spawn('unshare', [...apart, process.execPath, program, JSON.stringify(settings)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  endWithRun(child);
-  const [printed, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
-  if (code !== 0) throw new Error(`the field bench ended with ${code}`);
-  const data = JSON.parse(printed);
-  return {
-    title,
-    tables: [table(['', 'measured', 'target'], rowsOf(data, settings))],
-    notes: notesOf(data, settings),
-    data,
+const rowsOf = {
+  star: starRows,
+  meshes: meshRows,
+  'catch-up': catchUpRows,
+  simulated: simulatedRows,
+  hub: hubRows,
+};
+/** The parts that mostly wait run side by side. */
+const stages = [['star', 'meshes'], ['catch-up'], ['simulated'], ['hub']];
+
+export async function benchField(settings, log, parts = Object.keys(rowsOf)) {
+  const unknown = parts.find((part) => !Object.hasOwn(rowsOf, part));
+  if (unknown !== undefined)
+    throw new Error(`the field bench has no part ${unknown}. There are: ${Object.keys(rowsOf).join(', ')}`);
+  const lack = lackOfNamespaces();
+  const notes = notesOf(settings);
+  const data = {};
+  const measure = async (part) => {
+    if (part !== 'simulated' && lack !== null) return notes.push(`Not measured: ${part} needs ${lack}.`);
+    log(`field: ${part}`);
+    const figures = await runPart(part, settings);
+    if (figures === null) notes.push(`Failed: ${part}.`);
+    else data[part] = { ...figures, load: loadavg()[0] };
   };
+  for (const stage of stages) await Promise.all(stage.filter((part) => parts.includes(part)).map(measure));
+  const measured = Object.keys(rowsOf).filter((part) => part in data);
+  const rows = measured.flatMap((part) => rowsOf[part](data[part], settings));
+  notes.push(
+    `Load at the end of each part: ${measured.map((part) => `${part} ${figure(data[part].load)}`).join(', ')}.`,
+  );
+  return { title, tables: [table(['', 'measured', 'target'], rows)], notes, data };
 }
 
-function rowsOf(data, { starSize, meshSizes, windowMs, delayMs, crowdSize, catchUp }) {
-  const row = (name, value, unit, atMost) => [
-    name,
-    `${figure(value)}${unit}`,
-    verdict(value, { atMost, unit }),
-  ];
-  const idle = (name, value, atMost) => row(`idle member ${name}`, value, ' MB a day', atMost);
+function lackOfNamespaces() {
+  const trial = spawnSync('unshare', [...apart, 'sh', '-c', needed], { encoding: 'utf8' });
+  if (trial.status === 0) return null;
+  return `network namespaces, nft, tc and Python (${trial.error?.message ?? trial.stderr.trim()})`;
+}
+
+/** Null when the part failed. It has printed why, and does not cost the other parts. */
+async function runPart(part, settings) {
+  const [command, ...args] =
+    part === 'simulated'
+      ? [process.execPath, pathOf('two-hubs.mjs'), `${settings.simulatedSize}`]
+      : ['unshare', ...apart, process.execPath, pathOf('part.mjs'), part, JSON.stringify(settings)];
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  endWithRun(child);
+  const [printed, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+  return code === 0 ? JSON.parse(printed) : null;
+}
+
+function row(name, value, unit, atMost) {
+  return [name, `${figure(value)}${unit}`, verdict(value, { atMost, unit })];
+}
+
+function idleRow(name, value, atMost) {
+  return row(`idle member ${name}`, value, ' MB a day', atMost);
+}
+
+function starRows(star, { starSize, releasedSites, windowMs, delayMs }) {
+  const grove = `${starSize} nodes, one hub, the leader behind NAT`;
   return [
     row(
-      `${starSize} nodes, one hub, the leader behind NAT: time without a link in ${figure(windowMs / 60_000)} minutes`,
-      data.unlinkedPercent,
+      `${grove}: time without a link in ${figure(windowMs / 60_000)} minutes`,
+      star.unlinkedPercent,
       ' %',
       0.5,
     ),
+    row('there, links lost, with NAT mappings that expire after 20 s', star.linksLost, '', 0),
+    row(
+      `there, links lost by ${releasedSites} further sites with ${released}`,
+      star.releasedLinksLost,
+      '',
+      0,
+    ),
     row(
       `there, over links of ${delayMs} ms: a change reaches the last member, median`,
-      data.changeMs,
+      star.changeMs,
       ' ms',
       150,
     ),
     [
       "there, set up from nothing by the manual's commands and one token",
-      `${figure(data.setUpSeconds)} s`,
+      `${figure(star.setUpSeconds)} s`,
       '✓ (works)',
     ],
     row(
       'the hub is killed and started again: all members linked after its start',
-      data.relinkSeconds,
+      star.relinkSeconds,
       ' s',
       60,
     ),
-    idle('behind NAT with one hub, QUIC', data.idle.quic, 3),
-    idle('behind NAT with one hub, TCP', data.idle.tcp, 3),
-    idle('with `metered`, behind NAT', data.idle.meteredBehindNat, 2.5),
-    idle('with `metered`, where all reach all', data.idle.meteredInMesh, 2.5),
-    ...meshSizes.map((size, index) =>
-      idle(`where all reach all, ${size} nodes`, data.idle.meshes[index], 15),
-    ),
-    row(
-      `catching up on ${catchUp.kilobytes} KB at ${catchUp.kbits} kbit/s with ${data.catchUp?.peers ?? '–'} peers, in ${figure(data.catchUp?.seconds)} s`,
-      data.catchUp?.copies,
-      ' copies',
-      1.3,
-    ),
-    row(
-      `a hub with ${crowdSize} real links: its largest resident memory`,
-      data.hubMebibytes,
-      ' MiB',
-      unitMebibytes,
-    ),
+    row('four sites vanish: the leader calls them off', star.offSeconds, ' s', 32),
+    idleRow('behind NAT with one hub, QUIC', star.idle.QUIC, 3),
+    idleRow('behind NAT with one hub, TCP', star.idle.TCP, 3),
+    idleRow('with `metered`, behind NAT', star.idle.metered, 2.5),
   ];
 }
 
-function notesOf({ failures }, { windowMs, busyMs }) {
+function meshRows({ idle, metered }, { meshSizes }) {
+  return [
+    idleRow('with `metered`, where all reach all', metered, 2.5),
+    ...meshSizes.map((size, index) => idleRow(`where all reach all, ${size} nodes`, idle[index], 15)),
+  ];
+}
+
+function catchUpRows(byCarrier, { catchUp: { kilobytes, kbits } }) {
+  return ['QUIC', 'TCP'].map((carrier) => {
+    const { copies, peers, seconds } = byCarrier[carrier];
+    const name = `catching up on ${kilobytes} KB at ${kbits} kbit/s with ${peers} peers, ${carrier}`;
+    return row(`${name}, in ${figure(seconds)} s`, copies, ' copies', 1.3);
+  });
+}
+
+function simulatedRows({ latencies, relinkSeconds }, { simulatedSize }) {
+  return [
+    row(`simulated, ${simulatedSize} members behind two hubs: all have a change`, latencies, ' latencies', 6),
+    row('there, one hub dies: all are linked again', relinkSeconds, ' s', 120),
+  ];
+}
+
+function hubRows({ mebibytes }, { crowdSize }) {
+  return [
+    row(`a hub with ${crowdSize} real links: its largest resident memory`, mebibytes, ' MiB', unitMebibytes),
+  ];
+}
+
+function notesOf({ windowMs, busyMs }) {
   return [
     'Each site has a NAT whose mappings expire after 20 s. Half of the NATs choose random ports, and half of the sites have no QUIC.',
     `Idle: IP bytes in and out, the mean of the members over ${figure((windowMs - busyMs) / 60_000)} minutes, scaled to a day.`,
-    'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes.',
+    'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes, and so misses those targets.',
     'A link that times out counts as lost from the start of its silence. Copies: all IP bytes received, over the bytes of the payload.',
     'The hub of the last row leads its grove, whose members share two processes and one NAT.',
-    'A thousand members behind two hubs are simulated: see docs/simulation.md.',
-    ...failures.map((failure) => `Failed: ${failure}`),
   ];
 }

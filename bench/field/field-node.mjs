@@ -1,21 +1,22 @@
 /** A `seedlingd` on one machine. Its log tells when it had links and when it applied each version, at no cost in bytes. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { released } from '../lib/builds.mjs';
 import { within } from '../lib/time.mjs';
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
-const programs = {
-  seedlingd: [helperThreadFlag, pathOf('../../dist/src/daemon/seedlingd.js')],
-  'seedling-ctl': [pathOf('../../dist/src/cli/seedling-ctl.js')],
-  publish: [pathOf('publish.mjs')],
-};
+const programsIn = (root) => ({
+  seedlingd: [helperThreadFlag, join(root, 'dist/src/daemon/seedlingd.js')],
+  'seedling-ctl': [join(root, 'dist/src/cli/seedling-ctl.js')],
+  operator: [pathOf('operator.mjs')],
+});
 const startLimitMs = 60_000;
 /** A link is given up after this much silence. */
 const silenceMs = 30_000;
@@ -32,9 +33,11 @@ export class FieldNode {
   #env = { ...process.env, SEEDLING_DATA_DIR: mkdtempSync(join(tmpdir(), 'node-')) };
   #child = null;
   #words = [];
+  #programs;
 
-  constructor(machine) {
+  constructor(machine, isReleased = false) {
     this.machine = machine;
+    this.#programs = programsIn(isReleased ? unpackReleased() : pathOf('../..'));
   }
 
   get pid() {
@@ -45,6 +48,16 @@ export class FieldNode {
   async run(...words) {
     const [command, ...args] = this.#command(words);
     return (await promisify(execFile)(command, args, { env: this.#env })).stdout;
+  }
+
+  /** The answer of a command of `seedling-ctl`. */
+  async ask(...words) {
+    return JSON.parse(await this.run('seedling-ctl', '--json', ...words));
+  }
+
+  /** The result of a task of `operator.mjs`. */
+  async operate(...words) {
+    return JSON.parse(await this.run('operator', ...words.map(String)));
   }
 
   /** Starts the node with this command line, or with the last one, and resolves when it is ready. */
@@ -70,7 +83,7 @@ export class FieldNode {
   }
 
   #command([program, ...args]) {
-    return [...this.machine.enter, process.execPath, ...programs[program], ...args];
+    return [...this.machine.enter, process.execPath, ...this.#programs[program], ...args];
   }
 
   #read(line) {
@@ -90,4 +103,19 @@ export class FieldNode {
       if (this.links === 0) this.gaps.push({ fromMs, toMs: Number.POSITIVE_INFINITY });
     }
   }
+}
+
+/** The programs of the last release, from the archive that the tests use. Returns their folder. */
+function unpackReleased() {
+  const root = mkdtempSync(join(tmpdir(), 'released-'));
+  execFileSync('tar', [
+    '-x',
+    '-z',
+    '-f',
+    pathOf(`../../test/released/seedlingd-${released}.tar.gz`),
+    '-C',
+    root,
+  ]);
+  symlinkSync(pathOf('../../node_modules'), join(root, 'node_modules'));
+  return root;
 }

@@ -1,4 +1,7 @@
-/** `publish.mjs COUNT GAP_MS CHARACTERS`, on the leader's machine: sets so many params, and prints when each request left. */
+/**
+ * An operator on the leader's machine. `publish COUNT GAP_MS CHARACTERS` sets so many params, and prints when each request left.
+ * `await-off COUNT` prints when the leader first calls so many members off.
+ */
 import { randomBytes } from 'node:crypto';
 import {
   connectOperator,
@@ -6,21 +9,42 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../../dist/src/operator/index.js';
-import { sleep } from '../lib/time.mjs';
+import { sleep, until } from '../lib/time.mjs';
 
-const [count, gapMs, characters] = process.argv.slice(2).map(Number);
+const [task, ...numbers] = process.argv.slice(2);
 const directory = process.env.SEEDLING_DATA_DIR;
 const [address] = readNodeAddresses(directory);
 const fingerprint = readNodeFingerprint(directory);
 const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(directory) });
-const changes = [];
-for (let index = 0; index < count; index += 1) {
-  await sleep(gapMs);
-  const param = { name: `param-${index}`, kind: 'text', value: randomBytes(characters / 2).toString('hex') };
-  const atMs = Date.now();
-  const answer = await client.request('/grove/params/set', param);
-  if (!answer.ok) throw new Error(answer.reason.message);
-  changes.push({ seq: answer.value.seq, atMs });
-}
+const result = await { publish, 'await-off': awaitOff }[task](...numbers.map(Number));
 await client.dispose();
-process.stdout.write(JSON.stringify(changes));
+process.stdout.write(JSON.stringify(result));
+
+async function publish(count, gapMs, characters) {
+  const changes = [];
+  for (let index = 0; index < count; index += 1) {
+    await sleep(gapMs);
+    const param = {
+      name: `param-${index}`,
+      kind: 'text',
+      value: randomBytes(characters / 2).toString('hex'),
+    };
+    const atMs = Date.now();
+    changes.push({ seq: (await request('/grove/params/set', param)).seq, atMs });
+  }
+  return changes;
+}
+
+async function awaitOff(count) {
+  const off = async () =>
+    (await request('/grove/rollout', {})).members.filter(({ state }) => state === 'off');
+  const what = 'the leader calls the members off';
+  await until(async () => (await off()).length >= count, { everyMs: 250, limitMs: 90_000, what });
+  return Date.now();
+}
+
+async function request(method, params) {
+  const answer = await client.request(method, params);
+  if (!answer.ok) throw new Error(answer.reason.message);
+  return answer.value;
+}
