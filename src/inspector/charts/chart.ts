@@ -105,7 +105,10 @@ export interface Drawing {
   readonly edges: readonly DrawnEdge[];
 }
 
-/** A machine with two layouts: one with every guard and action, one with states and events only. */
+/** `compact`: all states, and arrows without words between the outermost. `outline`: with events and guards. `full`: with actions, too. */
+export type ChartDetail = 'compact' | 'outline' | 'full';
+
+/** A machine with a layout for each `ChartDetail`. */
 export interface Chart {
   readonly name: string;
   readonly title: string;
@@ -115,6 +118,7 @@ export interface Chart {
   readonly begins: { readonly [path: string]: string };
   readonly full: Drawing;
   readonly outline: Drawing;
+  readonly compact: Drawing;
 }
 
 /** A transition without its words, which the lines of the drawings have already. */

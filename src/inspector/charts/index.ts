@@ -6,4 +6,4 @@ export type * from './chart.ts';
 export { describeMachine, formatDelay, type MachineNaming } from './describe-machine.ts';
 export { drawSvg, pathData, placedLines, viewBox } from './draw-svg.ts';
 export { forPage, layOut } from './lay-out.ts';
-export { fontSize, nameHeight, padding } from './metrics.ts';
+export { fontSize, laptopScale, nameHeight, padding } from './metrics.ts';

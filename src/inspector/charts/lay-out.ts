@@ -1,8 +1,9 @@
 /** Places a described machine on a plane: sizes from the text, positions and routes from ELK, which the caller brings. */
-import type { ELK, ElkExtendedEdge, ElkNode } from 'elkjs';
+import type { ELK, ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs';
 import type {
   Box,
   Chart,
+  ChartDetail,
   ChartLine,
   ChartState,
   ChartTransition,
@@ -14,13 +15,26 @@ import type {
   PageChart,
   Point,
 } from './chart.ts';
-import { anyHeight, anyWidth, gap, lineHeight, markSize, nameHeight, padding, textWidth } from './metrics.ts';
+import {
+  anyHeight,
+  anyWidth,
+  gap,
+  laptopScale,
+  lineHeight,
+  markSize,
+  nameHeight,
+  padding,
+  textWidth,
+} from './metrics.ts';
 
 export async function layOut(description: MachineDescription, elk: Pick<ELK, 'layout'>): Promise<Chart> {
   const { name, title, about, delays, transitions, begins } = description;
-  const full = await draw(description, elk, true);
-  const outline = await draw(description, elk, false);
-  return { name, title, about, delays, transitions, begins, full, outline };
+  const full = await draw(description, elk, 'full', levelOptions);
+  const outline = await draw(description, elk, 'outline', levelOptions);
+  const down = await draw(description, elk, 'compact', compactOptions);
+  const across = await draw(description, elk, 'compact', { ...compactOptions, 'elk.direction': 'RIGHT' });
+  const compact = laptopScale(down) >= laptopScale(across) ? down : across;
+  return { name, title, about, delays, transitions, begins, full, outline, compact };
 }
 
 export function forPage(chart: Chart): PageChart {
@@ -56,19 +70,45 @@ const levelOptions = {
   'elk.json.edgeCoords': 'ROOT',
 } as const;
 
+const compactOptions = {
+  ...levelOptions,
+  'elk.spacing.nodeNode': '16',
+  'elk.spacing.edgeNode': '10',
+  'elk.spacing.edgeEdge': '8',
+  'elk.layered.spacing.nodeNodeBetweenLayers': '14',
+  'elk.layered.spacing.edgeNodeBetweenLayers': '9',
+  'elk.layered.spacing.edgeEdgeBetweenLayers': '5',
+  'elk.layered.cycleBreaking.strategy': 'GREEDY',
+  'elk.hierarchyHandling': 'SEPARATE_CHILDREN',
+} as const;
+
+/** In the compact drawing, inner states are packed without arrows between them. */
+const packedOptions = {
+  'elk.algorithm': 'rectpacking',
+  'elk.aspectRatio': '3',
+  'elk.spacing.nodeNode': '5',
+  'elk.padding': `[top=${nameHeight},left=8,bottom=8,right=8]`,
+} as const;
+
 async function draw(
   description: MachineDescription,
   elk: Pick<ELK, 'layout'>,
-  full: boolean,
+  detail: ChartDetail,
+  options: LayoutOptions,
 ): Promise<Drawing> {
-  const bundles = bundlesOf(description.transitions, full);
+  const { root, transitions } = description;
+  const bundles = bundlesOf(transitions, detail);
   const lines = new Map<string, readonly ChartLine[]>();
-  const graph = nodeOf(description.root, { full, lines, bundles, transitions: description.transitions });
+  const graph = nodeOf(root, { detail, options, lines, bundles, transitions });
+  const beginnings = initialEdges(root).slice(0, detail === 'compact' ? 1 : undefined);
+  const edges = [...bundles.map(edgeOf), ...beginnings];
+  // Without levels to cross, ELK wants the edges in the node that holds their ends.
+  if (detail === 'compact') graph.edges = edges;
   const placed: ElkNode = await elk.layout({
     id: 'chart',
-    layoutOptions: { ...levelOptions, 'elk.padding': `[top=0,left=0,bottom=0,right=0]` },
+    layoutOptions: { ...options, 'elk.padding': `[top=0,left=0,bottom=0,right=0]` },
     children: [graph],
-    edges: [...bundles.map(edgeOf), ...initialEdges(description.root)],
+    edges: detail === 'compact' ? [] : edges,
   });
   const boxes = absoluteBoxes(placed);
   return {
@@ -76,7 +116,7 @@ async function draw(
     height: Math.ceil(placed.height ?? 0),
     states: statesOf(description.root, boxes, lines, 0),
     marks: marksOf(boxes),
-    edges: edgesOf(placed.edges ?? [], bundles),
+    edges: edgesOf(placed.children?.[0]?.edges ?? placed.edges ?? [], bundles),
   };
 }
 
@@ -86,19 +126,25 @@ function startOf(source: string, target: string): string {
   return within && target !== source ? `any:${source}` : source;
 }
 
-function bundlesOf(transitions: readonly ChartTransition[], full: boolean): readonly Bundle[] {
+function bundlesOf(transitions: readonly ChartTransition[], detail: ChartDetail): readonly Bundle[] {
   const bundles = new Map<string, { from: string; to: string; transitions: number[]; lines: ChartLine[] }>();
   transitions.forEach((transition, index) => {
-    for (const target of transition.targets) {
-      const from = startOf(transition.source, target);
+    const source = detail === 'compact' ? outermost(transition.source) : transition.source;
+    for (const target of detail === 'compact' ? transition.targets.map(outermost) : transition.targets) {
+      if (detail === 'compact' && source === target) continue;
+      const from = startOf(source, target);
       const key = `${from} ${target}`;
       const bundle = bundles.get(key) ?? { from, to: target, transitions: [], lines: [] };
       bundles.set(key, bundle);
       bundle.transitions.push(index);
-      bundle.lines.push(...linesOf(transition, index, full));
+      if (detail !== 'compact') bundle.lines.push(...linesOf(transition, index, detail === 'full'));
     }
   });
   return [...bundles.values()];
+}
+
+function outermost(path: string): string {
+  return path.split('.')[0] ?? path;
 }
 
 function linesOf(transition: ChartTransition, index: number, full: boolean): readonly ChartLine[] {
@@ -134,14 +180,15 @@ function wrapped(names: readonly string[], lead: string): readonly string[] {
 type Size = Pick<Box, 'width' | 'height'>;
 
 interface Plan {
-  readonly full: boolean;
+  readonly detail: ChartDetail;
+  readonly options: LayoutOptions;
   readonly lines: Map<string, readonly ChartLine[]>;
   readonly bundles: readonly Bundle[];
   readonly transitions: readonly ChartTransition[];
 }
 
 function nodeOf(state: ChartState, plan: Plan): ElkNode {
-  const lines = plan.full ? notesOf(state, plan.transitions) : [];
+  const lines = plan.detail === 'full' ? notesOf(state, plan.transitions) : [];
   plan.lines.set(state.path, lines);
   const notes = {
     width: Math.max(0, ...lines.map(({ text }) => textWidth(text))) + 2 * padding,
@@ -152,11 +199,16 @@ function nodeOf(state: ChartState, plan: Plan): ElkNode {
     const height = nameHeight + notes.height + (lines.length === 0 ? 4 : padding);
     return { id: idOf(state.path), width: Math.max(nameWidth, notes.width), height };
   }
+  if (plan.detail === 'compact' && state.path !== '') {
+    const children = state.states.map((child) => nodeOf(child, plan));
+    return { id: idOf(state.path), layoutOptions: packedOptions, children };
+  }
+  const [top, side] = plan.detail === 'compact' ? [nameHeight, 8] : [nameHeight + 8, gap - 4];
   return {
     id: idOf(state.path),
     layoutOptions: {
-      ...levelOptions,
-      'elk.padding': `[top=${nameHeight + 8},left=${gap - 4},bottom=${gap - 4},right=${gap - 4}]`,
+      ...plan.options,
+      'elk.padding': `[top=${top},left=${side},bottom=${side},right=${side}]`,
     },
     children: [
       ...insides(state, plan, lines.length === 0 ? null : notes),
@@ -197,12 +249,13 @@ function notesOf(state: ChartState, transitions: readonly ChartTransition[]): re
 }
 
 function edgeOf(bundle: Bundle, index: number): ElkExtendedEdge {
-  const width = Math.max(...bundle.lines.map(({ text }) => textWidth(text))) + 8;
+  const width = Math.max(0, ...bundle.lines.map(({ text }) => textWidth(text))) + 8;
+  const height = bundle.lines.length * lineHeight + 4;
   return {
     id: `edge:${index}`,
     sources: [idOf(bundle.from)],
     targets: [idOf(bundle.to)],
-    labels: [{ id: `label:${index}`, text: 'label', width, height: bundle.lines.length * lineHeight + 4 }],
+    labels: bundle.lines.length === 0 ? [] : [{ id: `label:${index}`, text: 'label', width, height }],
   };
 }
 

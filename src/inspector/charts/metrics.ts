@@ -15,3 +15,8 @@ export const anyHeight = 22;
 export function textWidth(text: string): number {
   return Math.ceil(text.length * characterWidth);
 }
+
+/** The scale at which a drawing fits the chart's frame on a screen of 1366 × 768. */
+export function laptopScale({ width, height }: { readonly width: number; readonly height: number }): number {
+  return Math.min(1, 830 / width, 530 / height);
+}

@@ -12,7 +12,13 @@ export interface Lifeline {
   readonly peer: string | null;
 }
 
-const outside: Lifeline = { key: 'outside', label: 'outside', detail: '', kind: 'outside', peer: null };
+const outside: Lifeline = {
+  key: 'outside',
+  label: 'request',
+  detail: 'from outside',
+  kind: 'outside',
+  peer: null,
+};
 
 /** `peer.qf3a…` → `peer`: what follows the first dot tells one of several from the others. */
 export function baseName(name: string): string {
@@ -22,7 +28,8 @@ export function baseName(name: string): string {
 /** For the tree: `peer` with whom. */
 export function actorTitle(actor: TimelineActor): string {
   const { name, peer } = actor;
-  return peer === null ? baseName(name) : `${baseName(name)} ${peerName(peer.fingerprint)}`;
+  if (peer !== null) return `${baseName(name)} ${peerName(peer.fingerprint)}`;
+  return name.startsWith('app.') ? `app ${name.slice('app.'.length)}` : baseName(name);
 }
 
 export function peerName(fingerprint: string): string {
@@ -40,7 +47,7 @@ export function lifelineOf(timeline: Timeline, id: string | null): Lifeline {
   if (!timeline.isLive) return tracedLine(actor);
   const peer = actor.peer?.fingerprint ?? null;
   if (base === 'wire' && peer !== null) {
-    return { key: `remote ${peer}`, label: peerName(peer), detail: 'the other node', kind: 'remote', peer };
+    return { key: `remote ${peer}`, label: peerName(peer), detail: 'other node', kind: 'remote', peer };
   }
   const parent = actor.parent === null ? undefined : timeline.actors.get(actor.parent);
   const isHelper = actor.machine === null && parent !== undefined && parent.parent !== null;
@@ -66,12 +73,11 @@ function tracedLine({ id, name, parent }: TimelineActor): Lifeline {
 /** In one line: `peer clinic-2`, and for the node at the other end `clinic-2`. */
 export function nameOfLine(line: Lifeline | undefined): string {
   if (line === undefined) return '';
-  return line.kind === 'remote' ? line.label : `${line.label} ${line.detail}`.trim();
+  return line.kind === 'actor' ? `${line.label} ${line.detail}`.trim() : line.label;
 }
 
 /**
- * The supervisor first, the services in the order they appeared, then each peer beside the node it talks to: most arrows are
- * short so.
+ * In the order in which a publish passes them: the request, the node's own actors, then each peer beside the node it talks to.
  */
 export function inOrder(lines: readonly Lifeline[]): readonly Lifeline[] {
   return lines
@@ -82,15 +88,20 @@ export function inOrder(lines: readonly Lifeline[]): readonly Lifeline[] {
     .map(({ line }) => line);
 }
 
+const ownOrder = ['app', 'paramActuator', 'supervisor', 'publisher', 'applier', 'tree'];
+
 function rankOf({ kind, label, peer }: Lifeline): number {
-  if (kind === 'outside') return 3;
-  if (peer !== null) return 2;
-  return label === 'supervisor' ? 0 : 1;
+  if (kind === 'outside') return -1;
+  if (peer !== null) return ownOrder.length + 1;
+  return ownOrder.includes(label) ? ownOrder.indexOf(label) : ownOrder.length;
 }
+
+const byName = new Intl.Collator(undefined, { numeric: true });
 
 /** Orders the lifelines of one peer: its machine first, then the remote node. */
 function besideEachOther(a: Lifeline, b: Lifeline): number {
   if (a.peer === null || b.peer === null) return 0;
-  if (a.peer !== b.peer) return a.peer < b.peer ? -1 : 1;
+  if (a.peer !== b.peer)
+    return byName.compare(peerName(a.peer), peerName(b.peer)) || (a.peer < b.peer ? -1 : 1);
   return Number(a.kind === 'remote') - Number(b.kind === 'remote');
 }

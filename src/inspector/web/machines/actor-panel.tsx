@@ -7,8 +7,10 @@ import { type Timeline, type TimelineActor, type TimelineEntry, valueText } from
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText, serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';
+import { toneOf } from './meanings.ts';
 import { withLabels } from './named-peers.ts';
 import { cursor, cursorN, selectedActor, useTimeline } from './selection.ts';
+import { WaysOut } from './ways-out.tsx';
 
 const drawEveryMs = 120;
 const stepsShown = 12;
@@ -22,24 +24,26 @@ export function ActorPanel() {
   }, [id, timeline]);
   if (actor === undefined) {
     return (
-      <aside class="panel" aria-label="The picked actor">
-        <p class="empty">Pick a running actor to see its state, its delays and what it knows.</p>
+      <aside class="panel" aria-label="The selected actor">
+        <p class="empty">Select a running actor to see its state, timers and context.</p>
+        <WaysOut value={null} />
       </aside>
     );
   }
   const value = cursor.value === null ? actor.value : timeline.valueAt(actor.id, cursor.value);
   return (
-    <aside class="panel" aria-label="The picked actor">
+    <aside class="panel" aria-label="The selected actor">
       <header>
         <h2>{actorTitle(actor)}</h2>
         {actor.peer?.direction != null && <span class="tag plain-tag">{actor.peer.direction}</span>}
         {actor.ended !== null && <span class="chip quiet">ended</span>}
       </header>
       {actor.machine !== null && (
-        <p class="panel-state" data-panel-state={valueText(value)}>
+        <p class={`panel-state is-${toneOf(value)}`} data-panel-state={valueText(value)}>
           {valueText(value)}
         </p>
       )}
+      <WaysOut value={value} />
       {timeline.isLive && actor.machine !== null && cursor.value === null && <Delays actor={actor} />}
       {actor.machine !== null && <Steps steps={timeline.stepsOf(actor.id, cursorN(), stepsShown)} />}
       <Context timeline={timeline} actor={actor} />
@@ -50,8 +54,8 @@ export function ActorPanel() {
 function Delays({ actor }: { readonly actor: TimelineActor }) {
   const delays = contexts.value.get(actor.id)?.delays ?? [];
   return (
-    <section aria-label="Armed delays">
-      <h3>Armed delays</h3>
+    <section aria-label="Timers">
+      <h3>Timers</h3>
       <ul class="delays">
         {delays.length === 0 && <li class="faint">none</li>}
         {delays.map((delay) => (
@@ -76,10 +80,10 @@ function Delay({ delay }: { readonly delay: ArmedDelay }) {
 
 function Steps({ steps }: { readonly steps: readonly TimelineEntry[] }) {
   return (
-    <section aria-label="What it did last">
-      <h3>What it did last</h3>
+    <section aria-label="Last events">
+      <h3>Last events</h3>
       <ol class="steps">
-        {steps.length === 0 && <li class="faint">nothing since this page is open</li>}
+        {steps.length === 0 && <li class="faint">none since this view was opened</li>}
         {steps.map(({ record }, place) =>
           record.kind === 'step' ? (
             // A row is a place: a new step changes what the rows say, and moves none of them.
@@ -108,8 +112,8 @@ function Context({ timeline, actor }: { readonly timeline: Timeline; readonly ac
   const context: Json = timeline.isLive ? live : timeline.contextAt(actor.id, cursorN());
   const isPast = timeline.isLive && cursor.value !== null;
   return (
-    <section aria-label="What it knows">
-      <h3>What it knows{isPast && <span class="faint"> now, not at the moment looked at</span>}</h3>
+    <section aria-label="The actor’s context">
+      <h3>Context{isPast && <span class="faint"> now, not at the selected moment</span>}</h3>
       <ScrollBox element="pre" class="context" label="Context">
         {context === null ? 'nothing that is shown' : withLabels(JSON.stringify(context, null, 1))}
       </ScrollBox>

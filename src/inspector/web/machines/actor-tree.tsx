@@ -1,10 +1,10 @@
-/** The running actors as the tree the supervisor holds, and below it every machine there is. */
+/** The running actors as the tree the supervisor holds. */
 import { signal } from '@preact/signals';
-import { charts } from '../data/charts.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';
-import { cursor, selectedActor, selectedMachine, useTimeline } from './selection.ts';
+import { toneOf, toneTitles } from './meanings.ts';
+import { cursor, selectedActor, showActor, useTimeline } from './selection.ts';
 
 /** Actors younger than this are hidden, because short-lived ones would make the tree flicker. */
 const settledMs = 700;
@@ -21,7 +21,7 @@ export function ActorTree() {
   const wanted = nodeFilter.value.toLowerCase();
   const roots = all.filter(({ name }) => name.toLowerCase().includes(wanted)).slice(0, rootsMax);
   return (
-    <nav class="actors" aria-label="Actors and machines">
+    <nav class="actors" aria-label="Actors">
       <h2>{timeline.isLive ? 'Running actors' : 'Actors of the trace'}</h2>
       {!timeline.isLive && all.length > 8 && (
         <input
@@ -43,22 +43,10 @@ export function ActorTree() {
           ))}
         </ul>
       )}
-      <h2>All machines</h2>
-      <ul class="tree">
-        {charts.value.map(({ name, title, about }) => (
-          <li key={name}>
-            <button
-              type="button"
-              class="actor"
-              title={about}
-              aria-pressed={selectedActor.value === null && selectedMachine.value === name}
-              onClick={() => {
-                selectedActor.value = null;
-                selectedMachine.value = name;
-              }}
-            >
-              <span class="actor-name">{title}</span>
-            </button>
+      <ul class="tones" aria-label="Colours of states">
+        {Object.entries(toneTitles).map(([tone, title]) => (
+          <li key={tone} class={`is-${tone}`}>
+            {title}
           </li>
         ))}
       </ul>
@@ -74,18 +62,17 @@ interface BranchProps {
 
 function Branch({ actor, timeline, known }: BranchProps) {
   const { id, machine } = actor;
-  const inner = known.get(id) ?? [];
+  // A link's wire would double the list, and the sequence shows it as the other node.
+  const inner = (known.get(id) ?? []).filter(({ name }) => name !== 'wire');
   const value = cursor.value === null ? actor.value : timeline.valueAt(id, cursor.value);
   return (
     <li>
       <button
         type="button"
-        class={`actor ${machine === null ? 'plain-actor' : ''}`}
+        class={`actor ${machine === null ? 'plain-actor' : `is-${toneOf(value)}`}`}
         data-actor={actor.name}
         aria-pressed={selectedActor.value === id}
-        onClick={() => {
-          selectedActor.value = id;
-        }}
+        onClick={() => showActor(actor)}
       >
         <span class="actor-name">{actorTitle(actor)}</span>
         <span class="actor-state">{valueText(value)}</span>

@@ -5,6 +5,8 @@
 import type { PageChart } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
 import { activePaths } from '../data/timeline.ts';
+import { toneOf } from './meanings.ts';
+import { waysOut } from './ways-out.tsx';
 
 const flashMs = 900;
 /** A transition taken again within this time keeps its highlight. */
@@ -20,7 +22,14 @@ export class LiveChart {
   private readonly flashed = new Map<number, number>();
   private readonly isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
 
+  private selected: string | null = null;
+  private outgoing: readonly Element[] = [];
+  private readonly layer: Element;
+  private readonly chart: PageChart;
+
   constructor(layer: Element, chart: PageChart) {
+    this.layer = layer;
+    this.chart = chart;
     for (const element of layer.querySelectorAll('[data-state]')) {
       this.states.set(element.getAttribute('data-state') ?? '', element);
     }
@@ -36,7 +45,23 @@ export class LiveChart {
     const next = new Set(activePaths(value));
     for (const path of this.active) if (!next.has(path)) this.states.get(path)?.classList.remove('active');
     for (const path of next) if (!this.active.has(path)) this.states.get(path)?.classList.add('active');
+    const hasMoved = next.size !== this.active.size || [...next].some((path) => !this.active.has(path));
     this.active = next;
+    if (!hasMoved) return;
+    this.layer.setAttribute('class', `is-${toneOf(value)}`);
+    this.select(this.selected);
+  }
+
+  /** Draws the arrows that leave this state bold; null: those that leave the current state. */
+  select(path: string | null): void {
+    this.states.get(this.selected ?? '')?.classList.remove('selected');
+    if (path !== null) this.states.get(path)?.classList.add('selected');
+    this.selected = path;
+    for (const part of this.outgoing) part.classList.remove('outgoing');
+    const from = path ?? this.leaves()[0];
+    const ways = from === undefined ? [] : waysOut(this.chart, from);
+    this.outgoing = ways.flatMap((index) => this.parts.get(index) ?? []);
+    for (const part of this.outgoing) part.classList.add('outgoing');
   }
 
   /** The innermost active states: what is worth bringing into view. */

@@ -1,24 +1,31 @@
 /** One machine as a chart, with the picked actor's state and transitions on it. */
 import { effect, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { PageChart } from '../../charts/index.ts';
+import { type ChartDetail, laptopScale, type PageChart } from '../../charts/index.ts';
 import { Icon } from '../parts/icon.tsx';
 import { ChartDrawing } from './chart-drawing.tsx';
 import { LiveChart } from './chart-live.ts';
 import { createZoom, type Zoom } from './chart-zoom.ts';
-import { cursor, selectedActor, timeline } from './selection.ts';
+import { cursor, selectedActor, selectedState, timeline } from './selection.ts';
 
-/** `full`: with actions and what states hear; `outline`: states and events alone. */
-const detail = signal<'full' | 'outline'>('outline');
-/** Below this a chart that fits its frame has letters of less than 11 pixels: then the current state is shown at a size that can be read. */
-const fitScaleMin = 0.9;
+const details: { readonly [name in ChartDetail]: { readonly title: string; readonly hint: string } } = {
+  compact: { title: 'States', hint: 'All states, and arrows between the outermost' },
+  outline: { title: 'Transitions', hint: 'Every transition with its event and guard' },
+  full: { title: 'Actions', hint: 'Also the actions, and the events that a state handles without leaving' },
+};
+/** Null until the operator chooses. */
+const chosenDetail = signal<ChartDetail | null>(null);
+/** Below this a chart that fits its frame has letters of less than 10 pixels: then the current state is shown at a size that can be read. */
+const fitScaleMin = 0.82;
 
 export function ChartView({ chart }: { readonly chart: PageChart }) {
   const frame = useRef<SVGSVGElement>(null);
   const layer = useRef<SVGGElement>(null);
   const zoom = useRef<Zoom | null>(null);
   const live = useRef<LiveChart | null>(null);
-  const drawing = chart[detail.value];
+  // w[impl view.readable]
+  const detail = chosenDetail.value ?? (laptopScale(chart.outline) < fitScaleMin ? 'compact' : 'outline');
+  const drawing = chart[detail];
 
   useEffect(() => {
     if (frame.current === null || layer.current === null) return;
@@ -26,6 +33,8 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
     zoom.current = created;
     live.current = new LiveChart(layer.current, chart);
     const stopFollowing = followActor(live.current, frame.current);
+    const marked = live.current;
+    const stopSelecting = effect(() => marked.select(selectedState.value));
     const stopWaiting = onceSized(frame.current, () => {
       created.fit();
       if (created.scale() < fitScaleMin) showCurrent();
@@ -33,9 +42,17 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
     return () => {
       stopWaiting();
       stopFollowing();
+      stopSelecting();
       created.stop();
     };
   }, [chart, drawing]);
+
+  useEffect(
+    () => () => {
+      selectedState.value = null;
+    },
+    [chart],
+  );
 
   function showCurrent(): void {
     const [path] = live.current?.leaves() ?? [];
@@ -44,13 +61,18 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
   }
 
   return (
-    <div class="chart" data-chart={chart.name}>
-      <ChartTools zoom={zoom} showCurrent={showCurrent} />
+    <div class={`chart ${detail}`} data-chart={chart.name}>
+      <ChartTools detail={detail} zoom={zoom} showCurrent={showCurrent} />
       <svg
         ref={frame}
         class="chart-frame"
         // In lower case: an attribute of SVG is taken as it is written. Arrow keys move the picture, + and - scale it.
         tabindex={0}
+        onPointerDown={({ target }) => {
+          const path =
+            target instanceof Element ? target.closest('[data-state]')?.getAttribute('data-state') : null;
+          selectedState.value = path || null;
+        }}
         role="img"
         aria-label={`Statechart of the machine ${chart.name}. Arrow keys move it, plus and minus scale it, zero fits it.`}
       >
@@ -77,23 +99,28 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
 }
 
 interface ChartToolsProps {
+  readonly detail: ChartDetail;
   readonly zoom: { readonly current: Zoom | null };
   readonly showCurrent: () => void;
 }
 
-function ChartTools({ zoom, showCurrent }: ChartToolsProps) {
+function ChartTools({ detail, zoom, showCurrent }: ChartToolsProps) {
   return (
     <div class="chart-tools" role="toolbar" aria-label="Chart">
-      <button
-        type="button"
-        aria-pressed={detail.value === 'full'}
-        title="Show what each transition does, and what states hear without leaving"
-        onClick={() => {
-          detail.value = detail.value === 'full' ? 'outline' : 'full';
-        }}
-      >
-        Actions
-      </button>
+      {(['compact', 'outline', 'full'] as const).map((name) => (
+        <button
+          key={name}
+          type="button"
+          aria-pressed={detail === name}
+          title={details[name].hint}
+          onClick={() => {
+            chosenDetail.value = name;
+          }}
+        >
+          {details[name].title}
+        </button>
+      ))}
+      <span class="chart-tools-gap" />
       <button type="button" onClick={showCurrent}>
         Current state
       </button>

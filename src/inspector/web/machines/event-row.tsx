@@ -3,15 +3,17 @@ import { useRef } from 'preact/hooks';
 import { isNarrow } from '../parts/narrow.ts';
 import { clockText } from '../parts/time.tsx';
 import { type Lifeline, nameOfLine } from './actor-names.ts';
+import type { Columns } from './columns.ts';
 import { lookAt } from './selection.ts';
 import type { Row } from './sequence-model.ts';
 
-export const rowHeight = 24;
-const columnWidth = 104;
+export const rowHeight = 22;
+/** Of a label's letters, on average. */
+const letterWidth = 6.5;
 
 export function LineHead({ line }: { readonly line: Lifeline }) {
   return (
-    <span class={`line-head ${line.kind}`} title={`${line.label} ${line.detail}`}>
+    <span class={`line-head ${line.kind === 'remote' ? 'remote' : ''}`} title={`${line.label} ${line.detail}`}>
       <b>{line.label}</b>
       <small>{line.detail}</small>
     </span>
@@ -20,23 +22,23 @@ export function LineHead({ line }: { readonly line: Lifeline }) {
 
 interface EventRowProps {
   readonly row: Row;
-  readonly lines: readonly Lifeline[];
+  readonly lines: ReadonlyMap<string, Lifeline>;
+  readonly columns: Columns;
   readonly isPicked: boolean;
 }
 
-export function EventRow({ row, lines, isPicked }: EventRowProps) {
-  const from = lines.findIndex(({ key }) => key === row.from);
-  const to = lines.findIndex(({ key }) => key === row.to);
-  const name = (index: number) => nameOfLine(lines[index]);
+export function EventRow({ row, lines, columns, isPicked }: EventRowProps) {
+  const from = nameOfLine(lines.get(row.from));
+  const to = [row, ...row.copies].map((one) => nameOfLine(lines.get(one.to))).join(', ');
   // The entry under the pointer when it was pressed. New events may move the rows before the release.
   const pressed = useRef<number | null>(null);
-  const words =
-    row.kind === 'event' ? `${name(from)} to ${name(to)}: ${row.label}` : `${name(to)} ${row.label}`;
+  const words = row.kind === 'event' ? `${from} to ${to}: ${row.label}` : `${to} ${row.label}`;
   return (
-    <li class={`event ${row.kind} ${isPicked ? 'picked' : ''}`}>
+    <li class={`event ${row.kind} of-${row.subject} ${isPicked ? 'picked' : ''}`}>
       <button
         type="button"
         tabIndex={-1}
+        title={words}
         onPointerDown={() => {
           pressed.current = row.n;
         }}
@@ -48,13 +50,13 @@ export function EventRow({ row, lines, isPicked }: EventRowProps) {
         <time>{clockText(row.at)}</time>
         {isNarrow.value ? (
           <>
-            <span class="route">{row.kind === 'event' ? `${name(from)} → ${name(to)}` : name(to)}</span>
+            <span class="route">{row.kind === 'event' ? `${from} → ${to}` : to}</span>
             <b>{row.label}</b>
           </>
         ) : (
           <>
             <span class="unseen">{words}</span>
-            <Picture row={row} lines={lines} from={from} to={to} />
+            <Picture row={row} columns={columns} />
           </>
         )}
       </button>
@@ -62,68 +64,62 @@ export function EventRow({ row, lines, isPicked }: EventRowProps) {
   );
 }
 
-interface PictureProps {
-  readonly row: Row;
-  readonly lines: readonly Lifeline[];
-  readonly from: number;
-  readonly to: number;
-}
-
-function Picture({ row, lines, from, to }: PictureProps) {
+function Picture({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
   return (
-    <svg width={Math.max(1, lines.length) * columnWidth} height={rowHeight} aria-hidden="true">
+    <svg width={Math.max(1, columns.heads.length) * columns.width} height={rowHeight} aria-hidden="true">
       {row.kind === 'lost' ? (
-        <text x="8" y="16">
+        <text x="8" y="15">
           {row.label}
         </text>
       ) : (
-        <Arrow row={row} from={from} to={to} last={lines.length - 1} />
+        <Arrow row={row} columns={columns} />
       )}
     </svg>
   );
 }
 
-interface ArrowProps {
-  readonly row: Row;
-  readonly from: number;
-  readonly to: number;
-  readonly last: number;
-}
-
-function Arrow({ row, from, to, last }: ArrowProps) {
-  const x1 = (from + 0.5) * columnWidth;
-  const x2 = (to + 0.5) * columnWidth;
-  const label = row.label.length > 44 ? `${row.label.slice(0, 43)}…` : row.label;
+function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
+  const xOf = (key: string) => ((columns.places.get(key) ?? 0) + 0.5) * columns.width;
+  const from = xOf(row.from);
+  const name = row.label.length > 44 ? `${row.label.slice(0, 43)}…` : row.label;
+  const label = row.copies.length === 0 ? name : `${name} × ${row.copies.length + 1}`;
   // At the right edge the label is placed on the left.
-  const isLast = Math.max(from, to) === last && last > 1;
+  const room = columns.heads.length * columns.width - from;
+  const side = room < label.length * letterWidth + 22 && from > room ? -1 : 1;
+  const beside = (distance: number) => (
+    <text x={from + side * distance} y="15" class={side < 0 ? 'end' : ''}>
+      {label}
+    </text>
+  );
   if (row.kind !== 'event') {
     return (
       <>
-        <circle cx={x2} cy="12" r="4" />
-        <text x={isLast ? x2 - 10 : x2 + 10} y="16" class={isLast ? 'end' : ''}>
-          {label}
-        </text>
+        <circle cx={from} cy="11" r="4" />
+        {beside(10)}
       </>
     );
   }
-  if (from === to) {
-    const side = isLast ? -1 : 1;
+  if (xOf(row.to) === from) {
     return (
       <>
-        <path d={`M${x1} 6h${side * 16}v10h${side * -12}`} />
-        <path class="tip" d={`M${x1} 16l${side * 7}-3.500v7z`} />
-        <text x={x1 + side * 22} y="15" class={isLast ? 'end' : ''}>
-          {label}
-        </text>
+        <path d={`M${from} 6h${side * 16}v10h${side * -12}`} />
+        <path class="tip" d={`M${from} 16l${side * 7}-3.500v7z`} />
+        {beside(22)}
       </>
     );
   }
-  const side = Math.sign(x2 - x1);
+  const ends = [...new Set([row, ...row.copies].map(({ to }) => xOf(to)))].toSorted(
+    (a, b) => Math.abs(a - from) - Math.abs(b - from),
+  );
   return (
     <>
-      <path d={`M${x1} 18H${x2 - side * 6}`} />
-      <path class="tip" d={`M${x2} 18l${side * -7}-3.500v7z`} />
-      <text x={(x1 + x2) / 2} y="13" class="middle">
+      {ends.map((to) => (
+        <g key={to}>
+          <path d={`M${from} 17H${to - Math.sign(to - from) * 6}`} />
+          <path class="tip" d={`M${to} 17l${Math.sign(to - from) * -7}-3.500v7z`} />
+        </g>
+      ))}
+      <text x={(from + (ends[0] ?? from)) / 2} y="12" class="middle">
         {label}
       </text>
     </>

@@ -6,7 +6,9 @@ import type { Row } from './sequence-model.ts';
 export const mermaidRowsMax = 300;
 
 export function toMermaid(rows: readonly Row[], lines: ReadonlyMap<string, Lifeline>): string {
-  const shown = rows.filter(({ kind }) => kind !== 'lost').slice(-mermaidRowsMax);
+  const shown = withCopies(rows)
+    .filter(({ kind }) => kind !== 'lost')
+    .slice(-mermaidRowsMax);
   const used = [...lines.values()].filter(({ key }) =>
     shown.some(({ from, to }) => from === key || to === key),
   );
@@ -17,6 +19,10 @@ export function toMermaid(rows: readonly Row[], lines: ReadonlyMap<string, Lifel
     ...shown.map((row) => `  ${arrow(row, ids.get(row.from) ?? 'a0', ids.get(row.to) ?? 'a0')}`),
     '',
   ].join('\n');
+}
+
+function withCopies(rows: readonly Row[]): readonly Row[] {
+  return rows.flatMap((row) => [row, ...row.copies]);
 }
 
 function arrow({ kind, label }: Row, from: string, to: string): string {
@@ -31,7 +37,7 @@ function quote(text: string): string {
 /** Each record unchanged, with the names that the page uses for both ends. */
 export function toJsonLines(rows: readonly Row[], lines: ReadonlyMap<string, Lifeline>): string {
   const nameOf = (key: string) => nameOfLine(lines.get(key));
-  return rows
+  return withCopies(rows)
     .map(({ from, to, entry }) => ({ ...entry.record, from_name: nameOf(from), to_name: nameOf(to) }))
     .map((line) => `${JSON.stringify(line)}\n`)
     .join('');

@@ -1,23 +1,37 @@
-/** The machines view: actors on the left, a chart in the middle, details on the right, and events below. */
+/** The machines view: the actors on the left, and beside them the events, one actor's chart, or all machines. */
 import '../styles/machines.css';
 import '../styles/chart.css';
 import '../styles/sequence.css';
-import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { charts, chartsProblem, loadCharts } from '../data/charts.ts';
 import { followMachines } from '../data/live.ts';
 import { about } from '../data/node.ts';
+import { isNarrow } from '../parts/narrow.ts';
 import { ActorPanel } from './actor-panel.tsx';
 import { ActorTree } from './actor-tree.tsx';
 import { ChartView } from './chart-view.tsx';
 import { Overview } from './overview.tsx';
-import { selectedActor, selectedMachine, timeline } from './selection.ts';
+import {
+  addressOfPart,
+  followAddress,
+  type Part,
+  part,
+  parts,
+  selectedActor,
+  selectedChart,
+  selectedMachine,
+  wantedActor,
+} from './selection.ts';
 import { SequenceView } from './sequence-view.tsx';
 import { isDropping, openTraceFile, TraceTools, useServedTrace } from './trace-files.tsx';
 
-const parts = ['Actors', 'Chart', 'Details', 'Events'] as const;
-/** On a narrow screen one part is shown at a time. */
-const part = signal<(typeof parts)[number]>('Chart');
+const partTitles: { readonly [name in Part]: string } = {
+  events: 'Events',
+  chart: 'Chart',
+  all: 'All machines',
+  actors: 'Actors',
+  details: 'Details',
+};
 
 export function MachinesView() {
   useEffect(() => {
@@ -27,34 +41,45 @@ export function MachinesView() {
   useServedTrace();
   const frame = useRef<HTMLDivElement>(null);
   useDrop(frame);
-  const isOverview = selectedActor.value === null && selectedMachine.value === null;
+  useEffect(followAddress, []);
+  const shown = isNarrow.value ? part.value : onWideScreen[part.value];
+  const isChosen = wantedActor.value !== null || selectedMachine.value !== null;
   return (
-    <div
-      ref={frame}
-      class={`machines show-${part.value.toLowerCase()} ${isDropping.value ? 'dropping' : ''} ${isOverview ? 'at-a-glance' : ''}`}
-    >
-      <TraceTools />
-      <fieldset class="parts" aria-label="Parts of this view">
-        {parts.map((name) => (
-          <button
-            key={name}
-            type="button"
-            aria-pressed={part.value === name}
-            onClick={() => {
-              part.value = name;
-            }}
-          >
-            {name}
-          </button>
-        ))}
-      </fieldset>
+    <div ref={frame} class={`machines show-${shown} ${isDropping.value ? 'dropping' : ''}`}>
+      <div class="machines-bar">
+        <nav class="parts" aria-label="Parts of this view">
+          {(isNarrow.value ? parts : parts.slice(0, 3)).map((name) => (
+            <a
+              key={name}
+              href={addressOfPart(name, name === 'chart' && !isChosen ? { actor: 'supervisor' } : null)}
+              aria-current={shown === name ? 'true' : undefined}
+            >
+              {partTitles[name]}
+            </a>
+          ))}
+        </nav>
+        <TraceTools />
+      </div>
       <ActorTree />
-      <ShownChart />
-      <ActorPanel />
+      {shown === 'all' && (
+        <section class="chart-part" aria-label="All machines">
+          <Overview />
+        </section>
+      )}
+      {shown === 'chart' && <ShownChart />}
+      {(shown === 'chart' || shown === 'details') && <ActorPanel />}
       <SequenceView />
     </div>
   );
 }
+
+const onWideScreen = {
+  events: 'events',
+  chart: 'chart',
+  all: 'all',
+  actors: 'events',
+  details: 'chart',
+} as const;
 
 /** A trace file that is dropped anywhere on the view is opened. */
 function useDrop(frame: { readonly current: HTMLElement | null }): void {
@@ -82,26 +107,17 @@ function useDrop(frame: { readonly current: HTMLElement | null }): void {
 }
 
 function ShownChart() {
-  const id = selectedActor.value;
-  const actor = id === null ? undefined : timeline.value.actors.get(id);
-  const name = actor === undefined ? selectedMachine.value : actor.machine;
-  const chart = charts.value.find((one) => one.name === name);
-  if (actor === undefined && name === null && charts.value.length > 0) {
-    return (
-      <section class="chart-part" aria-label="All machines">
-        <Overview />
-      </section>
-    );
-  }
+  const chart = selectedChart.value;
   return (
     <section class="chart-part" aria-label="Statechart">
-      {chart !== undefined ? (
-        <ChartView key={chart.name} chart={chart} />
-      ) : (
-        <p class="empty">{chartsProblem.value ?? (actor === undefined ? 'Loading the charts…' : noChart)}</p>
-      )}
+      {chart === null ? <p class="empty">{whyNoChart()}</p> : <ChartView key={chart.name} chart={chart} />}
     </section>
   );
 }
 
-const noChart = 'This actor is no statechart: it reads, writes or waits for one of the machines.';
+function whyNoChart(): string {
+  if (charts.value.length === 0) return chartsProblem.value ?? 'Loading the charts…';
+  if (selectedActor.value !== null)
+    return 'This actor is no statechart: it reads, writes or waits for one of the machines.';
+  return wantedActor.value === null ? 'Select an actor.' : `No actor named ${wantedActor.value} runs now.`;
+}

@@ -2,7 +2,8 @@
 import { charts } from '../data/charts.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { actorTitle, baseName } from './actor-names.ts';
-import { cursor, selectedActor, selectedMachine, useTimeline } from './selection.ts';
+import { toneOf } from './meanings.ts';
+import { cursor, showActor, showMachine, useTimeline } from './selection.ts';
 
 const drawEveryMs = 250;
 /** Of one machine; a node has some eight links. */
@@ -18,14 +19,7 @@ export function Overview() {
         return (
           <li key={name} data-machine={name} class={actors.length === 0 ? 'at-rest' : ''}>
             <h3>
-              <button
-                type="button"
-                class="link"
-                onClick={() => {
-                  selectedActor.value = null;
-                  selectedMachine.value = name;
-                }}
-              >
+              <button type="button" class="link" onClick={() => showMachine(name)}>
                 {title}
               </button>
             </h3>
@@ -63,12 +57,7 @@ function RunningActor({ actor, timeline, isOnly }: RunningActorProps) {
   const whom = actorTitle(actor).slice(baseName(actor.name).length).trim();
   return (
     <li>
-      <button
-        type="button"
-        onClick={() => {
-          selectedActor.value = actor.id;
-        }}
-      >
+      <button type="button" class={`is-${toneOf(value)}`} onClick={() => showActor(actor)}>
         <span class="unseen">{baseName(actor.name)} </span>
         {(whom !== '' || !isOnly) && <span>{whom || actor.name} </span>}
         <span class="overview-state">{state}</span>

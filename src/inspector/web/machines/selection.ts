@@ -1,23 +1,81 @@
-/** The selection of the machines view: its timeline, actor or machine, and moment. */
-import { signal } from '@preact/signals';
+/** The selection of the machines view: its timeline and moment, and the part, actor or machine that the address names. */
+import { computed, effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import { addressOf, route } from '../app/route.ts';
+import { charts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
-import type { Timeline } from '../data/timeline.ts';
+import type { Timeline, TimelineActor } from '../data/timeline.ts';
+import { baseName } from './actor-names.ts';
+
+/** `actors` and `details` have a screen of their own on a phone only. */
+export const parts = ['events', 'chart', 'all', 'actors', 'details'] as const;
+export type Part = (typeof parts)[number];
 
 export const timeline = signal<Timeline>(liveTimeline);
-export const selectedActor = signal<string | null>(null);
-/** The machine whose chart is shown while no actor is selected; null shows the overview. */
-export const selectedMachine = signal<string | null>(null);
 /** The entry looked at; null: the newest, as they come. */
 export const cursor = signal<number | null>(null);
 /** The newest entry when the live view was paused. Later ones appear after it continues. */
 export const haltedAt = signal<number | null>(null);
 
-export function openTimeline(opened: Timeline): void {
+// w[impl view.machines-address]
+export const part = computed(() => parts.find((name) => name === route.value.path[0]) ?? 'events');
+/** The actor as the address names it. */
+export const wantedActor = computed(() => route.value.options.actor ?? null);
+/** The id of that actor; null while none has that name. */
+export const selectedActor = signal<string | null>(null);
+/** The machine whose chart is shown without an actor. */
+export const selectedMachine = computed(() => route.value.options.machine ?? null);
+export const selectedChart = computed(() => {
+  const id = selectedActor.value;
+  const name = id === null ? selectedMachine.value : timeline.value.actors.get(id)?.machine;
+  return charts.value.find((chart) => chart.name === name) ?? null;
+});
+/** The state whose transitions are listed and drawn bold; null: the actor's current state. */
+export const selectedState = signal<string | null>(null);
+
+/** The address of a part. Without `selected`, the present actor or machine stays. */
+export function addressOfPart(
+  name: Part,
+  selected: { readonly actor: string } | { readonly machine: string } | null = null,
+): string {
+  return addressOf('machines', { path: [name], options: selected ?? route.value.options });
+}
+
+export function showActor(actor: TimelineActor): void {
+  const name = actor.machine === null ? 'details' : 'chart';
+  location.hash = addressOfPart(name, { actor: addressNameOf(timeline.value, actor) });
+}
+
+export function showMachine(machine: string): void {
+  location.hash = addressOfPart('chart', { machine });
+}
+
+/** A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `peer.3fa81c07`. */
+function addressNameOf(shown: Timeline, actor: TimelineActor): string {
+  if (!shown.isLive) return actor.id;
+  return actor.peer === null ? actor.name : `${baseName(actor.name)}.${actor.peer.fingerprint.slice(0, 8)}`;
+}
+
+/** Keeps `selectedActor` at the newest actor with the address's name, until the returned function is called. */
+export function followAddress(): () => void {
+  return effect(() => {
+    const shown = timeline.value;
+    const wanted = wantedActor.value;
+    const find = (): void => {
+      const named = [...shown.actors.values()].filter((actor) => addressNameOf(shown, actor) === wanted);
+      selectedActor.value = (named.findLast(({ ended }) => ended === null) ?? named.at(-1))?.id ?? null;
+    };
+    find();
+    return wanted === null ? undefined : shown.onChange(find);
+  });
+}
+
+/** Shows another timeline, with the chart of `first` if there is one. */
+export function openTimeline(opened: Timeline, first?: TimelineActor): void {
   timeline.value = opened;
-  selectedActor.value = null;
-  selectedMachine.value = null;
   follow();
+  if (first === undefined) location.hash = addressOf('machines');
+  else showActor(first);
 }
 
 export function lookAt(n: number): void {

@@ -1,7 +1,8 @@
 /** The rows of the sequence: timeline entries that pass a filter, worked out once each as they come. */
 import type { Json } from '../../contract.ts';
 import { type Timeline, type TimelineEntry, valueText } from '../data/timeline.ts';
-import { type Lifeline, lifelineOf } from './actor-names.ts';
+import { baseName, type Lifeline, lifelineOf } from './actor-names.ts';
+import { type Subject, subjectOf, subjects } from './meanings.ts';
 
 export interface Row {
   readonly n: number;
@@ -10,7 +11,10 @@ export interface Row {
   readonly from: string;
   readonly to: string;
   readonly label: string;
+  readonly subject: Subject;
   readonly entry: TimelineEntry;
+  /** The same event to further nodes: a publish to twenty peers takes one row. */
+  readonly copies: Row[];
 }
 
 export interface SequenceFilter {
@@ -20,10 +24,16 @@ export interface SequenceFilter {
   readonly line: string;
   /** Fingerprint; '' for all. */
   readonly peer: string;
-  readonly states: boolean;
+  /** Subjects that are hidden, unless a type or an actor is asked for. */
+  readonly folded: readonly Subject[];
 }
 
-export const openFilter: SequenceFilter = { text: '', line: '', peer: '', states: true };
+export const openFilter: SequenceFilter = {
+  text: '',
+  line: '',
+  peer: '',
+  folded: subjects.filter(({ isFolded }) => isFolded).map(({ name }) => name),
+};
 
 // w[impl view.sequence]
 export class SequenceRows {
@@ -32,6 +42,8 @@ export class SequenceRows {
   readonly lines = new Map<string, Lifeline>();
   /** All lifelines, including filtered ones, as choices for the filter. */
   readonly allLines = new Map<string, Lifeline>();
+  /** How many rows each subject has, folded or not. */
+  readonly counts = new Map<Subject, number>();
   private readonly timeline: Timeline;
   private readonly filter: SequenceFilter;
   private done = -1;
@@ -68,20 +80,55 @@ export class SequenceRows {
     return low - 1;
   }
 
+  /** Index of the row at which the newest version reached this node, by a request or from a peer; -1 without one. */
+  newestVersionIndex(): number {
+    const verified = this.rows.findLastIndex(({ label }) => label === 'payload.verified');
+    return this.rows.findLastIndex(
+      ({ from, label }, index) =>
+        index < verified &&
+        (from === 'outside'
+          ? label === 'publish'
+          : label === 'version' && this.lines.get(from)?.kind === 'remote'),
+    );
+  }
+
   private take(entry: TimelineEntry): void {
     const row = this.rowOf(entry);
     if (row === null) return;
     const { from, to } = row;
     for (const line of [from, to]) this.allLines.set(line.key, line);
-    const { text, line, peer, states } = this.filter;
+    const { text, line, peer, folded } = this.filter;
+    const subject = row.kind === 'lost' ? 'failure' : this.subjectOf(row, entry);
+    this.counts.set(subject, (this.counts.get(subject) ?? 0) + 1);
     if (row.kind !== 'lost') {
-      if (row.kind !== 'event' && !states) return;
+      if (text === '' && line === '' && folded.includes(subject)) return;
       if (text !== '' && !row.label.toLowerCase().includes(text.toLowerCase())) return;
       if (line !== '' && from.key !== line && to.key !== line) return;
       if (peer !== '' && from.peer !== peer && to.peer !== peer) return;
       for (const shown of [from, to]) this.lines.set(shown.key, shown);
     }
-    this.rows.push({ ...row, from: from.key, to: to.key, n: entry.n, at: entry.record.at, entry });
+    const { n, record } = entry;
+    const placed: Row = { ...row, from: from.key, to: to.key, n, at: record.at, subject, entry, copies: [] };
+    const last = this.rows.at(-1);
+    if (last !== undefined && this.isCopy(placed, last)) last.copies.push(placed);
+    else this.rows.push(placed);
+  }
+
+  private isCopy(row: Row, of: Row): boolean {
+    return (
+      row.from === of.from &&
+      row.label === of.label &&
+      row.at - of.at <= copyWithinMs &&
+      [row, of].every(({ kind, to }) => kind === 'event' && this.lines.get(to)?.kind === 'remote') &&
+      ![of, ...of.copies].some(({ to }) => to === row.to)
+    );
+  }
+
+  private subjectOf({ from, to, label }: Unplaced, { record }: TimelineEntry): Subject {
+    const actors = [from, to].map((line) =>
+      line.kind === 'remote' ? 'wire' : baseName(line.label.split(' ')[0] ?? ''),
+    );
+    return subjectOf({ label, actors, isOwn: record.kind === 'event' && from.key === to.key });
   }
 
   private rowOf({ record }: TimelineEntry): Unplaced | null {
@@ -128,6 +175,7 @@ interface Unplaced {
 }
 
 const staleMax = 1_000;
+const copyWithinMs = 100;
 
 /** What a row stands for, as JSON for the reader. */
 export function detailOf({ entry: { record } }: Row): Json {

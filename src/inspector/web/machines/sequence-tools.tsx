@@ -1,10 +1,11 @@
-/** Pause, scrub, filter, export. */
+/** The controls of the sequence: pause, scrub, filter, export, and the legend that folds subjects away. */
 import type { Signal } from '@preact/signals';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { clockText } from '../parts/time.tsx';
-import { peerName } from './actor-names.ts';
+import { type Lifeline, peerName } from './actor-names.ts';
 import { toJsonLines, toMermaid } from './export.ts';
+import { type Subject, subjects } from './meanings.ts';
 import { cursor, follow, timeline } from './selection.ts';
 import type { SequenceFilter, SequenceRows } from './sequence-model.ts';
 
@@ -16,9 +17,10 @@ interface SequenceToolsProps {
   readonly at: number;
   readonly filter: Signal<SequenceFilter>;
   readonly moveTo: (index: number) => void;
+  readonly showNewestVersion: () => void;
 }
 
-export function SequenceTools({ model, count, at, filter, moveTo }: SequenceToolsProps) {
+export function SequenceTools({ model, count, at, filter, moveTo, showNewestVersion }: SequenceToolsProps) {
   const isPaused = cursor.value !== null;
   const shownAt = model.rows[at]?.at;
   return (
@@ -33,6 +35,9 @@ export function SequenceTools({ model, count, at, filter, moveTo }: SequenceTool
       >
         <Icon name={isPaused ? 'play' : 'pause'} /> {isPaused ? 'Follow' : 'Pause'}
       </button>
+      <button type="button" disabled={model.newestVersionIndex() < 0} onClick={showNewestVersion}>
+        Last publish
+      </button>
       <input
         class="scrub"
         type="range"
@@ -44,7 +49,7 @@ export function SequenceTools({ model, count, at, filter, moveTo }: SequenceTool
         onInput={(event) => moveTo(Number(event.currentTarget.value))}
       />
       <output class="tabular moment">{shownAt === undefined ? '' : clockText(shownAt)}</output>
-      <Filters model={model} filter={filter} />
+      <Filters lines={[...model.allLines.values()].slice(0, choicesMax)} filter={filter} />
       <button
         type="button"
         onClick={() =>
@@ -72,12 +77,16 @@ export function SequenceTools({ model, count, at, filter, moveTo }: SequenceTool
 /** Largest number of choices in the filter. */
 const choicesMax = 300;
 
-function Filters({ model, filter }: Pick<SequenceToolsProps, 'model' | 'filter'>) {
-  const { text, line, peer, states } = filter.value;
+interface FiltersProps {
+  readonly lines: readonly Lifeline[];
+  readonly filter: Signal<SequenceFilter>;
+}
+
+function Filters({ lines, filter }: FiltersProps) {
+  const { text, line, peer } = filter.value;
   const change = (changed: Partial<SequenceFilter>): void => {
     filter.value = { ...filter.value, ...changed };
   };
-  const lines = [...model.allLines.values()].slice(0, choicesMax);
   const peers = [...new Set(lines.flatMap((one) => (one.peer === null ? [] : [one.peer])))];
   return (
     <>
@@ -113,14 +122,34 @@ function Filters({ model, filter }: Pick<SequenceToolsProps, 'model' | 'filter'>
           </option>
         ))}
       </select>
-      <label class="tick">
-        <input
-          type="checkbox"
-          checked={states}
-          onChange={(event) => change({ states: event.currentTarget.checked })}
-        />
-        <span>States</span>
-      </label>
     </>
+  );
+}
+
+interface SubjectsProps {
+  readonly counts: ReadonlyMap<Subject, number>;
+  readonly filter: Signal<SequenceFilter>;
+}
+
+export function Subjects({ counts, filter }: SubjectsProps) {
+  const { folded } = filter.value;
+  return (
+    <fieldset class="subjects" aria-label="Colours, and the events that are shown">
+      {subjects.map(({ name, title }) => (
+        <label key={name} class={`of-${name}`}>
+          <input
+            type="checkbox"
+            checked={!folded.includes(name)}
+            onChange={({ currentTarget: { checked } }) => {
+              filter.value = {
+                ...filter.value,
+                folded: checked ? folded.filter((one) => one !== name) : [...folded, name],
+              };
+            }}
+          />
+          {title} <span class="tabular faint">{counts.get(name) ?? 0}</span>
+        </label>
+      ))}
+    </fieldset>
   );
 }

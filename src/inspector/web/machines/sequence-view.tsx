@@ -6,15 +6,17 @@ import { signal } from '@preact/signals';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText } from '../parts/time.tsx';
-import { inOrder } from './actor-names.ts';
+import { columnsOf } from './columns.ts';
 import { EventRow, LineHead, rowHeight } from './event-row.tsx';
 import { withLabels } from './named-peers.ts';
-import { cursor, haltedAt, lookAt, useTimeline } from './selection.ts';
+import { cursor, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
 import { detailOf, openFilter, type Row, type SequenceFilter, SequenceRows } from './sequence-model.ts';
-import { SequenceTools } from './sequence-tools.tsx';
+import { SequenceTools, Subjects } from './sequence-tools.tsx';
 
 const drawEveryMs = 100;
-const rowsMin = 6;
+const rowsMin = 2;
+/** `--time` of sequence.css. */
+const timeWidth = 96;
 
 const filter = signal<SequenceFilter>(openFilter);
 
@@ -26,26 +28,48 @@ export function SequenceView() {
   model.update();
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
-  const fit = useRowsThatFit(list);
+  const fit = Math.max(rowsMin, Math.floor(useSize(list).height / rowHeight));
+  const room = useSize(frame).width - timeWidth;
+  const top = useRef(0);
   const count = haltedAt.value === null ? model.rows.length : model.indexAt(haltedAt.value) + 1;
   const at = cursor.value === null ? count - 1 : Math.max(0, model.indexAt(cursor.value));
-  // While paused, the selected row is the last visible one.
-  const end = Math.max(Math.min(at + 1, count), Math.min(fit, count));
-  const visible = model.rows.slice(Math.max(0, end - fit), end);
+  // The rows move only as far as is needed to keep the selected one in sight.
+  const wish = cursor.value === null ? count - fit : Math.min(top.current, at);
+  top.current = Math.max(0, wish, at - fit + 1);
+  const visible = model.rows.slice(top.current, Math.min(count, top.current + fit));
   const picked = cursor.value === null ? null : (model.rows[at] ?? null);
   // A trace may have a thousand nodes, so only the lifelines of the visible rows are drawn. In a live view all
   // lifelines keep their places.
-  const used = new Set(visible.flatMap(({ from, to }) => [from, to]));
-  const lines = inOrder([...model.lines.values()].filter(({ key }) => timeline.isLive || used.has(key)));
+  const used = new Set(
+    visible.flatMap(({ from, to, copies }) => [from, to, ...copies.map((copy) => copy.to)]),
+  );
+  const lines = [...model.lines.values()].filter(({ key }) => timeline.isLive || used.has(key));
+  const columns = columnsOf(lines, room, timeline.isLive);
 
   function moveTo(index: number): void {
     const row = model.rows[Math.min(Math.max(0, index), count - 1)];
     if (row !== undefined) lookAt(row.n);
   }
 
+  function showNewestVersion(): void {
+    const index = model.newestVersionIndex();
+    const row = model.rows[index];
+    if (row === undefined) return;
+    top.current = index;
+    follow();
+    lookAt(row.n);
+  }
+
   return (
-    <section class="sequence" aria-label="Events over time">
-      <SequenceTools model={model} count={count} at={at} filter={filter} moveTo={moveTo} />
+    <section class="sequence" aria-label="Events over time" style={{ '--column': `${columns.width}px` }}>
+      <SequenceTools
+        model={model}
+        count={count}
+        at={at}
+        filter={filter}
+        moveTo={moveTo}
+        showNewestVersion={showNewestVersion}
+      />
       <div
         class="sequence-frame"
         ref={frame}
@@ -56,46 +80,59 @@ export function SequenceView() {
       >
         <div class="lines" aria-hidden="true">
           <span class="time-head" />
-          {lines.map((line) => (
+          {columns.heads.map((line) => (
             <LineHead key={line.key} line={line} />
           ))}
         </div>
         <ol ref={list} class="events" aria-label="Events, oldest first">
           {visible.map((row, place) => (
             // A row is a place that events pass through: nothing moves while they do.
-            <EventRow key={place} row={row} lines={lines} isPicked={picked?.n === row.n} />
+            <EventRow
+              key={place}
+              row={row}
+              lines={model.lines}
+              columns={columns}
+              isPicked={picked?.n === row.n}
+            />
           ))}
         </ol>
-        {visible.length === 0 && (
-          <p class="empty">{model.rows.length === 0 ? 'Nothing happened yet that passes the filter.' : ''}</p>
-        )}
+        {visible.length === 0 && <p class="empty">{model.rows.length === 0 ? nothingYet : ''}</p>}
       </div>
-      <section class="event-detail" aria-label="The event looked at" aria-live="polite">
-        <ScrollBox element="pre" label="What it carries">
-          {picked === null
-            ? 'Pick an event, or move the slider, to see what it carries.'
-            : detailText(picked)}
-        </ScrollBox>
+      <Subjects counts={new Map(model.counts)} filter={filter} />
+      <section
+        class={`event-detail ${picked === null ? 'none' : ''}`}
+        aria-label="The selected event"
+        aria-live="polite"
+      >
+        {picked !== null && (
+          <ScrollBox element="pre" label="Fields of the event">
+            {detailText(picked)}
+          </ScrollBox>
+        )}
       </section>
     </section>
   );
 }
 
+const nothingYet =
+  'No events to show yet. Publish a change while this view is open, and see it pass from the request to the peers.';
+
 function detailText(row: Row): string {
   return `${clockText(row.at)}  ${withLabels(JSON.stringify(detailOf(row), null, 1))}`;
 }
 
-/** How many rows the list has room for. */
-function useRowsThatFit(list: { readonly current: HTMLElement | null }): number {
-  const [rows, setRows] = useState(rowsMin);
+function useSize(box: { readonly current: HTMLElement | null }): {
+  readonly width: number;
+  readonly height: number;
+} {
+  const [size, setSize] = useState({ width: 0, height: 0 });
   useEffect(() => {
-    if (list.current === null) return;
+    if (box.current === null) return;
     const observer = new ResizeObserver(([entry]) => {
-      const height = entry?.contentRect.height ?? 0;
-      setRows(Math.max(rowsMin, Math.floor(height / rowHeight)));
+      if (entry !== undefined) setSize({ width: entry.contentRect.width, height: entry.contentRect.height });
     });
-    observer.observe(list.current);
+    observer.observe(box.current);
     return () => observer.disconnect();
   }, []);
-  return rows;
+  return size;
 }

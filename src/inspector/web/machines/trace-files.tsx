@@ -10,7 +10,7 @@ import { fetchText } from '../data/request.ts';
 import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { readTrace, traceBytesMax } from './read-trace.ts';
-import { openTimeline, selectedActor, selectedMachine, timeline } from './selection.ts';
+import { openTimeline, timeline } from './selection.ts';
 
 /** A dragged file is over the view. */
 export const isDropping = signal(false);
@@ -43,9 +43,8 @@ async function openTrace(text: string, title: string): Promise<void> {
     notify(`${title} is no trace: no line of it has an actor and an event.`, 'bad');
     return;
   }
-  openTimeline(read.timeline);
   const first = [...read.timeline.actors.values()].find(({ machine }) => machine !== null);
-  if (first !== undefined) selectedActor.value = first.id;
+  openTimeline(read.timeline, first);
   const skipped = read.skipped === 0 ? '' : ` ${read.skipped} lines were not understood.`;
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
@@ -67,17 +66,6 @@ export function TraceTools() {
   return (
     <div class="source">
       <span class="source-name">{shown.isLive ? 'This node, live' : shown.title}</span>
-      {(selectedActor.value !== null || selectedMachine.value !== null) && (
-        <button
-          type="button"
-          onClick={() => {
-            selectedActor.value = null;
-            selectedMachine.value = null;
-          }}
-        >
-          Overview
-        </button>
-      )}
       {!shown.isLive && about.value?.mode === 'node' && (
         <button type="button" onClick={() => openTimeline(liveTimeline)}>
           Back to this node
