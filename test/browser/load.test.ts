@@ -26,8 +26,7 @@ describe('under load', () => {
     const page = await browser.open(leader, { view: 'machines', width: 1440, height: 900 });
     const records = countRecords(page);
     await page.reload();
-    await page.locator('[data-actor="supervisor"]').click();
-    await page.locator('[data-state="member.leading"].active').waitFor();
+    await page.getByLabel('Routine').check();
 
     const idle = await framesPerSecond(page);
     const busy = await talkMeanwhile(leader, async () => {
@@ -42,7 +41,7 @@ describe('under load', () => {
     expect(busy.frames).toBeGreaterThan(Math.min(framesPerSecondMin, idle * shareMin));
 
     // And it holds still: nothing that streams moves what is around it.
-    const places = ['.actors', '.chart-part', '.panel', '.sequence', '.sequence-tools'];
+    const places = ['.actors', '.subjects', '.sequence', '.sequence-tools'];
     const before = await boxesOf(page, places);
     await talkMeanwhile(leader, () => framesPerSecond(page));
     expect(await boxesOf(page, places)).toEqual(before);

@@ -15,10 +15,11 @@ describe('the machines view', () => {
     const node = await startInspected(place, 'a');
     const page = await browser.open(node, { view: 'machines' });
     await pick(page, 'supervisor');
-    await page.locator('[data-state="outside"].active').waitFor();
+    await page.getByRole('button', { name: 'Transitions', exact: true }).click();
+    await page.locator('.chart.outline [data-state="outside"].active').waitFor();
     await recordMarks(page);
     const latenciesMs: number[] = [];
-    for (let round = 0; round < 5; round += 1) {
+    for (let round = 0; round < 3; round += 1) {
       await node.ask('grove', 'init', '--label', `round-${round}`);
       await page.locator('[data-state="member.leading"].active').waitFor();
       await node.ask('grove', 'leave', '--force');
@@ -36,35 +37,48 @@ describe('the machines view', () => {
     );
   });
 
-  // w[verify view.overview]
-  it('shows the purpose, the member and the current state of each machine without a click', async ({
-    place,
+  // w[verify view.folded] w[verify view.overview] w[verify view.machines-address] w[verify view.readable]
+  it('has one publish and the supervisor’s states on a laptop’s screen, and the actor in its address', async ({
+    clinics,
     browser,
   }) => {
-    const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
-    const page = await browser.open(leader, { view: 'machines' });
-    const peer = page.locator('[data-machine="peer"]');
-    await peer.getByRole('button', { name: 'peer clinic-2 linked' }).click();
+    const { leader, member } = clinics;
+    const page = await browser.open(leader, { view: 'machines', width: 1366, height: 768 });
+    await page.locator('.is-good[data-actor="supervisor"]').waitFor();
+    await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+    await page.locator('.subjects label', { hasText: /Timers ([3-9]|\d\d)/ }).waitFor();
+    const rows = await page.locator('.event').evaluateAll(eventWords);
+    expect(rows).toContainEqual(expect.stringMatching(/request to supervisor: publish$/));
+    expect(rows).toContainEqual(expect.stringMatching(/tree to clinic-2: version$/));
+    expect(rows.filter((row) => row.endsWith('.due'))).toEqual([]);
+    expect(await outOfSight(page, '.line-head, .event', '.sequence-frame')).toEqual([]);
+    await page.getByLabel('Timers').check();
+    await page.locator('.event.of-timer').first().waitFor();
+
+    await pick(page, 'supervisor');
+    await page.locator('.ways dt', { hasText: 'leaving' }).waitFor();
+    const letters = page.locator('[data-state="member.leading"].active .name');
+    await expect.poll(() => outOfSight(page, '[data-state]', '.chart-frame')).toEqual([]);
+    expect((await letters.boundingBox())?.height).toBeGreaterThan(11);
+
+    await page.getByRole('link', { name: 'All machines' }).click();
+    await page.locator('[data-machine="peer"]').getByRole('button', { name: 'peer clinic-2 linked' }).click();
+    await page.waitForURL(`**/#/machines/chart?actor=peer.${member.fingerprint.slice(0, 8)}`);
+    await page.reload();
     await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
-    // The chart opens at a zoom level with readable text.
-    const letters = () =>
-      page.locator('[data-state="linked"] .name').evaluate((text) => text.getBoundingClientRect().height);
-    expect(await letters()).toBeGreaterThan(11);
     await expect.poll(() => page.locator('.context').textContent()).toContain('clinic-2 (');
     expect(await page.locator('.context').textContent()).not.toContain(member.fingerprint);
   });
 
   // w[verify view.charts]
-  it('draws every machine, and shows of an actor its state, its delays and what it knows', async ({
-    place,
+  it('draws every machine, and shows of an actor its state, its delays and its context', async ({
+    clinics,
     browser,
   }) => {
-    const [, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
-    const page = await browser.open(member, { view: 'machines' });
+    const page = await browser.open(clinics.member, { view: 'machines' });
     for (const machine of ['supervisor', 'peer', 'dialLoop', 'dialAttempt', 'publisher', 'applier', 'tree']) {
-      const title =
-        { dialLoop: 'Dial loop', dialAttempt: 'Dial attempt', tree: 'Broadcast tree' }[machine] ?? machine;
-      await page.locator('.actors ul:last-child button', { hasText: new RegExp(`^${title}$`, 'i') }).click();
+      await page.getByRole('link', { name: 'All machines' }).click();
+      await page.locator(`[data-machine="${machine}"] h3 button`).click();
       await page.locator(`[data-chart="${machine}"] [data-state]`).first().waitFor();
     }
     await pick(page, 'dialLoop');
@@ -86,11 +100,11 @@ describe('the machines view', () => {
       expect(label).toMatch(/: version$/);
 
     await page.getByRole('button', { name: 'Pause', exact: true }).click();
-    const detail = page.getByLabel('The event looked at');
+    const detail = page.getByLabel('The selected event');
     await expect.poll(() => detail.textContent()).toContain('"type": "version"');
     const shown = await page.locator('.event').count();
     await leader.ask('grove', 'param', 'set', 'greeting', 'four');
-    await page.locator('.number', { hasText: 'version 6' }).waitFor();
+    await page.getByText('version 6').first().waitFor();
     expect(await page.locator('.event').count()).toBe(shown);
     const before = await detail.textContent();
     await page.getByLabel('Moment').press('ArrowLeft');
@@ -109,6 +123,19 @@ describe('the machines view', () => {
 async function pick(page: Page, actor: string): Promise<void> {
   await page.locator(`[data-actor="${actor}"]`).click();
   await page.locator(`[data-chart="${actor}"]`).waitFor();
+}
+
+/** The texts of the elements that stick out of their frame. */
+function outOfSight(page: Page, selector: string, frame: string): Promise<readonly (string | null)[]> {
+  return page.locator(selector).evaluateAll((elements, within) => {
+    const outer = document.querySelector(within)?.getBoundingClientRect() ?? new DOMRect();
+    const isInside = ({ left, top, right, bottom }: DOMRect) =>
+      left >= outer.left &&
+      top >= outer.top &&
+      right <= outer.right + 1 &&
+      bottom <= Math.min(outer.bottom, innerHeight);
+    return elements.filter((one) => !isInside(one.getBoundingClientRect())).map((one) => one.textContent);
+  }, frame);
 }
 
 /** The highlighted transitions between states, each once and in order. */

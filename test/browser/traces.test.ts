@@ -45,14 +45,11 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-actor="supervisor"]').waitFor();
     await page.setInputFiles('input[type=file]', simulatedTrace(place));
     await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of \d nodes\.$/ }).waitFor();
+    await page.getByRole('link', { name: 'Events' }).click();
     await page.getByLabel('Event type contains').fill('version');
     await expect
       .poll(() => page.locator('.event').evaluateAll(eventWords))
-      .toContainEqual(
-        expect.stringMatching(
-          /^\d+\.\d{3} s n\d node to n\d node: version$|^\d+\.\d{3} s n\d to n\d: version$/,
-        ),
-      );
+      .toContainEqual(expect.stringMatching(/^\d+\.\d{3} s n\d to n\d(, n\d)*: version$/));
     await page.getByLabel('Event type contains').fill('');
     await page.locator('[data-actor^="peer."]').first().click();
     await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
@@ -72,7 +69,7 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
     await page.getByLabel('Event type contains').fill('hello');
     await recordMarks(page);
-    await page.locator('.event').last().click();
+    await page.getByRole('button', { name: 'Pause', exact: true }).click();
     await page.locator('[data-chart="peer"] path.last').first().waitFor({ state: 'attached' });
     expect(await page.evaluate(() => document.getAnimations().length)).toBeGreaterThan(0);
     const marks = await page.evaluate(() => window.marks.map(({ what }) => what));

@@ -35,7 +35,7 @@ describe('the chart of each machine', () => {
     expect(drawn.length).toBeGreaterThanOrEqual(7);
     for (const { machine, chart } of drawn) {
       const nodes = nodesOf(machine.root);
-      for (const drawing of [chart.full, chart.outline]) {
+      for (const drawing of [chart.full, chart.outline, chart.compact]) {
         expect(drawing.states.map(({ path }) => path)).toEqual(nodes.map(({ path }) => path.join('.')));
       }
       const defined = nodes.flatMap((node) => [
@@ -75,7 +75,7 @@ describe('the chart of each machine', () => {
 
   it('keeps states apart, inner ones inside, and labels inside the drawing', () => {
     for (const { chart } of drawn) {
-      for (const drawing of [chart.full, chart.outline]) {
+      for (const drawing of [chart.full, chart.outline, chart.compact]) {
         expect(overlaps(drawing)).toEqual([]);
         for (const { label } of drawing.edges)
           if (label !== null) expect(isInside(label, frameOf(drawing))).toBe(true);

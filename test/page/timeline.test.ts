@@ -6,10 +6,12 @@ import { describe, expect, it } from 'vitest';
 import type { ActorRecord, MachineRecord } from '../../src/inspector/contract.ts';
 import { withMarks } from '../../src/inspector/web/data/convergence.ts';
 import { activePaths, Timeline, valueText } from '../../src/inspector/web/data/timeline.ts';
+import { columnsOf } from '../../src/inspector/web/machines/columns.ts';
 import { toJsonLines, toMermaid } from '../../src/inspector/web/machines/export.ts';
 import { readTrace } from '../../src/inspector/web/machines/read-trace.ts';
 import { openFilter, SequenceRows } from '../../src/inspector/web/machines/sequence-model.ts';
 
+const unfolded = { ...openFilter, folded: [] };
 const fp = 'ab'.repeat(32);
 const supervisor: ActorRecord = {
   id: 's',
@@ -105,7 +107,7 @@ describe('a timeline', () => {
 describe('the rows of the sequence', () => {
   // w[verify view.sequence]
   it('let a wire stand for the other node, and a helper for the machine it works for', () => {
-    const model = new SequenceRows(grown(), openFilter);
+    const model = new SequenceRows(grown(), unfolded);
     model.update();
     const shown = model.rows.map(({ from, to, label }) => `${from} → ${to}: ${label}`);
     expect(shown).toEqual([
@@ -128,15 +130,33 @@ describe('the rows of the sequence', () => {
       return model.rows.map(({ label }) => label);
     };
     expect(through({ text: 'GREET' })).toEqual(['peer.greeted']);
-    expect(through({ states: false })).toEqual(['hello', 'peer.greeted', 'done']);
+    expect(through({})).not.toContain('hello');
+    expect(through({ text: 'hello' })).toEqual(['hello']);
     expect(through({ line: 'supervisor ' })).toEqual(['peer.greeted', 'leading']);
-    expect(through({ peer: fp, states: false })).toEqual(['hello', 'peer.greeted', 'done']);
+    expect(through({ peer: fp })).toEqual(['linked', 'peer.greeted', 'done', 'closed']);
     expect(through({ peer: 'cd'.repeat(32) })).toEqual([]);
+  });
+
+  // w[verify view.folded]
+  it('give a version to fifty peers one row, and the peers one column', () => {
+    const timeline = new Timeline('live', true);
+    const wires = Array.from({ length: 50 }, (_, index) => {
+      const other = { fingerprint: String(index).padStart(64, '0'), direction: null };
+      return { id: `w${index}`, name: 'wire', parent: 's', machine: null, peer: other, value: null };
+    });
+    timeline.setActors([supervisor, ...wires]);
+    timeline.add(wires.map(({ id }) => event(1, 's', id, 'version')));
+    const model = new SequenceRows(timeline, openFilter);
+    model.update();
+    expect(model.rows).toHaveLength(1);
+    expect(toJsonLines(model.rows, model.lines).trim().split('\n')).toHaveLength(50);
+    const { heads } = columnsOf([...model.lines.values()], 1_000, true);
+    expect(heads.map(({ label }) => label)).toEqual(['supervisor', '50 nodes']);
   });
 
   // w[verify view.sequence]
   it('become a Mermaid diagram and JSON lines', () => {
-    const model = new SequenceRows(grown(), openFilter);
+    const model = new SequenceRows(grown(), unfolded);
     model.update();
     expect(toMermaid(model.rows.slice(0, 3), model.lines)).toBe(
       [

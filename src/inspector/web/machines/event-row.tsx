@@ -13,7 +13,10 @@ const letterWidth = 6.5;
 
 export function LineHead({ line }: { readonly line: Lifeline }) {
   return (
-    <span class={`line-head ${line.kind === 'remote' ? 'remote' : ''}`} title={`${line.label} ${line.detail}`}>
+    <span
+      class={`line-head ${line.kind === 'remote' ? 'remote' : ''}`}
+      title={`${line.label} ${line.detail}`}
+    >
       <b>{line.label}</b>
       <small>{line.detail}</small>
     </span>
