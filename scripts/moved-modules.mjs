@@ -173,6 +173,14 @@ export const movedExports = {
   'src/operator/handlers/grove': {
     'src/operator/change': ['change', 'changeOptions', 'membership', 'numbered'],
   },
+  'src/cli/apply-file': {
+    'src/settings/index': [
+      'parseSettingsFile as parseApplyFile',
+      'writeSettingsFile as writeApplyFile',
+      'type SettingsFile as ApplyFile',
+      'type WantedParam',
+    ],
+  },
   'actors/node-parts': {
     'actors/per-node': [
       'actorOfEachNode as actorWithParts',

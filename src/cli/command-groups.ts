@@ -90,7 +90,12 @@ export const commandGroups: readonly CommandGroup[] = [
   },
   {
     below: 'grove',
-    names: ['export', 'revert', 'undone', 'dismiss'],
+    names: ['export'],
+    load: async () => (await import('./commands/export.ts')).addExportCommand,
+  },
+  {
+    below: 'grove',
+    names: ['revert', 'undone', 'dismiss'],
     load: async () => (await import('./commands/undo.ts')).addUndoCommands,
   },
   {

@@ -11,6 +11,8 @@ export const exitCodes = {
   unreachable: 3,
   /** Published, and not followed by every member that can be reached. */
   unfollowed: 4,
+  /** No failure: `grove apply --dry-run --exit-code` found something to publish. */
+  differs: 5,
 } as const;
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];

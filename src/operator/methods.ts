@@ -10,6 +10,7 @@ import { keysMethods } from './handlers/keys.ts';
 import { revokeMethod } from './handlers/revoke.ts';
 import { serverMethods } from './handlers/server.ts';
 import { settingsMethods } from './handlers/settings.ts';
+import { settingsFileMethods } from './handlers/settings-file.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
 import { trialMethods } from './handlers/trial.ts';
@@ -27,6 +28,7 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...inviteMethods,
     ...settingsMethods,
     ...trialMethods,
+    ...settingsFileMethods,
     revokeMethod,
     ...successionMethods,
     ...tokenMethods,

@@ -13,6 +13,7 @@ export const methodRoles: { readonly [method: string]: Role } = {
   '/apps/show': 'read',
   '/events/subscribe': 'read',
   '/grove/groups': 'read',
+  '/grove/export': 'read',
   '/grove/history': 'read',
   '/grove/mappings': 'read',
   '/grove/members': 'read',
@@ -32,6 +33,7 @@ export const methodRoles: { readonly [method: string]: Role } = {
   '/server/status': 'read',
 
   // Params and trials. A method that can also change groups calls `refuseBelow` for that part.
+  '/grove/apply-file': 'publish',
   '/grove/params/apply': 'publish',
   '/grove/params/set': 'publish',
   '/grove/params/unset': 'publish',

@@ -31,6 +31,11 @@ export function withoutByteOrderMark(text: string): string {
   return text.startsWith(byteOrderMark) ? text.slice(1) : text;
 }
 
+/** Chats and web pages put a file between two lines of backticks. The other lines keep their numbers. */
+export function withoutCodeFence(text: string): string {
+  return text.replace(/^```[\w-]*(\n[\s\S]*\n)```\s*$/, '$1');
+}
+
 /** CRLF becomes LF. So does a lone CR where nothing else ends a line, as Macs wrote files long ago. */
 export function withLineFeeds(text: string): string {
   return text.includes('\n') ? text.replaceAll('\r\n', '\n') : text.replaceAll('\r', '\n');

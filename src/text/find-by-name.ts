@@ -34,6 +34,22 @@ export function findByName<Known extends Named>(text: string, known: readonly Kn
   return { ok: false, isUnclear: true, problem };
 }
 
+/** `findByName` for thousands of names: a whole fingerprint, and a label that is no fingerprint's beginning, need no search. */
+export function nameFinder<Known extends Named>(known: readonly Known[]): (text: string) => Found<Known> {
+  const byFingerprint = new Map(known.map((one) => [one.fingerprint, one]));
+  const beginnings = new Set(known.map(({ fingerprint }) => fingerprint.slice(0, prefixDigitsMin)));
+  const byLabel = new Map<string, Known | null>();
+  for (const one of known)
+    byLabel.set(plainLabel(one.label), byLabel.has(plainLabel(one.label)) ? null : one);
+  return (text) => {
+    const digits = plainFingerprint(text);
+    const mayBeDigits =
+      digits.length === fingerprintDigits || beginnings.has(digits.slice(0, prefixDigitsMin));
+    const found = mayBeDigits ? byFingerprint.get(digits) : byLabel.get(plainLabel(text));
+    return found === undefined || found === null ? findByName(text, known) : { ok: true, value: found };
+  };
+}
+
 /** Entries with exactly this label, or else those that match without regard to letter case. */
 function withLabel<Known extends Named>(label: string, known: readonly Known[]): readonly Known[] {
   const exact = known.filter((one) => plainLabel(one.label) === label);

@@ -1,10 +1,16 @@
 /** Exports of the functions for text from people. They use no module of Node, so that the page can import them. */
-export { type DecodedText, decodeText, withLineFeeds, withoutByteOrderMark } from './decode-text.ts';
+export {
+  type DecodedText,
+  decodeText,
+  withLineFeeds,
+  withoutByteOrderMark,
+  withoutCodeFence,
+} from './decode-text.ts';
 export { editLines, type FileLine, linesOf } from './edit-lines.ts';
 export { withoutEmptyFields } from './empty-fields.ts';
-export { type Found, findByName, type Named } from './find-by-name.ts';
+export { type Found, findByName, type Named, nameFinder } from './find-by-name.ts';
 export { fingerprintProblem, plainFingerprint } from './fingerprints.ts';
 export { plainLabel } from './labels.ts';
 export { isTimeZone, momentText, spanText } from './moments.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
-export { secretIn } from './secret-looks.ts';
+export { secretIn, secretWarnings } from './secret-looks.ts';

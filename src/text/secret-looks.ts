@@ -26,3 +26,13 @@ export function secretIn(name: string, value: string): string | null {
   const isNamed = secretNames.test(words) && !plainValues.test(value.trim());
   return isNamed ? `a secret, by its name ${name}` : null;
 }
+
+// i[impl ctl.secret-warning]
+/** For a value that is published as plain text. */
+export function secretWarnings(name: string, value: string): readonly string[] {
+  const what = secretIn(name, value);
+  if (what === null) return [];
+  return [
+    `${name} looks like ${what}, but every member can read it, and it stays in the history. If it is one, replace that password or key, run \`grove param unset\`, and set the new one with --kind password`,
+  ];
+}

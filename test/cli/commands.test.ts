@@ -174,7 +174,7 @@ describe('for a person', () => {
     expect(asJson).toEqual({ set: { greeting: { kind: 'text', value: 'kia ora' } } });
     await text('grove', 'param', 'set', 'greeting', 'hello');
     expect((await run(['grove', 'apply', '-'], { stdin: exported })).stdout).toContain(
-      '~ greeting: hello → kia ora\npublished 1 change as seq 5\n',
+      '~ greeting: hello → kia ora\npublished 1 change as version 5\n',
     );
     await text('grove', 'param', 'set', 'banner', 'mōrena');
     const dry = ['grove', 'revert', '4', '--dry-run'] as const;
@@ -355,7 +355,7 @@ describe('grove apply', () => {
     );
     const difference = '~ greeting: kia ora → hello\n+ banner = one\\u{a}two\n- old-name (was x)\n';
     expect(await text('grove', 'apply', path, '--dry-run')).toBe(difference);
-    expect(await json('grove', 'apply', path, '--dry-run')).toEqual({
+    expect(await json('grove', 'apply', path, '--dry-run')).toMatchObject({
       set: [
         { name: 'greeting', kind: 'text', value: 'hello' },
         { name: 'banner', kind: 'multiline', value: 'one\ntwo' },
@@ -363,11 +363,10 @@ describe('grove apply', () => {
       unset: ['old-name'],
     });
     expect(await json('grove', 'status')).toMatchObject({ current_seq: 4 });
-    expect(await text('grove', 'apply', path)).toBe(`${difference}published 3 changes as seq 5\n`);
-    const { length } = node.control.executed;
+    expect(await text('grove', 'apply', path)).toBe(`${difference}published 3 changes as version 5\n`);
     expect(await text('grove', 'apply', path)).toBe('nothing differs: nothing published\n');
-    expect(await json('grove', 'apply', path)).toEqual({ seq: 5 });
-    expect(node.control.executed).toHaveLength(length);
+    expect(await json('grove', 'apply', path)).toEqual({ seq: 5, changes: [] });
+    expect(await json('grove', 'status')).toMatchObject({ current_seq: 5 });
   });
 
   // i[verify ctl.apply-once]
@@ -375,7 +374,7 @@ describe('grove apply', () => {
     await lead();
     const stdin = '{"set":{"greeting":{"kind":"text","value":"hei"}},"unset":[]}';
     expect((await run(['grove', 'apply', '-'], { stdin })).stdout).toBe(
-      '~ greeting: kia ora → hei\npublished 1 change as seq 4\n',
+      '~ greeting: kia ora → hei\npublished 1 change as version 4\n',
     );
   });
 
@@ -387,6 +386,7 @@ describe('grove apply', () => {
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`warning: ${cut}`)]);
     expect(await json('grove', 'apply', file('set:\n  greeting: Room #5\n'))).toEqual({
       seq: 4,
+      changes: [],
       warnings: [expect.stringContaining(cut)],
     });
     const empty = await run(['grove', 'apply', file('set:\n  greeting: #general\n')]);
@@ -427,7 +427,7 @@ describe('grove apply', () => {
       `${path}:2: set.greeting must be text: put it in quotes, "7"`,
       `${path}:3: set.x is no name: 3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen`,
       `${path}:5: unset.greeting is named under set already`,
-      `${path}:6: and no such field: a file has set and unset`,
+      `${path}:6: and no such field: a file has set, unset, groups and members`,
     ]);
     expect(node.control.status()).toMatchObject({ current_seq: 3 });
   });

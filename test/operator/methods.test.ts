@@ -431,6 +431,8 @@ describe('the table of methods', () => {
       '/apps/show',
       '/events/subscribe',
       '/grove/accept-jump',
+      '/grove/apply-file',
+      '/grove/export',
       '/grove/found-again',
       '/grove/groups',
       '/grove/groups/add',

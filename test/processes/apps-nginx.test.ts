@@ -2,17 +2,20 @@
  * The worked example of docs/apps.md with a real nginx: a publish on the leader changes its configuration, nginx reads it
  * again, and answers differently. Paths, the port and nginx's prefix are the test's own; the rest is the page's text.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
+import { get as getSecurely } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type AppAnswer, type Member, publish, request, settled, show, startGrove } from './apps-support.ts';
 import { createPlace, type Place, within } from './support.ts';
 
 const nginxProgram = '/usr/sbin/nginx';
+const siteName = 'clinic.example.org';
 const hostile = '127.0.0.1:1; } server { listen 127.0.0.1:1; return 200 "taken over"; } #';
 
 let place: Place;
@@ -94,6 +97,95 @@ it.runIf(process.getuid?.() === 0)(
     expect(statSync(nginx.site).uid).toBe(user);
   },
 );
+
+// i[verify settings.secrets]
+it('a certificate and its key are renewed as one version, and reverted, without a failed request', async () => {
+  const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
+  const nginx = await startNginx();
+  const recipe = join(place.path, 'nginx.yaml');
+  writeFileSync(recipe, documentedRecipe(nginx));
+  const settings = join(place.path, 'settings.yaml');
+  writeFileSync(
+    settings,
+    `set:
+       site-name: ${siteName}
+       site-upstream: ${await startUpstream('one')}
+       site-certificate: {kind: multiline, file: site.crt}
+       site-key: {kind: password, file: site.key}`,
+  );
+  const apply = async () =>
+    ((await leader.daemon.ask('grove', 'apply', settings, '--wait')) as { seq: number }).seq;
+  const first = makeCertificate('first');
+  const seq = await apply();
+  await member.daemon.ask('apps', 'apply', recipe);
+  await settled(member.watch, 'nginx');
+  const ca = [first, makeCertificate('second')];
+  await expect.poll(() => askSecurely(nginx.port, ca).catch(String)).toBe('first: one');
+
+  const answers = new Set<string>();
+  let newest = '';
+  let isOver = false;
+  const asking = (async () => {
+    while (!isOver) {
+      newest = await askSecurely(nginx.port, ca).catch(String);
+      answers.add(newest);
+    }
+  })();
+  try {
+    expect(await apply()).toBe(seq + 1);
+    await expect.poll(() => newest).toBe('second: one');
+    expect(await apply()).toBe(seq + 1);
+    await leader.daemon.ask('grove', 'revert', String(seq), '--secrets', '--wait');
+    await expect.poll(() => newest).toBe('first: one');
+  } finally {
+    isOver = true;
+    await asking;
+  }
+  expect([...answers].sort()).toEqual(['first: one', 'second: one']);
+  // `nginx -t` would have refused a certificate without its key, and kept the site up too.
+  const { operations } = await show(member.watch, 'nginx');
+  expect(operations.filter(({ state }) => state === 'failed')).toEqual([]);
+});
+
+/** Writes site.crt and site.key, and returns the certificate. */
+function makeCertificate(organisation: string): string {
+  const words = `req -x509 -newkey ed25519 -nodes -keyout site.key -out site.crt -subj /CN=${siteName}/O=${organisation}`;
+  execFileSync('openssl', words.split(' '), { cwd: place.path, stdio: 'pipe' });
+  return readFileSync(join(place.path, 'site.crt'), 'utf8');
+}
+
+/** The organisation of the certificate, and the body. */
+async function askSecurely(port: number, ca: string[]): Promise<string> {
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    getSecurely({ host: '127.0.0.1', port, servername: siteName, ca, agent: false }, resolve).on(
+      'error',
+      reject,
+    );
+  });
+  const { subject } = (answer.socket as TLSSocket).getPeerCertificate();
+  return `${subject.O}: ${await readText(answer)}`;
+}
+
+/** docs/recipes/nginx.yaml for an nginx of the test's own, which systemd does not know. */
+function documentedRecipe({ port, pidFile, words }: Nginx): string {
+  let text = readFileSync(new URL('../../docs/recipes/nginx.yaml', import.meta.url), 'utf8');
+  for (const [documented, ours] of [
+    ['user: root\n', ''],
+    ['/etc/nginx', dirname(pidFile)],
+    ['listen 443', `listen 127.0.0.1:${port}`],
+    [
+      ':443:127.0.0.1" "https://$PARAM_NAME/',
+      `:${port}:127.0.0.1" --noproxy "*" "https://$PARAM_NAME:${port}/`,
+    ],
+    ['[nginx, -t]', JSON.stringify([nginxProgram, ...words, '-t'])],
+    ['restart: {unit: nginx, action: reload-or-restart}', `signal: {pid_file: ${pidFile}, signal: SIGHUP}`],
+    ['for: 5s', 'for: 1s'],
+  ] as const) {
+    expect(text).toContain(documented);
+    text = text.replaceAll(documented, () => ours);
+  }
+  return text;
+}
 
 /** The newest operation of the app with this result. */
 async function finished(member: Member, state: string): Promise<AppAnswer['operations'][number]> {

@@ -126,6 +126,8 @@ describe('a method', () => {
     '/grove/leave': { force: false },
     '/grove/history': { limit: 1, before_seq: 1 },
     '/grove/payload': { seq: 1 },
+    '/grove/export': { seq: 1 },
+    '/grove/apply-file': { text: '{}', prune: false, dry_run: false },
   };
   const samples: readonly Json[] = [
     null,

@@ -13,8 +13,9 @@ interface Room {
 const rooms: { readonly [room: string]: Room } = {
   'src/protocol': { rooms: [], packages: ['@noble/*', 'canonicalize'] },
   // Used by the page too, so nothing of Node and no package but where files in YAML are read.
-  'src/text/yaml': { rooms: ['src/protocol'], packages: ['yaml'] },
+  'src/text/yaml': { rooms: ['src/protocol', 'src/text'], packages: ['yaml'] },
   'src/text': { rooms: [], packages: [] },
+  'src/settings': { rooms: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml'] },
   'src/files': { rooms: ['src/text'], packages: ['node:*'] },
   'src/apps/rules': { rooms: ['src/protocol'], packages: [] },
   'src/apps/changes': { rooms: ['src/apps/rules', 'src/ports'], packages: [] },
@@ -52,6 +53,7 @@ const rooms: { readonly [room: string]: Room } = {
   },
   'src/operator': {
     rooms: [
+      'src/settings',
       'src/text/yaml',
       'src/text',
       'src/files',
@@ -111,6 +113,7 @@ const rooms: { readonly [room: string]: Room } = {
   },
   'src/cli': {
     rooms: [
+      'src/settings',
       'src/text/yaml',
       'src/text',
       'src/files',

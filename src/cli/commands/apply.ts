@@ -1,154 +1,182 @@
-/** `grove apply`: a file of params, published as one change, or not at all when nothing differs. */
+/** `grove apply`: a file of settings, published as one version, or not at all when nothing differs. */
 import type { Command } from 'commander';
+import { allValues, plainValue } from '../../protocol/index.ts';
+import type { Json, Payload } from '../../protocol/types.ts';
 import {
-  isParamKind,
-  isSecretKind,
-  kindOfValue,
-  paramValueProblem,
-  plainValue,
-} from '../../protocol/index.ts';
+  changeWarnings,
+  emptyFileProblem,
+  type ParsedSettings,
+  parseSettingsFile,
+  planSettings,
+  type SettingsPlan,
+  withoutSecretLooks,
+} from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import { groveStatusAnswer, type ParamAnswer, paramsAnswer, read, seqAnswer } from '../answers.ts';
-import type { ApplyFile } from '../apply-file.ts';
+import { type ChangeAnswer, type ParamAnswer, paramsAnswer, publishedAnswer, read } from '../answers.ts';
+import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/older-node.ts';
+import { readSource } from '../apply/read-source.ts';
+import { readVersion } from '../apply/read-version.ts';
+import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, type Output, safe, showWarnings, withWarnings } from '../output.ts';
+import { count, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
-import { valueChange } from '../value-change.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { followerWarnings, secretWarnings } from './params.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+import { followerWarnings } from './params.ts';
+import { finishPublish } from './rollout.ts';
 
-interface ApplyOptions extends ChangeOptions, WaitOptions {
+export { showDifference } from '../apply/show-applied.ts';
+
+interface ApplyOptions extends PublishOptions {
   readonly dryRun?: true;
+  readonly exitCode?: true;
+  readonly prune?: true;
 }
 
 const fileHelp = `
-The file is YAML or JSON:
+The file is YAML or JSON, as grove export writes it:
   set:
     greeting: kia ora
-    banner: { kind: multiline, value: "two\\nlines" }
+    site-certificate: { kind: multiline, file: site.crt }
+    site-key: { kind: password, file: site.key }    # or env: SITE_KEY
   unset: [old-greeting]
+  groups:
+    north: { members: [clinic-1, clinic-2], set: { greeting: mōrena } }
+  members:
+    clinic-7: { set: { greeting: hello } }
+
+A .env file, or a flat map in YAML or JSON, sets values for the whole grove: DB_HOST becomes db-host. With --prune such a
+file unsets the grove's other values, and leaves those of groups and members alone.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
   const apply = grove
     .command('apply')
-    .description('set and unset many params in one publish (leader only)')
-    .argument('<file>', 'YAML or JSON; - reads standard input')
+    .description('publish the groups, values and secrets of a file as one version (leader only)')
+    .argument('<file>', 'YAML, JSON or .env; - reads standard input')
+    .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
     .option('--dry-run', 'show what would change and publish nothing')
-    .addHelpText('after', fileHelp + example('seedling-ctl grove apply params.yaml --dry-run'));
-  addWaitOptions(addChangeOptions(apply)).action(run(applyFile));
-}
-
-async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
-  const { request, output, io } = context;
-  const name = inputName(path);
-  const { file: wanted, warnings: doubts } = await readFile(name, await readInput(io, path));
-  const current = read(paramsAnswer, await request('/grove/params'));
-  const difference = compare(wanted, current);
-  refuseUnfit(difference, name);
-  const { set, unset } = difference;
-  const warnings = [
-    ...doubts,
-    // i[impl ctl.secret-warning]
-    ...set.flatMap(({ name, kind, value }) =>
-      isParamKind(kind) && isSecretKind(kind) ? [] : secretWarnings(name, value),
-    ),
-    ...unset.flatMap((name) => followerWarnings(current.find((param) => param.name === name))),
-  ];
-  if (options.dryRun === true) {
-    const shown = { set: set.map(({ name, kind, value }) => ({ name, kind, value })), unset };
-    output.result(withWarnings(shown, warnings));
-    showDifference(output, difference, current);
-    return showWarnings(output, warnings);
-  }
-  if (set.length + unset.length === 0) {
-    const status = read(groveStatusAnswer, await request('/grove/status'));
-    const seq = status.is_member ? status.current_seq : 0;
-    output.line('nothing differs: nothing published');
-    showWarnings(output, warnings);
-    return finishPublish(context, { seq }, seq, options, warnings);
-  }
-  showWarnings(output, warnings);
-  const answer = await request('/grove/params/apply', {
-    set: set.map(({ name, kind, value }) => ({ name, kind, value })),
-    unset: [...unset],
-    ...changeParams(options),
-  });
-  const { seq } = read(seqAnswer, answer);
-  if (!output.json) showDifference(output, difference, current);
-  output.line(`published ${count(set.length + unset.length, 'change')} as seq ${seq}`);
-  await finishPublish(context, answer, seq, options, warnings);
-}
-
-async function readFile(
-  path: string,
-  text: string,
-): Promise<{ file: ApplyFile; warnings: readonly string[] }> {
-  const { parseApplyFile } = await import('../apply-file.ts');
-  const { file, problems, warnings } = parseApplyFile(text);
-  if (problems.length === 0)
-    return { file, warnings: warnings.map((doubt) => describeProblems([doubt], path)) };
-  // A value that a comment swallowed is missing: the warning says why.
-  throw usageError(describeProblems([...problems, ...warnings], path));
-}
-
-interface SetParam {
-  readonly name: string;
-  readonly kind: string;
-  readonly value: string;
-}
-
-interface Difference {
-  readonly set: readonly SetParam[];
-  readonly unset: readonly string[];
-}
-
-// i[impl ctl.apply-unfit]
-/** The leader refuses these as well, but knows no lines and is not asked by `--dry-run`. */
-function refuseUnfit(
-  { set }: { readonly set: readonly (SetParam & { readonly line: number })[] },
-  path: string,
-): void {
-  const problems = set.flatMap(({ name, kind, value, line }) => {
-    const problem = isParamKind(kind) ? paramValueProblem(kind, value) : null;
-    return problem === null ? [] : [{ line, field: `set.${name}`, problem }];
-  });
-  if (problems.length > 0)
-    throw new CtlError(exitCodes.refused, 'requirements_invalid', describeProblems(problems, path));
+    .option('--exit-code', `with --dry-run: end with ${exitCodes.differs} when something would change`)
+    .addHelpText(
+      'after',
+      fileHelp +
+        example(
+          'seedling-ctl grove apply settings.yaml --prune --dry-run --exit-code',
+          'seedling-ctl grove apply settings.yaml --prune --try-on 2 --promote --wait',
+          'seedling-ctl grove apply .env',
+        ),
+    );
+  addPublishOptions(apply).action(run(applyFile));
 }
 
 // i[impl ctl.apply-once]
-/** Only what differs: applying a file twice publishes once. */
-function compare(wanted: ApplyFile, current: readonly ParamAnswer[]) {
-  const now = new Map(current.map((param) => [param.name, param]));
-  const set = wanted.set.flatMap(({ name, kind, value: given, line }) => {
-    const present = now.get(name);
-    const resolved = kind ?? present?.kind ?? kindOfValue(given);
-    const value = plainValue(resolved, given);
-    return present?.value === value && present.kind === resolved
-      ? []
-      : [{ name, kind: resolved, value, line }];
-  });
-  return { set, unset: wanted.unset.filter((name) => now.has(name)) };
+async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
+  const { request, output } = context;
+  if (options.exitCode === true && options.dryRun !== true)
+    throw usageError('--exit-code tells whether something would change: add --dry-run');
+  const parsed = parseFile(inputName(path), await readInput(context.io, path));
+  const params = await publishParams(context, options);
+  const payload = await readVersion(request);
+  const plan = planFile(context, { path, parsed, payload }, options);
+  // Only the leader knows who follows a param, and only while the param exists.
+  const followed = read(paramsAnswer, await request('/grove/params'));
+  const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
+
+  const { seq, notes } = read(publishedAnswer, answer as Json);
+  const changes = inFileOrder(answer.changes, plan.request);
+  const shown = withoutSecretLooks(changes, plan.secrets);
+  const warnings = [
+    ...plan.warnings.map((doubt) => describeProblems([doubt], inputName(path))),
+    ...changeWarnings(changes),
+    ...unsetWarnings(changes, followed),
+  ];
+  for (const { from, to } of plan.renamed) output.line(`${safe(from)} becomes ${to}`);
+  showApplied(output, shown, allValues(payload));
+  const amount = count(changes.filter(({ change }) => !change.startsWith('trial-')).length, 'change');
+  const result = { ...answer, changes: shown, ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}) };
+  if (options.dryRun !== true) {
+    output.line(
+      changes.length === 0 ? 'nothing differs: nothing published' : `published ${amount} as version ${seq}`,
+    );
+    showWarnings(output, warnings);
+    return finishPublish(context, result as Json, seq, options, warnings);
+  }
+  if (changes.length === 0) output.line('nothing differs');
+  for (const note of notes) output.note(`note: ${safe(note, sentenceCharactersMax)}`);
+  showWarnings(output, warnings);
+  output.result(withWarnings({ ...releasedFields(shown, parsed), ...result } as Json, warnings));
+  // i[impl settings.exit-code]
+  if (options.exitCode === true && changes.length > 0) {
+    const message = `version ${seq} differs from ${inputName(path)}: ${amount} would be published`;
+    throw new CtlError(exitCodes.differs, 'differs', message, { details: { seq } });
+  }
 }
 
-/** Prints how a change would alter the current params. */
-export function showDifference(
-  output: Output,
-  { set, unset }: Difference,
-  current: readonly ParamAnswer[],
-): void {
-  const now = new Map(current.map((param) => [param.name, param]));
-  for (const { name, kind, value } of set) {
-    const old = now.get(name);
-    const kindChange = old !== undefined && old.kind !== kind ? ` (${old.kind} → ${kind})` : '';
-    const lines = valueChange(`${name}${kindChange}`, old?.value ?? null, value);
-    for (const line of lines) output.line(old === undefined ? output.style.good(line) : line);
-  }
-  for (const name of unset)
-    output.line(output.style.bad(`- ${safe(name)} (was ${safe(now.get(name)?.value ?? '')})`));
-  if (set.length + unset.length === 0) output.line('nothing differs');
+function parseFile(name: string, text: string): ParsedSettings {
+  const parsed = parseSettingsFile(text);
+  if (parsed.problems.length === 0) return parsed;
+  // A value that a comment swallowed is missing: the warning says why.
+  throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], name));
+}
+
+function planFile(
+  { io }: CommandContext,
+  { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
+  { prune }: ApplyOptions,
+): SettingsPlan {
+  const name = inputName(path);
+  const plan = planSettings(parsed, payload, {
+    prune: prune === true,
+    readSource: (source) => readSource(io, path, source),
+  });
+  if (plan.unreadable.length > 0) throw usageError(describeProblems(plan.unreadable, name));
+  if (plan.problems.length > 0)
+    throw new CtlError(exitCodes.refused, 'requirements_invalid', describeProblems(plan.problems, name));
+  if (plan.prunesAll) throw usageError(`${name} ${emptyFileProblem}`);
+  return plan;
+}
+
+function planParams({ request }: SettingsPlan, { dryRun, prune, expectSeq }: ApplyOptions): RequestOptions {
+  return { dry_run: dryRun === true, prune, expect_seq: expectSeq ?? request.expect_seq };
+}
+
+/** With all its other fields, which `--json` prints. */
+type Applied = { readonly changes: readonly AppliedChange[] };
+
+async function send(
+  context: CommandContext,
+  planned: { readonly plan: SettingsPlan; readonly payload: Payload },
+  options: RequestOptions,
+): Promise<Applied> {
+  const { request } = planned.plan;
+  const answer = (await isOlderNode(context))
+    ? await applyOnOlderNode(context, planned, options)
+    : await context.request('/grove/params/apply', { ...request, ...options, prune: request.prune });
+  return answer as unknown as Applied;
+}
+
+function isOfGrove(change: ChangeAnswer): boolean {
+  return isOfValue(change) && change.group === undefined && change.member === undefined;
+}
+
+/** The fields that a dry run had before there were levels: the grove's. They repeat the values that a settings file has in it. */
+function releasedFields(changes: readonly AppliedChange[], { file }: ParsedSettings) {
+  const written = new Map(file.set.flatMap((param) => ('value' in param ? [[param.name, param.value]] : [])));
+  const ofGrove = changes.filter(isOfGrove);
+  const set = ofGrove
+    .filter(({ change }) => change === 'param-set')
+    .map(({ name = '', kind = '', new_value, hidden }) => {
+      const value =
+        hidden === true && file.isFlat !== true ? plainValue(kind, written.get(name) ?? '') : new_value;
+      return { name, kind, value: value ?? '' };
+    });
+  return { set, unset: ofGrove.filter(({ change }) => change === 'param-unset').map(({ name }) => name) };
+}
+
+// i[impl ctl.followers]
+function unsetWarnings(changes: readonly ChangeAnswer[], params: readonly ParamAnswer[]): readonly string[] {
+  return changes
+    .filter((change) => isOfGrove(change) && change.change === 'param-unset')
+    .flatMap(({ name }) => followerWarnings(params.find((param) => param.name === name)));
 }

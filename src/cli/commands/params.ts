@@ -12,7 +12,7 @@ import {
   valuesOf,
 } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
-import { plainLabel, secretIn } from '../../text/index.ts';
+import { plainLabel, secretWarnings } from '../../text/index.ts';
 import {
   groveStatusAnswer,
   type ParamAnswer,
@@ -443,15 +443,6 @@ function readersText({
 /** An empty secret usually comes from a file that was never written. No command shows the value later. */
 function emptyWarnings(name: string, value: string): readonly string[] {
   return value === '' ? [`the value of ${name} is empty`] : [];
-}
-
-// i[impl ctl.secret-warning]
-export function secretWarnings(name: string, value: string): readonly string[] {
-  const what = secretIn(name, value);
-  if (what === null) return [];
-  return [
-    `${name} looks like ${what}, but every member can read it, and it stays in the history. If it is one, replace that password or key, run \`grove param unset\`, and set the new one with --kind password`,
-  ];
 }
 
 async function unsetParam(context: CommandContext, name: string, options: UnsetOptions): Promise<void> {

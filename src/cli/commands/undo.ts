@@ -1,29 +1,17 @@
-/** `grove export` and `grove revert`: the params of a version, as a file and back in force. `grove undone` and `dismiss`: changes that were lost. */
-import { type Command, Option } from 'commander';
+/** `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
+import type { Command } from 'commander';
 import * as z from 'zod';
 import { paramsAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
+import { showDifference } from '../apply/show-applied.ts';
 import { levelText, showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, type Output, safe, showWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
-import { showDifference } from './apply.ts';
-import { paramsAt } from './params.ts';
 import { finishPublish } from './rollout.ts';
 
 export function addUndoCommands(grove: Command, run: Run): void {
-  grove
-    .command('export')
-    .description('print the params as a file that grove apply reads')
-    .addOption(
-      new Option(
-        '--seq <n>',
-        'as they were at this version; a set-aside one also by its hash (default: now)',
-      ).argParser(versionName),
-    )
-    .addHelpText('after', example('seedling-ctl grove export > params.yaml'))
-    .action(run(exportParams));
   const revert = grove
     .command('revert')
     .description('put params back to what they were at a version, in one publish (leader only)')
@@ -57,19 +45,6 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .argument('<hash>', 'of the version, as grove status shows it')
     .addHelpText('after', example('seedling-ctl grove dismiss 3fa2b1c409de'))
     .action(run(dismiss));
-}
-
-// i[impl ctl.export]
-async function exportParams(
-  { request, output, io }: CommandContext,
-  { seq }: { readonly seq?: VersionName },
-): Promise<void> {
-  // The file is plain text, and the node shows no secrets.
-  const params = (await paramsAt(request, seq)).filter(({ readers }) => readers === undefined);
-  output.result({ set: Object.fromEntries(params.map(({ name, kind, value }) => [name, { kind, value }])) });
-  if (output.json) return;
-  const { writeApplyFile } = await import('../apply-file.ts');
-  io.stdout.write(writeApplyFile(params));
 }
 
 interface RevertOptions extends PublishOptions {

@@ -15,18 +15,26 @@ import {
   visit,
 } from 'yaml';
 import { printable, utf8Length } from '../../protocol/index.ts';
+import { withoutByteOrderMark, withoutCodeFence } from '../index.ts';
 import type { FileProblem } from './file-problem.ts';
 import { syntaxProblem } from './syntax-problem.ts';
 
-const problemsMax = 20;
+/** Mistakes that are reported of one file. */
+export const problemsMax = 20;
 const problemCharactersMax = 512;
 const shownTextCharactersMax = 60;
 /** Nesting levels. The YAML library recurses, so deeper files would overflow the stack. */
 const depthMax = 32;
-/** Fields and items of lists. The largest grove needs 4,000, and the largest app with its operations 12,000. */
-const entriesMax = 16_384;
+/** Fields and items of lists. The largest app with its operations needs 12,000. */
+const entriesDefaultMax = 16_384;
 /** Words, marks, runs of blanks and line ends: the library keeps an object for each. */
-const lexemesMax = 12 * entriesMax;
+const lexemesPerEntryMax = 12;
+
+interface EntriesLimit {
+  readonly entriesMax?: number;
+  /** Follows the refusal of a file with too many entries, and names the limit that its author has to keep. */
+  readonly limitText?: string;
+}
 
 const entryMarks: ReadonlySet<string> = new Set([':', '-', ',', '?', '---', '...']);
 
@@ -40,11 +48,9 @@ export class YamlFile {
   readonly #problems: FileProblem[] = [];
   readonly #warnings: FileProblem[] = [];
 
-  /** `limitText` follows the refusal of a file with too many entries, and names the limit that its author has to keep. */
-  constructor(text: string, bytesMax: number, limitText?: string) {
-    // Chats and web pages put a text like this between two such lines. The numbers of the others stay.
-    this.#text = text.replace(/^\ufeff/, '').replace(/^```[\w-]*(\n[\s\S]*\n)```\s*$/, '$1');
-    this.document = this.#parse(bytesMax, limitText);
+  constructor(text: string, bytesMax: number, limit: EntriesLimit = {}) {
+    this.#text = withoutCodeFence(withoutByteOrderMark(text));
+    this.document = this.#parse(bytesMax, limit);
     this.root = this.#problems.length === 0 ? ((this.document?.contents ?? null) as Node | null) : null;
   }
 
@@ -76,9 +82,8 @@ export class YamlFile {
   }
 
   /** Returns the one document with content, and ignores the empty document after a trailing `---`. */
-  #parse(bytesMax: number, limitText: string | undefined): Document | null {
-    const tooMuch =
-      this.#tooLong(bytesMax) ?? this.#tooMany(limitText) ?? this.#tooDeep() ?? this.#richText();
+  #parse(bytesMax: number, limit: EntriesLimit): Document | null {
+    const tooMuch = this.#tooLong(bytesMax) ?? this.#tooMany(limit) ?? this.#tooDeep() ?? this.#richText();
     if (tooMuch !== null) {
       this.#problems.push(tooMuch);
       return null;
@@ -244,7 +249,8 @@ export class YamlFile {
 
   // i[impl text.yaml-entries]
   /** Counts with the lexer alone, which keeps nothing, and stops at the limit. */
-  #tooMany(limitText: string | undefined): FileProblem | null {
+  #tooMany({ entriesMax = entriesDefaultMax, limitText }: EntriesLimit): FileProblem | null {
+    const lexemesMax = lexemesPerEntryMax * entriesMax;
     const refusal = (what: string) => {
       const problem = `has more than ${what}${limitText === undefined ? '' : `: ${limitText}`}`;
       return { line: 1, field: 'file', problem };

@@ -1,7 +1,7 @@
 /** Reading the file of `grove apply`. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseApplyFile, writeApplyFile } from '../../src/cli/apply-file.ts';
+import { parseSettingsFile, writeSettingsFile } from '../../src/settings/index.ts';
 
 describe('the file of grove apply', () => {
   // i[verify ctl.export]
@@ -33,17 +33,17 @@ describe('the file of grove apply', () => {
         const params = [...odd, ...values].map((text, index) => {
           return { name: `param-${index}`, kind: 'multiline' as const, value: text };
         });
-        expect(parseApplyFile(writeApplyFile(params))).toMatchObject({
+        expect(parseSettingsFile(writeSettingsFile(params))).toMatchObject({
           file: { set: params, unset: [] },
           problems: [],
           warnings: [],
         });
       }),
     );
-    expect(writeApplyFile([{ name: 'banner', kind: 'multiline', value: 'one\ntwo\n' }])).toBe(
+    expect(writeSettingsFile([{ name: 'banner', kind: 'multiline', value: 'one\ntwo\n' }])).toBe(
       'set:\n  banner:\n    kind: multiline\n    value: |\n      one\n      two\n',
     );
-    expect(parseApplyFile(writeApplyFile([]))).toMatchObject({ file: { set: [] }, problems: [] });
+    expect(parseSettingsFile(writeSettingsFile([]))).toMatchObject({ file: { set: [] }, problems: [] });
   });
 
   it('takes plain values and values with a kind', () => {
@@ -59,7 +59,7 @@ set:
 unset:
   - old-name
 `;
-    expect(parseApplyFile(text)).toEqual({
+    expect(parseSettingsFile(text)).toEqual({
       file: {
         set: [
           { name: 'greeting', kind: null, value: 'kia ora', line: 3 },
@@ -73,10 +73,36 @@ unset:
     });
   });
 
+  // i[verify settings.levels]
+  it('takes groups, own values, and values from files and variables', () => {
+    const text = `set:
+  site-key: {kind: password, file: site.key, for: [007, true]}
+groups:
+  north: {members: clinic-1, set: {motto: cold}}
+  south: {unset: [motto]}
+  emptied:
+    members:
+members:
+  1.10: {set: {token: {kind: password, env: TOKEN}}}
+`;
+    expect(parseSettingsFile(text)).toMatchObject({
+      problems: [],
+      file: {
+        set: [{ name: 'site-key', source: { file: 'site.key' }, for: [{ name: '007' }, { name: 'true' }] }],
+        groups: [
+          { name: 'north', members: [{ name: 'clinic-1' }], set: [{ name: 'motto', value: 'cold' }] },
+          { name: 'south', members: null, unset: ['motto'] },
+          { name: 'emptied', members: [] },
+        ],
+        members: [{ name: '1.10', line: 9, set: [{ name: 'token', source: { env: 'TOKEN' } }] }],
+      },
+    });
+  });
+
   it('may leave either list out, or empty', () => {
-    expect(parseApplyFile('unset: [old-name]').file).toEqual({ set: [], unset: ['old-name'] });
-    expect(parseApplyFile('unset: old-name').file).toEqual({ set: [], unset: ['old-name'] });
-    expect(parseApplyFile('{"set":{},"unset":null}')).toMatchObject({
+    expect(parseSettingsFile('unset: [old-name]').file).toEqual({ set: [], unset: ['old-name'] });
+    expect(parseSettingsFile('unset: old-name').file).toEqual({ set: [], unset: ['old-name'] });
+    expect(parseSettingsFile('{"set":{},"unset":null}')).toMatchObject({
       file: { set: [], unset: [] },
       problems: [],
     });
@@ -84,8 +110,8 @@ unset:
 
   // i[verify ctl.apply-file]
   it.each([
-    ['', 1, 'file', 'must have set: or unset: at its top'],
-    ['- greeting', 1, 'file', 'must have set: or unset: at its top'],
+    ['', 1, 'file', expect.stringMatching(/^is empty: write set:/)],
+    ['- greeting', 1, 'file', expect.stringMatching(/^has no names with values/)],
     ['set: [greeting]', 1, 'set', 'must be a map from names to values'],
     [
       'set:\n  greeting:hello',
@@ -104,13 +130,13 @@ unset:
       'set:\n  greeting:\n    value: x\n    kind: number',
       4,
       'set.greeting.kind',
-      'must be text, multiline or email (it is `number`)',
+      'must be text, multiline, email, password or weak-password (it is `number`)',
     ],
     [
       'set:\n  greeting:\n    value: x\n    secret: true',
       4,
       'set.greeting.secret',
-      'no such field: a param has kind and value',
+      'no such field: a param has kind, value, file, env, for and for_all',
     ],
     [
       'set:\n  greeting: &a x\n  farewell: *a',
@@ -119,23 +145,41 @@ unset:
       'must be written out: aliases are not read',
     ],
     ['unset: [one-name, one-name]', 1, 'unset.one-name', 'is named under unset already'],
+    ['groups: [north]\nset:', 1, 'groups', 'must be a map from names to their fields'],
+    ['groups:\n  north: [clinic-1]', 2, 'groups.north', 'must be a map: a group has members, set and unset'],
+    ['members:\n  pi:\n    motto: x', 3, 'members.pi.motto', 'no such field: a member has set and unset'],
+    ['set:\n  key: {file: a.key}', 2, 'set.key', expect.stringMatching(/^needs a kind beside file/)],
+    ['set:\n  key: {kind: password, file: a, env: A}', 2, 'set.key', 'has file and env: keep one'],
+    ['set:\n  key: {kind: password, env: $A}', 2, 'set.key.env', expect.stringContaining('without $')],
+    [
+      'set:\n  key: {kind: text, value: a, for: pi}',
+      2,
+      'set.key.for',
+      expect.stringContaining('plain value'),
+    ],
+    [
+      'set:\n  key: {kind: password, env: A, for: []}',
+      2,
+      'set.key.for',
+      'must name a member, or be left out',
+    ],
   ])('says of %j what is wrong in which line', (text, line, field, problem) => {
-    const { problems } = parseApplyFile(text);
+    const { problems } = parseSettingsFile(text);
     if (problem === null) expect(problems).toEqual([]);
     else expect(problems).toEqual([{ line, field, problem }]);
   });
 
   // i[verify ctl.apply-file]
   it('refuses secrets, keys given twice and broken YAML with their lines', () => {
-    const secret = parseApplyFile('set:\n  token:\n    kind: password\n    value: x').problems;
+    const secret = parseSettingsFile('set:\n  token:\n    kind: password\n    value: x').problems;
     expect(secret).toMatchObject([{ line: 3, field: 'set.token.kind' }]);
-    expect(parseApplyFile('set:\n  one-name: a\n  one-name: b').problems).toMatchObject([{ line: 3 }]);
-    expect(parseApplyFile('set:\n\tgreeting: x').problems).toMatchObject([{ line: 2, field: 'file' }]);
+    expect(parseSettingsFile('set:\n  one-name: a\n  one-name: b').problems).toMatchObject([{ line: 3 }]);
+    expect(parseSettingsFile('set:\n\tgreeting: x').problems).toMatchObject([{ line: 2, field: 'file' }]);
   });
 
   it('names at most twenty mistakes', () => {
     const text = `unset:\n${Array.from({ length: 50 }, (_, index) => `  - "${index}"`).join('\n')}`;
-    expect(parseApplyFile(text).problems).toHaveLength(20);
+    expect(parseSettingsFile(text).problems).toHaveLength(20);
   });
 });
 
@@ -143,9 +187,9 @@ unset:
 it('a file that sets more params than a grove can have is refused with that limit', () => {
   const problems = (count: number) => {
     const lines = Array.from({ length: count }, (_, index) => `  key-${index}: {kind: text, value: v}\n`);
-    return parseApplyFile(`set:\n${lines.join('')}`).problems.map(({ problem }) => problem);
+    return parseSettingsFile(`set:\n${lines.join('')}`).problems.map(({ problem }) => problem);
   };
   expect(problems(1_024)).toEqual([]);
   expect(problems(1_025)).toEqual(['has 1025 params: a grove has at most 1024 params']);
-  expect(problems(6_000)).toEqual(['has more than 16384 fields and items: a grove has at most 1024 params']);
+  expect(problems(11_000)).toEqual(['has more than 32768 fields and items: a grove has at most 1024 params']);
 });

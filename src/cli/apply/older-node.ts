@@ -1,0 +1,76 @@
+/** `grove apply` against a node of an earlier release, which publishes whatever it is sent: the difference is worked out here. */
+import { kindOfValue, plainValue, secretsOf } from '../../protocol/index.ts';
+import type { Json, Payload } from '../../protocol/types.ts';
+import type { SettingsPlan } from '../../settings/index.ts';
+import { read, seqAnswer } from '../answers.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+
+/** The fields of a request beside its settings. */
+export type RequestOptions = { readonly [field: string]: Json | undefined };
+
+export async function isOlderNode({ request }: CommandContext): Promise<boolean> {
+  try {
+    await request('/grove/groups');
+    return false;
+  } catch (error) {
+    if (error instanceof CtlError && error.code === 'unknown_method') return true;
+    throw error;
+  }
+}
+
+// i[impl settings.older-node]
+/** Answers as `/grove/params/apply` does on a node of this release. */
+export async function applyOnOlderNode(
+  { request }: CommandContext,
+  { plan, payload }: { readonly plan: SettingsPlan; readonly payload: Payload },
+  { dry_run, prune, ...options }: RequestOptions,
+): Promise<Json> {
+  refuseNewer(plan, { prune, ...options });
+  if (options.expect_seq !== undefined && options.expect_seq !== payload.seq) {
+    const message = `another change came first: the grove is at ${payload.seq}, not at ${options.expect_seq}`;
+    throw new CtlError(exitCodes.refused, 'requirements_invalid', message, {
+      details: { current_seq: payload.seq },
+    });
+  }
+  const now = new Map(payload.params.map((param) => [param.name, param]));
+  const set = plan.request.set.flatMap(({ name, kind: given, value: text }) => {
+    const present = now.get(name);
+    const kind = given ?? present?.kind ?? kindOfValue(text);
+    const value = plainValue(kind, text);
+    return present?.value === value && present.kind === kind ? [] : [{ name, kind, value }];
+  });
+  const gone = [...payload.params, ...secretsOf(payload)].filter(({ name }) =>
+    plan.request.unset.includes(name),
+  );
+  const change = (what: string, { name, kind }: { name: string; kind: string }, new_value: string | null) => {
+    return { change: what, name, kind, old_value: now.get(name)?.value ?? null, new_value };
+  };
+  const changes = [
+    ...set.map((param) => change('param-set', param, param.value)),
+    ...gone.map((param) => change('param-unset', param, null)),
+  ];
+  if (dry_run === true || changes.length === 0) return { seq: payload.seq, changes };
+  const answer = await request('/grove/params/apply', {
+    set,
+    unset: gone.map(({ name }) => name),
+    ...options,
+  });
+  return { seq: read(seqAnswer, answer).seq, changes };
+}
+
+function refuseNewer({ request, secrets }: SettingsPlan, options: RequestOptions): void {
+  const hasLevels = [...request.set, ...request.unset].some(
+    (place) => typeof place !== 'string' && 'on' in place,
+  );
+  const needs = [
+    ...(request.groups !== undefined || hasLevels ? ['groups or values for single members'] : []),
+    ...(secrets.length > 0 ? [`secrets in a file (${secrets.join(', ')})`] : []),
+    ...(options.prune === true ? ['--prune'] : []),
+    ...(options.try_on === undefined ? [] : ['--try-on']),
+    ...(options.message === undefined ? [] : ['--message']),
+  ];
+  if (needs.length === 0) return;
+  const message = `the node runs an older Grove, which does not know ${needs.join(', ')}: upgrade it, or leave that out. Nothing was published`;
+  throw new CtlError(exitCodes.refused, 'invalid_request', message);
+}

@@ -1,0 +1,30 @@
+/** Reads the values that a settings file names by a file or a variable, on the machine of the command line. */
+import { dirname, resolve } from 'node:path';
+import { expandHome, readTextFile } from '../../files/index.ts';
+import { paramValueBytesMax } from '../../protocol/index.ts';
+import type { Verdict } from '../../protocol/types.ts';
+import type { ValueSource } from '../../settings/index.ts';
+import type { CtlIo } from '../context.ts';
+
+/** A value of full length in UTF-16, with CRLF. */
+const fileBytesMax = 4 * paramValueBytesMax + 2;
+
+// i[impl settings.secrets]
+/** Paths are relative to the folder of `settingsPath`; for `-`, standard input, that is the working directory. */
+export function readSource(io: CtlIo, settingsPath: string, source: ValueSource): Verdict<string, string> {
+  if ('env' in source) {
+    const value = io.env[source.env];
+    return typeof value === 'string'
+      ? { ok: true, value }
+      : { ok: false, reason: `needs the variable ${source.env}, which is not set: export it` };
+  }
+  // Whoever writes the value itself there must not find it in a log.
+  if (/\n|^-----BEGIN/.test(source.file))
+    return { ok: false, reason: 'has a text under file, where the path of a file belongs' };
+  const path = resolve(dirname(expandHome(settingsPath, io.env)), expandHome(source.file, io.env));
+  try {
+    return { ok: true, value: readTextFile(path, fileBytesMax) };
+  } catch (cause) {
+    return { ok: false, reason: `has no value: ${(cause as Error).message}` };
+  }
+}

@@ -1,0 +1,97 @@
+/** Prints how a file changes the grove: groups first, then the values in the order of the file, then those that go. */
+import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
+import type { ChangeAnswer } from '../answers.ts';
+import { levelText, showChanges } from '../change-lines.ts';
+import { type Output, safe } from '../output.ts';
+import { valueChange } from '../value-change.ts';
+
+export type AppliedChange = ShownChange<ChangeAnswer> & { readonly kind?: string | undefined };
+
+export function isOfValue({ change }: ChangeAnswer): boolean {
+  return change === 'param-set' || change === 'param-unset';
+}
+
+export function inFileOrder<Change extends ChangeAnswer>(
+  changes: readonly Change[],
+  { set, unset }: PlannedRequest,
+): readonly Change[] {
+  const places = [...set, ...unset].map((place) =>
+    typeof place === 'string' ? `${place} ` : `${place.name} ${place.on ?? ''}`,
+  );
+  const ranks = new Map(places.map((place, index) => [place, index]));
+  const rank = (change: Change) => {
+    if (change.change.startsWith('group-')) return -1;
+    if (!isOfValue(change)) return places.length + 1;
+    return ranks.get(`${change.name} ${change.group ?? change.member?.fingerprint ?? ''}`) ?? places.length;
+  };
+  return changes.toSorted((left, right) => rank(left) - rank(right));
+}
+
+interface Kinded {
+  readonly name: string;
+  readonly kind: string;
+}
+
+/** Prints plain values to set and to unset on the grove's level, as nodes of earlier releases answer a revert. */
+export function showDifference(
+  output: Output,
+  {
+    set,
+    unset,
+  }: { readonly set: readonly (Kinded & { readonly value: string })[]; readonly unset: readonly string[] },
+  current: readonly (Kinded & { readonly value: string })[],
+): void {
+  const now = new Map(current.map(({ name, value }) => [name, value]));
+  const changes = [
+    ...set.map(({ name, kind, value }) => ({
+      change: 'param-set',
+      name,
+      kind,
+      old_value: now.get(name),
+      new_value: value,
+    })),
+    ...unset.map((name) => ({ change: 'param-unset', name, old_value: now.get(name) ?? '' })),
+  ];
+  showApplied(output, changes, current);
+  if (changes.length === 0) output.line('nothing differs');
+}
+
+/** `before`: the params as they were, for their kinds. */
+export function showApplied(
+  output: Output,
+  changes: readonly AppliedChange[],
+  before: readonly Kinded[],
+): void {
+  const kinds = new Map(before.map(({ name, kind }) => [name, kind]));
+  const isOfGroup = ({ change }: ChangeAnswer) => change.startsWith('group-');
+  showChanges(output, changes.filter(isOfGroup));
+  for (const change of changes.filter(isOfValue)) showValue(output, change, kinds.get(change.name ?? ''));
+  showChanges(
+    output,
+    changes.filter((change) => !isOfGroup(change) && !isOfValue(change)),
+  );
+}
+
+function showValue({ line, style }: Output, change: AppliedChange, oldKind: string | undefined): void {
+  const { name = '', kind, old_value: from = null, new_value: to = null, hidden = false } = change;
+  const isSet = change.change === 'param-set';
+  const remarks = [
+    ...((change.group ?? change.member) === undefined ? [] : [`for ${levelText(change)}`]),
+    ...(change.tried === true ? ['on trial'] : []),
+    ...(isSet && oldKind !== undefined && kind !== oldKind ? [`${safe(oldKind)} → ${safe(kind ?? '')}`] : []),
+  ];
+  const remark = remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
+  const named = `${safe(name)}${remark}`;
+  const notShown = 'not shown: it looks like a secret';
+  if (!isSet) {
+    const was = from === null ? ', a secret' : hidden ? ` (${notShown})` : ` (was ${safe(from)})`;
+    line(style.bad(`- ${named}${was}`));
+  } else if (to === null)
+    line(`${oldKind === undefined ? '+' : '~'} ${named}: a secret, with a new value or new readers`);
+  else {
+    const lines = hidden
+      ? [`${from === null ? '+' : '~'} ${named} (${notShown})`]
+      : valueChange(name, from, to, remark);
+    for (const text of lines) line(from === null ? style.good(text) : text);
+  }
+}

@@ -1,0 +1,6 @@
+/** Exports of the settings file. */
+export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';
+export { parseSettingsFile } from './parse-settings-file.ts';
+export { emptyFileProblem, type PlannedRequest, planSettings, type SettingsPlan } from './plan-settings.ts';
+export type * from './types.ts';
+export { exportSettings, writeSettingsFile } from './write-settings-file.ts';

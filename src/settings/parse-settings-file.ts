@@ -1,0 +1,58 @@
+/** Reads the text that `grove apply` is given. Its content tells the form: a settings file with levels, a .env file, or a flat map. */
+import { isMap } from 'yaml';
+import { paramsMax } from '../protocol/index.ts';
+import { secretIn, withLineFeeds, withoutByteOrderMark, withoutCodeFence } from '../text/index.ts';
+import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
+import { isEnvFile, readEnvFile } from './read-env-file.ts';
+import { flatSettings, paramNameOf, readFlatMap } from './read-flat.ts';
+import { hasLevels, readLevels } from './read-levels.ts';
+import type { ParsedSettings } from './types.ts';
+
+/** Room for every param a grove can have, whole. */
+const fileBytesMax = 8_388_608;
+/** Fields and items of lists. The most values that fit a payload need 15,000, and each place in a group needs one. */
+const entriesMax = 32_768;
+const limitText = `a grove has at most ${paramsMax} params`;
+
+// i[impl ctl.apply-file] i[impl settings.forms]
+/** Returns the first 20 mistakes of the file, and never throws. */
+export function parseSettingsFile(given: string): ParsedSettings {
+  const text = withoutCodeFence(withLineFeeds(withoutByteOrderMark(given)));
+  if (isEnvFile(text)) return flatSettings(readEnvFile(text));
+  const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
+  const { file, problems, warnings } = readYaml(yaml);
+  const lines = text.split('\n');
+  const discreet = (found: FileProblem) => (looksSecret(lines[found.line - 1]) ? unquoted(found) : found);
+  return {
+    file,
+    problems: problems.map(discreet).sort((left, right) => left.line - right.line),
+    warnings: warnings.map(discreet),
+  };
+}
+
+function readYaml(yaml: YamlFile): ParsedSettings {
+  const { root } = yaml;
+  if (isMap(root) && !hasLevels(root)) return flatSettings(readFlatMap(yaml, root));
+  if (yaml.problems.length === 0 && !isMap(root))
+    yaml.report(
+      0,
+      'file',
+      `${root === null ? 'is empty' : 'has no names with values'}: write set: with params below it, or lines such as NAME=value or name: value`,
+    );
+  const file = isMap(root) ? readLevels(yaml, root) : { set: [], unset: [] };
+  return { file, problems: yaml.problems, warnings: yaml.warnings };
+}
+
+function looksSecret(line = ''): boolean {
+  const [, name = '', value = line] = /^[\s"']{0,64}([\w.-]{1,128})["']?\s?:(.*)$/.exec(line) ?? [];
+  return secretIn(paramNameOf(name), value) !== null;
+}
+
+// i[impl settings.no-echo]
+/** The remarks on YAML's syntax, which have a column, quote the text. This one stands in for them on a line with a secret. */
+export function unquoted(found: FileProblem): FileProblem {
+  if (found.column === undefined) return found;
+  const problem =
+    'has a line that YAML may not read as it is meant, and that is not shown because it may hold a secret: give each name once, and put its value in single quotes';
+  return { ...found, problem };
+}

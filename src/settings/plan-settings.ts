@@ -1,0 +1,268 @@
+/**
+ * Makes the request for `/grove/params/apply` of a settings file and the version in force. The leader decides what differs, and
+ * refuses the same mistakes, but it knows no lines.
+ */
+import {
+  allValues,
+  isParamKind,
+  isSealed,
+  isSecretKind,
+  kindOfValue,
+  paramValueProblem,
+  plainValue,
+  printable,
+} from '../protocol/index.ts';
+import type { ParamKind, Payload, Value, Verdict } from '../protocol/types.ts';
+import { type Found, type Named, nameFinder } from '../text/index.ts';
+import { type FileProblem, problemsMax } from '../text/yaml/index.ts';
+import { unquoted } from './parse-settings-file.ts';
+import { inlineSecretProblem } from './read-levels.ts';
+import type { Level, NamedMember, ParsedSettings, ValueSource, WantedGroup, WantedParam } from './types.ts';
+
+export interface PlanOptions {
+  readonly prune: boolean;
+  /** The value, or why there is none, to end a sentence that begins with the param. */
+  readSource(source: ValueSource): Verdict<string, string>;
+}
+
+/** Members are named by their fingerprints. */
+export type PlannedValue = {
+  name: string;
+  kind?: ParamKind;
+  value: string;
+  on?: string;
+  for?: string[];
+  for_all?: true;
+};
+
+export type PlannedRequest = {
+  set: PlannedValue[];
+  unset: (string | { name: string; on: string })[];
+  groups?: { name: string; members: string[] }[];
+  prune?: true;
+  /** Given when the request repeats a part of the version in force, which another change could make stale. */
+  expect_seq?: number;
+};
+
+export interface SettingsPlan {
+  readonly request: PlannedRequest;
+  /** The names of a flat file that are no names of params as they are written. */
+  readonly renamed: readonly { readonly from: string; readonly to: string }[];
+  /** The names of the file that are secrets. */
+  readonly secrets: readonly string[];
+  /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
+  readonly prunesAll: boolean;
+  /** Files and variables that give no value. */
+  readonly unreadable: readonly FileProblem[];
+  /** What does not fit this grove. */
+  readonly problems: readonly FileProblem[];
+  readonly warnings: readonly FileProblem[];
+}
+
+/** For `prunesAll`, to end a sentence that begins with the name of the file. */
+export const emptyFileProblem =
+  'is empty of values and groups, so pruning would remove them all: if that is meant, name the params under unset, without pruning';
+
+export function planSettings(parsed: ParsedSettings, payload: Payload, options: PlanOptions): SettingsPlan {
+  return new Planner(parsed, payload, options).plan();
+}
+
+class Planner {
+  readonly #parsed: ParsedSettings;
+  readonly #payload: Payload;
+  readonly #options: PlanOptions;
+  readonly #findMember: (name: string) => Found<Named>;
+  /** The values in force, by `placeOf`. */
+  readonly #values: ReadonlyMap<string, Value>;
+  /** A param has one kind on all levels and in the trial. */
+  readonly #kinds: Map<string, string>;
+  readonly #request: PlannedRequest = { set: [], unset: [] };
+  readonly #renamed: { from: string; to: string }[] = [];
+  readonly #secretLines = new Set<number>();
+  readonly #secrets = new Set<string>();
+  readonly #unreadable: FileProblem[] = [];
+  readonly #problems: FileProblem[] = [];
+  readonly #warnings: FileProblem[] = [];
+
+  constructor(parsed: ParsedSettings, payload: Payload, options: PlanOptions) {
+    this.#parsed = parsed;
+    this.#payload = payload;
+    this.#options = options;
+    this.#findMember = nameFinder(payload.members.map(({ fp, label }) => ({ fingerprint: fp, label })));
+    const values = allValues(payload);
+    this.#values = new Map(values.map((value) => [placeOf(value.name, value.on), value]));
+    this.#kinds = new Map([...(payload.trial?.set ?? []), ...values].map(({ name, kind }) => [name, kind]));
+  }
+
+  plan(): SettingsPlan {
+    const { file, warnings } = this.#parsed;
+    const { groups = [], members = [] } = file;
+    // A kind that the file gives on one level holds on the others too.
+    for (const { name, kind } of [file, ...groups, ...members].flatMap(({ set }) => set))
+      if (kind !== null) this.#kinds.set(name, kind);
+    this.#addLevel(file, undefined, '');
+    this.#addGroups(groups);
+    this.#addMembers(members);
+    const isEmpty = this.#request.set.length + groups.length === 0;
+    if (this.#options.prune && !isEmpty) this.#addPruning();
+    const hasPlain = [...this.#values.values()].some((value) => !isSealed(value));
+    const doubts = warnings.map((doubt) => (this.#secretLines.has(doubt.line) ? unquoted(doubt) : doubt));
+    return {
+      request: this.#request,
+      renamed: this.#renamed,
+      secrets: [...this.#secrets],
+      prunesAll: this.#options.prune && isEmpty && (hasPlain || this.#hasGroupToPrune()),
+      unreadable: this.#unreadable.slice(0, problemsMax),
+      problems: this.#problems.slice(0, problemsMax),
+      warnings: [...doubts, ...this.#warnings].slice(0, problemsMax),
+    };
+  }
+
+  #addGroups(wanted: readonly WantedGroup[]): void {
+    const present = new Map((this.#payload.groups ?? []).map((group) => [group.name.toLowerCase(), group]));
+    const lines = new Map<string, number>();
+    const groups = wanted.flatMap((group) => {
+      const field = `groups.${shown(group.name)}`;
+      const known = present.get(group.name.toLowerCase());
+      const name = known?.name ?? group.name;
+      if (!this.#isFirst(lines, name.toLowerCase(), group.line, field)) return [];
+      this.#addLevel(group, name, `${field}.`);
+      if (group.members !== null)
+        return [{ name, members: this.#fingerprints(group.members, `${field}.members`) }];
+      this.#request.expect_seq = this.#payload.seq;
+      return [{ name, members: [...(known?.members ?? [])] }];
+    });
+    if (groups.length > 0) this.#request.groups = groups;
+  }
+
+  #addMembers(wanted: readonly (Level & NamedMember)[]): void {
+    const lines = new Map<string, number>();
+    for (const member of wanted) {
+      const field = `members.${shown(member.name)}`;
+      const [fingerprint] = this.#fingerprints([member], 'members');
+      if (fingerprint !== undefined && this.#isFirst(lines, fingerprint, member.line, field))
+        this.#addLevel(member, fingerprint, `${field}.`);
+    }
+  }
+
+  #addLevel({ set, unset }: Level, on: string | undefined, prefix: string): void {
+    for (const param of set) {
+      const isFlat = this.#parsed.file.isFlat === true;
+      const field = isFlat ? shown(param.writtenName ?? param.name) : `${prefix}set.${param.name}`;
+      this.#addValue({ ...param, name: this.#nameInGrove(param) }, on, field);
+    }
+    for (const name of unset) this.#request.unset.push(on === undefined ? name : { name, on });
+  }
+
+  // i[impl settings.names]
+  /** A changed name takes the grove's spelling, so that `DB_PASSWORD` cannot become a plain twin of the secret `DB-Password`. */
+  #nameInGrove({ name, writtenName: from }: WantedParam): string {
+    if (from === undefined) return name;
+    const to =
+      [from, name].find((spelling) => this.#kinds.has(spelling)) ??
+      [...this.#kinds.keys()].find((known) => known.toLowerCase() === name) ??
+      name;
+    if (to !== from) this.#renamed.push({ from, to });
+    return to;
+  }
+
+  #addValue(param: WantedParam, on: string | undefined, field: string): void {
+    const { name, line } = param;
+    const read =
+      'value' in param ? ({ ok: true, value: param.value } as const) : this.#options.readSource(param.source);
+    if (!read.ok) {
+      this.#unreadable.push({ line, field, problem: read.reason });
+      return;
+    }
+    const kind = param.kind ?? this.#kinds.get(name) ?? kindOfValue(read.value);
+    const value = plainValue(kind, read.value);
+    const isSecret = isParamKind(kind) && isSecretKind(kind);
+    const problem = isSecret ? this.#secretProblem(param, value) : this.#unfit({ name, kind, value }, on);
+    if (problem !== null) this.#problems.push({ line, field, problem });
+    if (isSecret) {
+      this.#secrets.add(name);
+      this.#secretLines.add(line);
+    } else if (value === '' && this.#parsed.file.isFlat === true && !this.#holds({ name, kind, value }, on))
+      this.#warnings.push({
+        line,
+        field,
+        problem: 'is empty, and sets the param to an empty text: if that is not meant, delete the line',
+      });
+    this.#request.set.push({
+      name,
+      value: read.value,
+      // Without a kind the leader takes the one in force, also when the param has just become a secret.
+      ...(param.kind === null ? {} : { kind: param.kind }),
+      ...(on === undefined ? {} : { on }),
+      ...(param.for === undefined ? {} : { for: this.#fingerprints(param.for, `${field}.for`) }),
+      ...(param.forAll === true ? { for_all: true } : {}),
+    });
+  }
+
+  // i[impl settings.secrets]
+  #secretProblem(param: WantedParam, value: string): string | null {
+    if ('value' in param && this.#parsed.file.isFlat !== true) return inlineSecretProblem;
+    // CI systems give an empty variable for a secret that they do not have.
+    if (value.trim() === '')
+      return 'is a secret, and its value is empty: give the value, or delete the line to leave the secret as it is';
+    return paramValueProblem('multiline', value);
+  }
+
+  // i[impl ctl.apply-unfit]
+  #unfit(wanted: Wanted, on: string | undefined): string | null {
+    const { kind, value } = wanted;
+    return this.#holds(wanted, on) || !isParamKind(kind) ? null : paramValueProblem(kind, value);
+  }
+
+  #holds({ name, kind, value }: Wanted, on: string | undefined): boolean {
+    const present = this.#values.get(placeOf(name, on));
+    return present !== undefined && !isSealed(present) && present.kind === kind && present.value === value;
+  }
+
+  // i[impl settings.file-prune]
+  /** A flat file cannot name groups and members, so their absence says nothing. */
+  #addPruning(): void {
+    if (this.#parsed.file.isFlat !== true) {
+      this.#request.prune = true;
+      return;
+    }
+    const kept = new Set(this.#request.set.map(({ name }) => name));
+    this.#request.unset = this.#payload.params.map(({ name }) => name).filter((name) => !kept.has(name));
+    this.#request.expect_seq = this.#payload.seq;
+  }
+
+  /** For a grove without plain values, in which only a secret keeps a group. */
+  #hasGroupToPrune(): boolean {
+    const used = new Set([...this.#values.values()].map(({ on }) => on));
+    return (this.#payload.groups ?? []).some(({ name }) => !used.has(name));
+  }
+
+  #fingerprints(named: readonly NamedMember[], field: string): string[] {
+    const fingerprints = new Set<string>();
+    for (const { name, line } of named) {
+      // A name that is not found costs a search of all labels.
+      if (this.#problems.length >= problemsMax) break;
+      const found = this.#findMember(name);
+      if (found.ok) fingerprints.add(found.value.fingerprint);
+      else this.#problems.push({ line, field, problem: `names no member: ${printable(found.problem, 512)}` });
+    }
+    return [...fingerprints];
+  }
+
+  #isFirst(lines: Map<string, number>, key: string, line: number, field: string): boolean {
+    const earlier = lines.get(key);
+    if (earlier === undefined) lines.set(key, line);
+    else this.#problems.push({ line, field, problem: `is in line ${earlier} too: keep one` });
+    return earlier === undefined;
+  }
+}
+
+type Wanted = { readonly name: string; readonly kind: string; readonly value: string };
+
+function placeOf(name: string, on: string | undefined): string {
+  return `${name} ${on ?? ''}`;
+}
+
+function shown(name: string): string {
+  return printable(name, 80);
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads .env files as far as shells, Docker Compose and dotenv agree on them. Their parsers skip a line that they do not
+ * understand, and know no line numbers; with `--prune` a skipped line would unset a param. No message quotes a value.
+ */
+import type { FileProblem } from '../text/yaml/index.ts';
+import type { FlatEntry, FlatFile } from './read-flat.ts';
+
+const assignment = /^\s*(?:(?:export|declare -x)\s+)?([^\s=:#"'{[][^\s=:#"']{0,255})\s*=/;
+const yamlField = /^\s*(?:[{[]\s*(?:$|["'{])|[^\s=#][^=#]{0,255}:(?:\s|$))/;
+const blankOrComment = /^\s*(?:#|$)/;
+const escapes: { readonly [letter: string]: string } = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+  '`': '`',
+  '\n': '',
+};
+/** How shells write an apostrophe between single quotes. */
+const quotedApostrophe = "'\\''";
+
+/** The first line that is either `NAME=…` or YAML decides, so that a wrong first line gets the message of its own form. */
+export function isEnvFile(text: string): boolean {
+  const first = text.split('\n').find((line) => assignment.test(line) || yamlField.test(line));
+  return first !== undefined && assignment.test(first);
+}
+
+// i[impl settings.env]
+/** `text` has LF for line ends. */
+export function readEnvFile(text: string): FlatFile {
+  const entries: FlatEntry[] = [];
+  const problems: FileProblem[] = [];
+  const warnings: FileProblem[] = [];
+  let line = 1;
+  for (let at = 0; at < text.length; ) {
+    let end = lineEnd(text, at);
+    const row = text.slice(at, end);
+    const [head, name] = assignment.exec(row) ?? [];
+    if (head !== undefined && name !== undefined) {
+      const read = readValue(text, at + head.length);
+      end = read.end;
+      if ('problem' in read) problems.push({ line, field: name, problem: read.problem });
+      else {
+        entries.push({ name, value: read.value, line });
+        if (read.doubt !== null) warnings.push({ line, field: name, problem: read.doubt });
+      }
+    } else if (!blankOrComment.test(row)) {
+      const problem =
+        'has a line that is not NAME=value, as those of a .env file are: begin a comment with #, and put a value of several lines in quotes';
+      problems.push({ line, field: 'file', problem });
+    }
+    line += text.slice(at, end).split('\n').length;
+    at = end + 1;
+  }
+  // Among such lines, the end of a key in base64 would pass for a name, and be quoted as one.
+  return problems.length > 0 ? { entries: [], problems, warnings: [] } : { entries, problems, warnings };
+}
+
+/** `end` is that of the value's last line. */
+type ReadValue = { readonly end: number } & (
+  | { readonly value: string; readonly doubt: string | null }
+  | { readonly problem: string }
+);
+
+function readValue(text: string, from: number): ReadValue {
+  const end = lineEnd(text, from);
+  const row = text.slice(from, end);
+  const [first = ''] = row.trimStart();
+  if (/["'`]/.test(first)) return readQuoted(text, from + row.indexOf(first), first);
+  const commentAt = row.search(/\s#/);
+  const value = (commentAt === -1 ? row : row.slice(0, commentAt)).trim();
+  const isCut = commentAt !== -1 && /[^\s#]/.test(row.charAt(commentAt + 2));
+  return { end, value, doubt: unquotedDoubt(value, isCut) };
+}
+
+function readQuoted(text: string, opening: number, quote: string): ReadValue {
+  const closing = closingQuote(text, opening + 1, quote);
+  if (closing === -1)
+    return { end: text.length, problem: `has a quote (${quote}) that is not closed: end the value with one` };
+  const end = lineEnd(text, closing);
+  const inner = text.slice(opening + 1, closing);
+  if (!blankOrComment.test(text.slice(closing + 1, end))) {
+    const problem = inner.includes('\n')
+      ? `has a quote (${quote}) that is closed only in the middle of a later line: end the value with one`
+      : 'has text after its closing quote: put the whole value in double quotes, and write \\" for one inside it';
+    return { end, problem };
+  }
+  if (quote !== '"') return { end, value: inner.replaceAll(quotedApostrophe, "'"), doubt: null };
+  const value = inner.replace(/\\(.)/gs, (whole, letter: string) => escapes[letter] ?? whole);
+  const letters = [...inner.matchAll(/\\(.)/gs)].map(([, letter = '']) => letter);
+  const isPath = /^[A-Za-z]:\\/.test(inner) || letters.some((letter) => !(letter in escapes));
+  const doubt =
+    isPath && letters.some((letter) => 'nrt'.includes(letter))
+      ? 'has \\n, \\r or \\t between double quotes, which is read as a line end or a tab: for a path use single quotes'
+      : variableDoubt(inner);
+  return { end, value, doubt };
+}
+
+function closingQuote(text: string, from: number, quote: string): number {
+  for (let at = from; at < text.length; at += 1) {
+    if (quote === '"' && text[at] === '\\') at += 1;
+    else if (quote === "'" && text.startsWith(quotedApostrophe, at)) at += quotedApostrophe.length - 1;
+    else if (text[at] === quote) return at;
+  }
+  return -1;
+}
+
+function unquotedDoubt(value: string, isCut: boolean): string | null {
+  if (isCut)
+    return 'ends before ` #`, which begins a comment. For the whole text put it in quotes; for a comment put a blank after the #';
+  if (/^[“”„«»‘’‚‹›].*[“”«»‘’‹›]$/su.test(value))
+    return 'stands in curly quotes, which are read as part of the value: type straight ones';
+  return variableDoubt(value);
+}
+
+function variableDoubt(written: string): string | null {
+  return /(?<!\\)\$(?:[{(]|[A-Z][A-Z0-9_]+\b)/.test(written)
+    ? 'names a variable with $, which is kept as it is written: write the value out, or put it in single quotes'
+    : null;
+}
+
+function lineEnd(text: string, from: number): number {
+  const end = text.indexOf('\n', from);
+  return end === -1 ? text.length : end;
+}

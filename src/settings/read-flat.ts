@@ -1,0 +1,88 @@
+/** Flat files, which were written for other programs: reads a map of names and values, and makes names of params of their names. */
+import { isAlias, isMap, isSeq, type YAMLMap } from 'yaml';
+import { isName, nameRule, paramsMax, printable } from '../protocol/index.ts';
+import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
+import type { ParsedSettings, WantedParam } from './types.ts';
+
+export interface FlatEntry {
+  /** As it is written. */
+  readonly name: string;
+  readonly value: string;
+  readonly line: number;
+}
+
+export interface FlatFile {
+  readonly entries: readonly FlatEntry[];
+  readonly problems: readonly FileProblem[];
+  readonly warnings: readonly FileProblem[];
+}
+
+const shownCharactersMax = 80;
+
+// i[impl settings.flat-map]
+/** Numbers and booleans are the text that was written: `010`, `no` and `1.10` stay so. */
+export function readFlatMap(yaml: YamlFile, root: YAMLMap): FlatFile {
+  const entries = root.items.flatMap(({ key, value: node }) => {
+    const name = textOf(key) ?? '?';
+    const value = isEmpty(node) ? null : textOf(node);
+    if (value !== null) return [{ name, value, line: yaml.lineAt(offset(key)) }];
+    return yaml.report(offset(key), printable(name, shownCharactersMax), whyNoValue(name, node));
+  });
+  return { entries, problems: yaml.problems, warnings: yaml.warnings };
+}
+
+function whyNoValue(name: string, node: unknown): string {
+  if (isAlias(node)) return 'must be written out: aliases are not read';
+  if (isSeq(node)) return 'is a list, and a param holds text: write it as one text in quotes, such as "a,b"';
+  if (!isMap(node)) return 'has no value: write "" for an empty text, or delete the line';
+  const joined = paramNameOf(`${name}-${textOf(node.items[0]?.key) ?? 'name'}`);
+  return `is a nested map, and a param holds text: give each value a name at the top, such as ${joined}. Only set, unset, groups and members have fields below them`;
+}
+
+// i[impl settings.names]
+export function flatSettings({ entries, problems: found, warnings }: FlatFile): ParsedSettings {
+  if (entries.length > paramsMax) {
+    const problem = `has ${entries.length} params: a grove has at most ${paramsMax} params`;
+    return { file: { set: [], unset: [] }, problems: [{ line: 1, field: 'file', problem }], warnings: [] };
+  }
+  const problems = [...found];
+  const set: WantedParam[] = [];
+  const seen = new Map<string, FlatEntry>();
+  for (const entry of entries) {
+    const { name: writtenName, value, line } = entry;
+    const name = paramNameOf(writtenName);
+    const earlier = seen.get(name.toLowerCase());
+    const problem = isName(name) ? collision(entry, earlier) : whyNoName(name);
+    if (problem !== null) problems.push({ line, field: printable(writtenName, shownCharactersMax), problem });
+    else set.push({ name, kind: null, value, line, ...(name === writtenName ? {} : { writtenName }) });
+    if (earlier === undefined) seen.set(name.toLowerCase(), entry);
+  }
+  return {
+    file: { set, unset: [], isFlat: true },
+    problems: problems.sort((left, right) => left.line - right.line).slice(0, problemsMax),
+    warnings: warnings.slice(0, problemsMax),
+  };
+}
+
+/** `DB_HOST`, `db.host` and `DB-HOST` become `db-host`; `dbHost` is a name already. The result may still be no name. */
+export function paramNameOf(written: string): string {
+  if (isName(written) && /[a-z]/.test(written)) return written;
+  return written
+    .toLowerCase()
+    .replace(/[\s_.-]+/g, '-')
+    .replace(/^-|-$/g, '');
+}
+
+/** Names that differ in letter case alone collide too: a changed name takes the spelling that the grove has. */
+function collision({ name }: FlatEntry, earlier: FlatEntry | undefined): string | null {
+  if (earlier === undefined) return null;
+  return earlier.name === name
+    ? `is in line ${earlier.line} too: keep one`
+    : `and ${printable(earlier.name, shownCharactersMax)} in line ${earlier.line} both become ${paramNameOf(name).toLowerCase()}: rename or delete one`;
+}
+
+function whyNoName(name: string): string {
+  const longer = `app-${name}`;
+  const example = name !== '' && isName(longer) ? `, for example to ${longer}` : '';
+  return `cannot become the name of a param (${nameRule}): rename it${example}, or delete the line`;
+}

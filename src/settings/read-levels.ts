@@ -1,0 +1,224 @@
+/** Reads Grove's own form of the settings file: the values of the grove, of groups and of members. Each mistake gets its line and field. */
+import { isAlias, isMap, isScalar, isSeq, type Pair, type YAMLMap } from 'yaml';
+import { isName, isParamKind, isSecretKind, nameRule, paramsMax, printable } from '../protocol/index.ts';
+import type { ParamKind } from '../protocol/types.ts';
+import { plainLabel, secretIn } from '../text/index.ts';
+import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
+import type { Level, NamedMember, SettingsFile, ValueSource, WantedGroup, WantedParam } from './types.ts';
+
+type Fields = ReadonlyMap<string, Pair>;
+
+const shownCharactersMax = 80;
+
+/** A flat map may have a param called `groups` or `members`: its value is text. */
+export function hasLevels({ items }: YAMLMap): boolean {
+  const isLevel = ({ key, value }: Pair) =>
+    /^(?:set|unset)$/.test(textOf(key) ?? '') ||
+    (/^(?:groups|members)$/.test(textOf(key) ?? '') && (isMap(value) || isEmpty(value)));
+  return items.length === 0 || items.some(isLevel);
+}
+
+// i[impl settings.levels]
+/** Reports the mistakes to `yaml`. */
+export function readLevels(yaml: YamlFile, root: YAMLMap): SettingsFile {
+  return new Reader(yaml).read(root);
+}
+
+class Reader {
+  readonly #yaml: YamlFile;
+
+  constructor(yaml: YamlFile) {
+    this.#yaml = yaml;
+  }
+
+  read(root: YAMLMap): SettingsFile {
+    const fields = this.#fields(root, '', 'a file', ['set', 'unset', 'groups', 'members']);
+    const level = this.#level(fields, '');
+    const groups = this.#named(fields.get('groups')?.value, 'groups').map(({ node, prefix, ...named }) => ({
+      ...named,
+      ...this.#group(node, prefix),
+    }));
+    const members = this.#named(fields.get('members')?.value, 'members').map(
+      ({ node, prefix, ...named }) => ({
+        ...named,
+        ...this.#level(this.#fields(node, prefix, 'a member', ['set', 'unset']), prefix),
+      }),
+    );
+    return { ...level, ...(groups.length > 0 ? { groups } : {}), ...(members.length > 0 ? { members } : {}) };
+  }
+
+  /** The entries below `groups` or `members`. */
+  #named(map: unknown, field: string) {
+    if (isEmpty(map)) return [];
+    if (!isMap(map)) return this.#problem(map, field, 'must be a map from names to their fields');
+    return map.items.flatMap(({ key, value: node }) =>
+      this.#label(key, field).map((named) => {
+        return { ...named, node, prefix: `${field}.${printable(named.name, shownCharactersMax)}.` };
+      }),
+    );
+  }
+
+  #group(node: unknown, prefix: string): Omit<WantedGroup, 'name' | 'line'> {
+    const fields = this.#fields(node, prefix, 'a group', ['members', 'set', 'unset']);
+    const list = fields.get('members');
+    // Deleting the last line below `members:` leaves it empty, and means the same as deleting any other.
+    const members = list === undefined ? null : this.#labels(list.value, `${prefix}members`);
+    return { members, ...this.#level(fields, prefix) };
+  }
+
+  #level(fields: Fields, prefix: string): Level {
+    const names = new Map<string, string>();
+    const nameOf = (node: unknown, list: string) => this.#name(node, `${prefix}${list}`, names);
+    const set = this.#params(fields.get('set')?.value, `${prefix}set`).flatMap((pair) =>
+      nameOf(pair.key, 'set').flatMap((name) => this.#param(name, pair, prefix)),
+    );
+    const unset = this.#list(fields.get('unset')?.value, `${prefix}unset`);
+    return { set, unset: unset.flatMap((item) => nameOf(item, 'unset')) };
+  }
+
+  #params(node: unknown, field: string): readonly Pair[] {
+    if (isEmpty(node)) return [];
+    if (!isMap(node)) {
+      const [first = '', name = ''] = /^([\w-]+):\S*/.exec(textOf(node) ?? '') ?? [];
+      const shown = secretIn(name, first) === null ? first : `${name}:`;
+      const hint = first === '' ? '' : `: \`${shown}\` lacks a blank after the colon`;
+      return this.#problem(node, field, `must be a map from names to values${hint}`);
+    }
+    const { items } = node;
+    return items.length > paramsMax
+      ? this.#problem(node, field, `has ${items.length} params: a grove has at most ${paramsMax} params`)
+      : items;
+  }
+
+  #param(name: string, { key, value: node }: Pair, prefix: string): WantedParam[] {
+    const field = `${prefix}set.${name}`;
+    const line = this.#yaml.lineAt(offset(key));
+    if (!isMap(node))
+      return this.#text(name, node, field, key).map((value) => ({ name, kind: null, value, line }));
+    const fields = this.#fields(node, `${field}.`, 'a param', [
+      'kind',
+      'value',
+      'file',
+      'env',
+      'for',
+      'for_all',
+    ]);
+    const written = fields.get('kind')?.value;
+    const [kind] = isEmpty(written) ? [null] : this.#kind(written, `${field}.kind`);
+    if (kind === undefined) return [];
+    const [origin, second] = [...fields].filter(([part]) => ['value', 'file', 'env'].includes(part));
+    if (origin === undefined) return this.#problem(key, field, 'has no value');
+    const [part, pair] = origin;
+    if (second !== undefined) return this.#problem(key, field, `has ${part} and ${second[0]}: keep one`);
+    const isSecret = kind !== null && isSecretKind(kind);
+    const wanted = { name, kind, ...this.#readers(fields, field, isSecret && prefix === ''), line };
+    if (part !== 'value')
+      return this.#source(part, pair, field, kind).map((source) => ({ ...wanted, source }));
+    // i[impl settings.secrets]
+    if (isSecret) return this.#problem(written, `${field}.kind`, inlineSecretProblem);
+    return this.#text(name, pair.value, `${field}.value`, pair.key).map((value) => ({ ...wanted, value }));
+  }
+
+  #kind(node: unknown, field: string): ParamKind[] {
+    const kind = textOf(node)?.toLowerCase() ?? 'no word';
+    if (isParamKind(kind)) return [kind];
+    const problem = `must be text, multiline, email, password or weak-password (it is \`${kind}\`)`;
+    return this.#problem(node, field, problem);
+  }
+
+  #source(part: string, { key, value }: Pair, field: string, kind: ParamKind | null): ValueSource[] {
+    // A default would publish a key as plain text when its author forgot the kind.
+    if (kind === null)
+      return this.#problem(
+        key,
+        field,
+        `needs a kind beside ${part}: password for a secret; text or multiline for a value that every member may read`,
+      );
+    const text = isEmpty(value) ? '' : (textOf(value) ?? '');
+    if (part === 'file')
+      return text === '' ? this.#problem(key, `${field}.file`, 'must be a path') : [{ file: text }];
+    return /^[A-Za-z_]\w{0,255}$/.test(text)
+      ? [{ env: text }]
+      : this.#problem(key, `${field}.env`, 'must be the name of a variable, without $, such as SITE_KEY');
+  }
+
+  #readers(fields: Fields, field: string, isAllowed: boolean): Pick<WantedParam, 'for' | 'forAll'> {
+    const [some, all] = [fields.get('for'), fields.get('for_all')];
+    const given = some ?? all;
+    if (given === undefined) return {};
+    const refuse = (problem: string) => {
+      this.#problem(given.key, `${field}.${textOf(given.key)}`, problem);
+      return {};
+    };
+    if (!isAllowed)
+      return refuse(
+        'names the readers of a secret in the set: at the top. A secret of a group or member is for those members, and every member can read a plain value',
+      );
+    if (some === undefined)
+      return textOf(given.value) === 'true' ? { forAll: true } : refuse('must be true, or be left out');
+    if (all !== undefined) return refuse('cannot stand beside for_all: keep one');
+    const readers = this.#labels(some.value, `${field}.for`);
+    return readers.length > 0 ? { for: readers } : refuse('must name a member, or be left out');
+  }
+
+  /** Accepts text values only. The author has to quote `true`, `010` or `1.0`, which YAML would otherwise change. */
+  #text(name: string, node: unknown, field: string, key: unknown): string[] {
+    if (isScalar(node) && typeof node.value === 'string') return [node.value];
+    const written = isEmpty(node) ? null : textOf(node);
+    const problem = isAlias(node)
+      ? 'must be written out: aliases are not read'
+      : written === null
+        ? 'must be text; to take a param away, name it under unset'
+        : `must be text: put it in quotes${secretIn(name, written) === null ? `, "${written}"` : ''}`;
+    return this.#problem(isScalar(node) && node.range ? node : key, field, problem);
+  }
+
+  #name(node: unknown, list: string, names: Map<string, string>): string[] {
+    const name = textOf(node) ?? '?';
+    const field = `${list}.${printable(name, shownCharactersMax)}`;
+    if (!isName(name)) return this.#problem(node, field, `is no name: ${nameRule}`);
+    const earlier = names.get(name);
+    if (earlier !== undefined) return this.#problem(node, field, `is named under ${earlier} already`);
+    names.set(name, list);
+    return [name];
+  }
+
+  #labels(node: unknown, field: string): NamedMember[] {
+    return this.#list(node, field).flatMap((item) => this.#label(item, field));
+  }
+
+  /** As it is written: `007` and `true` are labels too. */
+  #label(node: unknown, field: string): NamedMember[] {
+    const name = plainLabel(textOf(node) ?? '');
+    if (name === '') return this.#problem(node, field, 'has an entry that is no name: put it in quotes');
+    return [{ name, line: this.#yaml.lineAt(offset(node)) }];
+  }
+
+  #list(node: unknown, field: string): readonly unknown[] {
+    if (isEmpty(node)) return [];
+    // One name needs no brackets.
+    if (isScalar(node)) return [node];
+    return isSeq(node) ? node.items : this.#problem(node, field, 'must be a list of names');
+  }
+
+  /** `prefix` is the path of the map, with its last dot. */
+  #fields(node: unknown, prefix: string, owner: string, known: readonly string[]): Fields {
+    const all = `${known.slice(0, -1).join(', ')} and ${known.at(-1)}`;
+    const fields = new Map<string, Pair>();
+    if (!isMap(node) && !isEmpty(node))
+      this.#problem(node, prefix.slice(0, -1), `must be a map: ${owner} has ${all}`);
+    for (const pair of isMap(node) ? node.items : []) {
+      const name = printable(textOf(pair.key) ?? '?', shownCharactersMax);
+      if (known.includes(name)) fields.set(name, pair);
+      else this.#problem(pair.key, `${prefix}${name}`, `no such field: ${owner} has ${all}`);
+    }
+    return fields;
+  }
+
+  #problem(node: unknown, field: string, problem: string): never[] {
+    return this.#yaml.report(offset(node), field, problem);
+  }
+}
+
+export const inlineSecretProblem =
+  'is a secret, whose value must not stand in this file: write {kind: password, file: PATH} or {kind: password, env: VARIABLE}';

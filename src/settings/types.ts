@@ -1,0 +1,52 @@
+/** What a settings file says, whichever of its three forms it has. Lines count from 1. */
+import type { ParamKind } from '../protocol/types.ts';
+import type { FileProblem } from '../text/yaml/index.ts';
+
+/** A file, relative to the settings file, or a variable of the environment. */
+export type ValueSource = { readonly file: string } | { readonly env: string };
+
+export type WantedParam = {
+  readonly name: string;
+  /** In a flat file: the name as it is written there, when that differs. */
+  readonly writtenName?: string;
+  /** Null: the kind it has now, or the one that fits the value. */
+  readonly kind: ParamKind | null;
+  /** Who can read a secret of the grove's level. Without both, its present readers. */
+  readonly for?: readonly NamedMember[];
+  readonly forAll?: true;
+  readonly line: number;
+} & ({ readonly value: string } | { readonly source: ValueSource });
+
+/** By label or fingerprint. */
+export interface NamedMember {
+  readonly name: string;
+  readonly line: number;
+}
+
+/** The values of the grove, of one group or of one member. */
+export interface Level {
+  readonly set: readonly WantedParam[];
+  readonly unset: readonly string[];
+}
+
+export interface WantedGroup extends Level {
+  readonly name: string;
+  readonly line: number;
+  /** The whole list. Null: the members stay as they are. */
+  readonly members: readonly NamedMember[] | null;
+}
+
+export interface SettingsFile extends Level {
+  readonly groups?: readonly WantedGroup[];
+  readonly members?: readonly (Level & NamedMember)[];
+  /** A .env file or a flat map: it describes the grove's level only. */
+  readonly isFlat?: true;
+}
+
+export interface ParsedSettings {
+  readonly file: SettingsFile;
+  /** With any of these, the file must not be applied. */
+  readonly problems: readonly FileProblem[];
+  /** Values that the author may have meant differently. */
+  readonly warnings: readonly FileProblem[];
+}

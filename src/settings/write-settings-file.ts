@@ -1,0 +1,108 @@
+/** Writes the settings of a version as a file. Reading it gives exactly the same groups, kinds and values. */
+import { Document, Scalar } from 'yaml';
+import { allValues, isFingerprint, isSealed } from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
+import { nameFinder } from '../text/index.ts';
+
+interface PlainParam {
+  readonly name: string;
+  readonly kind: string;
+  readonly value: string;
+}
+
+interface Levels {
+  readonly groups: readonly {
+    readonly name: string;
+    readonly members: readonly string[];
+    readonly set: readonly PlainParam[];
+  }[];
+  readonly members: readonly { readonly name: string; readonly set: readonly PlainParam[] }[];
+}
+
+// i[impl ctl.export] i[impl settings.export]
+/** The file as YAML, and as JSON. Both leave out the secrets, and the change that is on trial. */
+export function exportSettings(payload: Payload) {
+  const byLevel = new Map<string | undefined, PlainParam[]>();
+  for (const value of allValues(payload)) {
+    if (isSealed(value)) continue;
+    const level = byLevel.get(value.on) ?? [];
+    level.push(value);
+    byLevel.set(value.on, level);
+  }
+  const nameOf = memberNames(payload);
+  const groups = (payload.groups ?? []).map(({ name, members }) => ({
+    name,
+    members: members.map(nameOf).sort(compareLabels),
+    set: byLevel.get(name) ?? [],
+  }));
+  const members = [...byLevel]
+    .flatMap(([on, set]) => (on !== undefined && isFingerprint(on) ? [{ name: nameOf(on), set }] : []))
+    .sort((left, right) => compareLabels(left.name, right.name));
+  const params = byLevel.get(undefined) ?? [];
+  return { text: writeSettingsFile(params, { groups, members }), json: asJson(params, { groups, members }) };
+}
+
+/** A file that sets these params of the grove with their kinds, and has these groups and members. */
+export function writeSettingsFile(
+  params: readonly PlainParam[],
+  { groups, members }: Levels = { groups: [], members: [] },
+): string {
+  const setOf = (set: readonly PlainParam[]) =>
+    new Map(set.map(({ name, kind, value }) => [name, { kind, value: valueScalar(value) }]));
+  const groupEntries = groups.map(({ name, members: labels, set }) => {
+    const fields = { members: labels.map(labelScalar), set: set.length === 0 ? undefined : setOf(set) };
+    return [labelScalar(name), fields] as const;
+  });
+  const memberEntries = members.map(({ name, set }) => [labelScalar(name), { set: setOf(set) }] as const);
+  const document = new Document({
+    set: setOf(params),
+    groups: groups.length === 0 ? undefined : new Map(groupEntries),
+    members: members.length === 0 ? undefined : new Map(memberEntries),
+  });
+  // In quotes over several lines the library loses blanks between two line ends.
+  return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
+}
+
+function asJson(params: readonly PlainParam[], { groups, members }: Levels) {
+  const setOf = (set: readonly PlainParam[]) =>
+    Object.fromEntries(set.map(({ name, kind, value }) => [name, { kind, value }]));
+  const byName = (levels: Levels['members']) =>
+    Object.fromEntries(levels.map(({ name, set, ...rest }) => [name, { ...rest, set: setOf(set) }]));
+  return {
+    set: setOf(params),
+    ...(groups.length === 0 ? {} : { groups: byName(groups) }),
+    ...(members.length === 0 ? {} : { members: byName(members) }),
+  };
+}
+
+/** A member's label, or its fingerprint where the label could also mean another member. */
+function memberNames({ members }: Payload): (fingerprint: string) => string {
+  const labels = new Map(members.map(({ fp, label }) => [fp, label]));
+  const find = nameFinder(members.map(({ fp, label }) => ({ fingerprint: fp, label })));
+  return (fingerprint) => {
+    const label = labels.get(fingerprint) ?? fingerprint;
+    const found = find(label);
+    return found.ok && found.value.fingerprint === fingerprint && label.trim() !== '' ? label : fingerprint;
+  };
+}
+
+/** `clinic-2` comes before `clinic-10`. No collator: its order depends on the version of Node, and a file in git must not. */
+function compareLabels(left: string, right: string): number {
+  const padded = (label: string) =>
+    `${label.replace(/\d+/g, (digits) => digits.padStart(20, '0'))}\0${label}`;
+  return padded(left) < padded(right) ? -1 : 1;
+}
+
+function labelScalar(label: string): Scalar<string> {
+  const scalar = new Scalar(label);
+  if (!/^[A-Za-z][\w.-]*$/.test(label)) scalar.type = Scalar.QUOTE_DOUBLE;
+  return scalar;
+}
+
+/** Several plain lines are easiest to edit in a block, which cannot hold blanks at the end of a line and odd characters. */
+function valueScalar(value: string): Scalar<string> {
+  const scalar = new Scalar(value);
+  const isPlain = /^\S.*\n/.test(value) && !/[^\S\n]\n|[^\S\n]$|\n\n$|[^\P{C}\n]|[\u2028\u2029]/u.test(value);
+  scalar.type = isPlain ? Scalar.BLOCK_LITERAL : Scalar.QUOTE_DOUBLE;
+  return scalar;
+}

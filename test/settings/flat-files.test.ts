@@ -1,0 +1,105 @@
+/** .env files and flat maps, as people have them. */
+import { expect, it } from 'vitest';
+import { parseSettingsFile } from '../../src/settings/index.ts';
+import { describeProblems } from '../../src/text/yaml/index.ts';
+
+function valuesIn(text: string) {
+  const { file, problems } = parseSettingsFile(text);
+  expect(problems).toEqual([]);
+  return Object.fromEntries(file.set.map((param) => [param.name, 'value' in param ? param.value : null]));
+}
+
+function remarksOn(text: string): string {
+  const { problems, warnings } = parseSettingsFile(text);
+  return describeProblems([...problems, ...warnings], null);
+}
+
+// i[verify settings.env] i[verify settings.forms]
+it.each([
+  ['VALUE=a b ', 'a b'],
+  ['\ufeff# note: this\r\n\r\n  export VALUE = a\r\n', 'a'],
+  ['declare -x VALUE="a"', 'a'],
+  ['```sh\nVALUE=a\n```', 'a'],
+  ['VALUE=http://a/b?c=d#e # note', 'http://a/b?c=d#e'],
+  ['VALUE=a: b', 'a: b'],
+  ['VALUE=#fff', '#fff'],
+  ['VALUE= # nothing', ''],
+  ['VALUE=pa$$word$1', 'pa$$word$1'],
+  ['VALUE=C:\\new', 'C:\\new'],
+  ['VALUE={"a": "b"}', '{"a": "b"}'],
+  ['VALUE=" a # b " # note', ' a # b '],
+  ['VALUE="a\\nb \\"c\\" \\\\n \\$d"', 'a\nb "c" \\n $d'],
+  ['VALUE="\\w+"', '\\w+'],
+  ['VALUE=\'a\\n"b" $HOME\\\'', 'a\\n"b" $HOME\\'],
+  ["VALUE='it'\\''s'", "it's"],
+  ['VALUE=`a \'b\' "c"`', 'a \'b\' "c"'],
+  ['VALUE="one\r\n# two\r\nTHREE=3\r\n"\r\n', 'one\n# two\nTHREE=3\n'],
+])('the .env file %j has the value %j', (text, value) => {
+  expect(valuesIn(text)).toEqual({ value });
+  expect(remarksOn(text)).toBe('');
+});
+
+// i[verify settings.flat-map] i[verify settings.forms]
+it('a flat map keeps numbers and booleans as they are written', () => {
+  expect(valuesIn('mode: 010\nflag: no\nversion: 1.10\nopen: True\ngroups: a=b\nnone: ""')).toEqual({
+    mode: '010',
+    flag: 'no',
+    version: '1.10',
+    open: 'True',
+    groups: 'a=b',
+    none: '',
+  });
+  expect(valuesIn('{\n\t"big": 12345678901234567890,\n\t"small": 1e-7, "text": "a=b"\n}')).toEqual({
+    big: '12345678901234567890',
+    small: '1e-7',
+    text: 'a=b',
+  });
+});
+
+// i[verify settings.names]
+it('names become those of params, and a valid one with a small letter stays', () => {
+  const names = ['DB_HOST', 'PORT', '_LOG__LEVEL', 'spring.mail.host', 'dbUser'];
+  expect(Object.keys(valuesIn(names.map((name) => `${name}=x`).join('\n')))).toEqual([
+    'db-host',
+    'port',
+    'log-level',
+    'spring-mail-host',
+    'dbUser',
+  ]);
+});
+
+// i[verify settings.names] i[verify settings.env] i[verify settings.flat-map]
+it.each([
+  ['DB_HOST="a\nb"\n\ndb.host=c', /^line 4: db.host and DB_HOST in line 1 both become db-host: rename/],
+  ['{"DB_HOST": "a",\n"db-host": "b"}', /^line 2: db-host and DB_HOST in line 1 both become db-host/],
+  ['PORT=1\nPORT=2', /^line 2: PORT is in line 1 too: keep one$/],
+  ['TZ=UTC', /^line 1: TZ cannot become the name .* for example to app-tz, or delete the line$/],
+  ['GRÖSSE=1', /^line 1: GRÖSSE cannot become the name .*: rename it, or delete the line$/],
+  ['[mail]\nHOST=a\nPORT', /^line 1: file has a line that is not NAME=value.*\nline 3: /],
+  ['ONE="a\nTWO=b', /^line 1: ONE has a quote \("\) that is not closed/],
+  ['ONE="a\nTWO="b"', /^line 1: ONE has a quote \("\) that is closed only in the middle of a later line/],
+  ['ONE="a"b', /^line 1: ONE has text after its closing quote/],
+  ['ROOM=Room #5', /^line 1: ROOM ends before ` #`/],
+  ['URL=http://$DB_HOST/', /^line 1: URL names a variable with \$, which is kept/],
+  ['DIR="C:\\temp"', /^line 1: DIR has \\n, \\r or \\t between double quotes/],
+  ['MOTTO=“kia ora”', /^line 1: MOTTO stands in curly quotes/],
+  ['db:\n  host: a', /^line 1: db is a nested map.* such as db-host\./],
+  ['hosts: [a, b]', /^line 1: hosts is a list/],
+  ['{"host": null}', /^line 1: host has no value: write ""/],
+  ['KEY=v\n'.repeat(1_025), /^line 1: file has 1025 params: a grove has at most 1024 params$/],
+])('a remark on flat file %# names the line and what to do', (text, remark) => {
+  expect(remarksOn(text)).toMatch(remark);
+});
+
+// i[verify settings.no-echo]
+it.each([
+  'DB_PASSWORD="hunter2',
+  'DB_PASSWORD=hunter2 #5',
+  'KEY=-----BEGIN PRIVATE KEY-----\nhunter2+/=\n-----END PRIVATE KEY-----',
+  'DB_PASSWORD: !hunter2',
+  'dbPassword: hunter2 #5',
+  'set:\n  db-password:hunter2',
+])('the remark on %j does not repeat the secret', (text) => {
+  expect(remarksOn(text)).toMatch(/^line \d/);
+  expect(remarksOn(text)).not.toContain('hunter2');
+});
