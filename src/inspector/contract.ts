@@ -32,6 +32,7 @@ export type {
   Rollout,
   RolloutSentence,
 } from '../operator/control.ts';
+export type { TrialStatus } from '../operator/trial-control.ts';
 export type { HistoryChange, Json, RequestActor };
 
 export const contractVersion = 1;

@@ -1,18 +1,16 @@
-/** The apps of this node, and the params that they follow. */
-import { appsQuery } from '../data/node.ts';
-import { Apps } from '../grove/apps.tsx';
-import { Mappings } from '../grove/mappings.tsx';
-import { Loaded } from '../parts/loaded.tsx';
+/** The apps of this node, and the grove's params that they follow. */
+import '../styles/apps.css';
+import '../styles/changes.css';
+import { can } from '../data/node.ts';
+import { AppList } from './app-list.tsx';
+import { Mappings } from './mappings.tsx';
 
 export function AppsSection() {
+  if (!can('/apps/list')) return null;
   return (
-    <Loaded of={appsQuery} what="the apps">
-      {() => (
-        <>
-          <Apps />
-          <Mappings />
-        </>
-      )}
-    </Loaded>
+    <>
+      <AppList />
+      <Mappings />
+    </>
   );
 }

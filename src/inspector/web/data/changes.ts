@@ -36,6 +36,8 @@ const withdrawable: ReadonlySet<string> = new Set([
   '/grove/params/set',
   '/grove/params/unset',
   '/grove/params/apply',
+  '/grove/revert',
+  '/grove/apply-file',
 ]);
 
 export function canWithdraw(method: string): boolean {

@@ -1,6 +1,6 @@
 /**
  * Unsent text of dialogs. The draft outlives its dialog, so that Escape, a wrong click or a session that ended lose
- * nothing. Kept in this page's memory only: a value may be a secret.
+ * nothing. Kept in this page's memory only.
  */
 import { useState } from 'preact/hooks';
 
@@ -17,15 +17,15 @@ export interface Draft<Typed> {
   readonly beginAnew: () => void;
 }
 
-/** `key` names the dialog's subject; `initial` holds the values shown without a draft. */
-export function useDraft<Typed>(key: string, initial: Typed): Draft<Typed> {
+/** `key` names the dialog's subject; `initial` holds the values shown without a draft. `kept` leaves out what must end with the dialog. */
+export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Typed) => typed): Draft<Typed> {
   const [isFromBefore, setFromBefore] = useState(drafts.has(key));
   const [typed, setTyped] = useState<Typed>((drafts.get(key) as Typed | undefined) ?? initial);
   return {
     typed,
     change: (next) => {
       drafts.delete(key);
-      drafts.set(key, next);
+      drafts.set(key, kept(next));
       for (const oldest of drafts.keys()) if (drafts.size > draftsMax) drafts.delete(oldest);
       setTyped(next);
     },

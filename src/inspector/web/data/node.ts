@@ -20,16 +20,6 @@ export interface Member {
   readonly fingerprint: string;
   readonly label: string;
 }
-export interface Param {
-  readonly name: string;
-  readonly kind: string;
-  readonly value: string;
-  readonly version_seq: number;
-  /** Fingerprints of the members that can open a secret, which has no value here. */
-  readonly readers?: readonly string[];
-  /** Only for secrets: whether every member can read the value. */
-  readonly for_all?: boolean;
-}
 /** A history entry, with the operator who made the change if the node knows it. */
 export type History = HistoryEntry & {
   readonly actor?: RequestActor | null;
@@ -78,7 +68,6 @@ export const standingQuery = query<GroveStanding>('/page/standing', { time_zone:
 export const successionQuery = query<Succession>('/grove/standby/list');
 /** Every member: large in a large grove, so the first view does without it. */
 export const membersQuery = query<readonly Member[]>('/page/names');
-export const paramsQuery = query<readonly Param[]>('/grove/params');
 export const historyQuery = query<readonly History[]>('/grove/history', { limit: historyMax });
 export const mappingsQuery = query<readonly Mapping[]>('/grove/mappings');
 export const appsQuery = query<readonly App[]>('/apps/list');
@@ -95,10 +84,7 @@ export const succession = computed(() => successionQuery.value.value);
 
 /** Empty until they are loaded: show them only inside `Loaded`. */
 export const members = computed(() => membersQuery.value.value ?? []);
-export const params = computed(() => paramsQuery.value.value ?? []);
 export const history = computed(() => historyQuery.value.value ?? []);
-export const mappings = computed(() => mappingsQuery.value.value ?? []);
-export const apps = computed(() => appsQuery.value.value ?? []);
 
 export function can(method: string): boolean {
   return about.value?.methods.includes(method) ?? false;

@@ -1,42 +1,47 @@
-/** The grove state when a dialog opened. If another operator changed the same value since, the dialog shows that change first. */
+/** The version that a dialog opened with. If another operator changed the same param since, the dialog shows that change first. */
 import { useState } from 'preact/hooks';
 import type { Basis } from '../data/changes.ts';
-import { history, params, status } from '../data/node.ts';
+import { type History, status } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { forLevel } from '../params/values.ts';
 import { authorOf } from './history-words.ts';
 
-interface Seen {
-  readonly seq: number;
-  /** By the name of the param: the version that set it. */
-  readonly setIn: ReadonlyMap<string, number>;
-}
-
 const shownCharactersMax = 80;
+const versionsCompared = 10;
 
 /** `names`: the params a change is about. Without any, the node itself judges whether the change still fits. */
-export function useBasis(names: readonly string[] = []): {
+export function useBasis(names: readonly string[] | null = null): {
   readonly basis: Basis;
   readonly cameFirst: () => void;
 } {
-  const [seen, look] = useState(seenNow);
-  const changed = () => names.map((name) => changeSince(seen, name)).find((words) => words !== null) ?? null;
-  return { basis: { seq: seen.seq, changed }, cameFirst: () => look(seenNow()) };
+  const [seq, look] = useState(currentSeq);
+  const newest =
+    names === null ? null : query<readonly History[]>('/grove/history', { limit: versionsCompared });
+  // Reading it here keeps the query alive for `changed`.
+  void newest?.value;
+  const changed = () => (newest === null ? null : changeSince(seq, names ?? [], newest.value.value ?? []));
+  return { basis: { seq, changed }, cameFirst: () => look(currentSeq()) };
 }
 
-function seenNow(): Seen {
-  const known = status.value;
-  return {
-    seq: known?.is_member === true ? known.current_seq : 0,
-    setIn: new Map(params.value.map(({ name, version_seq }) => [name, version_seq])),
-  };
+function currentSeq(): number {
+  return status.value?.is_member === true ? status.value.current_seq : 0;
 }
 
-function changeSince(seen: Seen, name: string): string | null {
-  const now = params.value.find((param) => param.name === name);
-  if (now?.version_seq === seen.setIn.get(name)) return null;
-  if (now === undefined) return `${name} was unset`;
-  const entry = history.value.find(({ seq }) => seq === now.version_seq);
-  const who = entry === undefined ? '' : `, ${authorOf(entry)}`;
-  const { value } = now;
-  const isUnshown = now.readers !== undefined || value.length > shownCharactersMax || value.includes('\n');
-  return isUnshown ? `${name} has another value now${who}` : `${name} is “${value}” now${who}`;
+function changeSince(seen: number, names: readonly string[], newest: readonly History[]): string | null {
+  const since = newest.filter(({ seq, hash }) => seq > seen && hash === undefined);
+  for (const entry of since) {
+    const change = entry.changes.find((one) => 'name' in one && names.includes(one.name));
+    if (change === undefined || !('name' in change)) continue;
+    const { name, new_value: value } = change;
+    const isUnshown = value === null || value.length > shownCharactersMax || value.includes('\n');
+    const what =
+      change.change === 'param-unset'
+        ? 'was unset'
+        : isUnshown
+          ? 'has another value now'
+          : `is “${value}” now`;
+    return `${name}${forLevel(change)} ${what}, ${authorOf(entry)}`;
+  }
+  const count = currentSeq() - seen;
+  return since.length < count ? `${count} versions were published since this dialog opened` : null;
 }

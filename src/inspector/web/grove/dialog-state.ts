@@ -2,17 +2,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Json, MemberRow } from '../../contract.ts';
-import type { App, Mapping, Member, Param } from '../data/node.ts';
-import type { AppParamShown } from './app-fields.ts';
-
-/** What a parameter was once. */
-export interface OldValue {
-  readonly name: string;
-  readonly kind: string;
-  readonly value: string;
-  /** The version that replaced it. */
-  readonly seq: number;
-}
+import type { Member } from '../data/node.ts';
 
 /** The dialogs of `dialogs-succession.tsx`. */
 export type SuccessionDialog =
@@ -42,25 +32,9 @@ export type OpenDialog =
       readonly params: { readonly [name: string]: Json };
     }
   | {
-      readonly kind:
-        | 'init'
-        | 'join'
-        | 'join-instead'
-        | 'leave'
-        | 'accept-jump'
-        | 'create-app'
-        | 'create-app-from'
-        | 'invite'
-        | 'several';
+      readonly kind: 'init' | 'join' | 'join-instead' | 'leave' | 'accept-jump' | 'invite';
     }
-  | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member }
-  | { readonly kind: 'set'; readonly param: Param | null }
-  | { readonly kind: 'put-back'; readonly old: OldValue }
-  | { readonly kind: 'unset'; readonly param: Param }
-  | { readonly kind: 'map'; readonly app: string | null }
-  | { readonly kind: 'unmap'; readonly mapping: Mapping }
-  | { readonly kind: 'set-app-param'; readonly app: string; readonly param: AppParamShown }
-  | { readonly kind: 'remove-app'; readonly app: App };
+  | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member };
 
 export const openDialog = signal<OpenDialog | null>(null);
 

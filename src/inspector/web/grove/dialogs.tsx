@@ -1,6 +1,5 @@
 /** Shows the open dialog. */
 
-import { paramsQuery } from '../data/node.ts';
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
 import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
@@ -8,13 +7,8 @@ import { JoinDialog } from '../node/dialog-join.tsx';
 import { Lazy } from '../parts/lazy.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
-import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './dialogs-apps.tsx';
-import { MapDialog, UnmapDialog } from './dialogs-mappings.tsx';
-import { SetDialog, UnsetDialog } from './dialogs-params.tsx';
 
 // Seldom opened, and so no part of the first view.
-const loadCreateAppFrom = async () => (await import('./dialog-app-file.tsx')).CreateAppFromDialog;
-const loadSeveral = async () => (await import('./dialog-several.tsx')).SeveralDialog;
 const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
 const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
 const loadRevert = async () => (await import('../history/revert-dialog.tsx')).RevertDialog;
@@ -23,10 +17,7 @@ const loadSuccession = async () => (await import('../node/dialogs-succession.tsx
 // w[impl view.dangerous]
 export function Dialogs() {
   const open = openDialog.value;
-  if (open === null) return null;
-  // A dialog notes the params when it opens, to tell a change that comes between.
-  const { value, refusal } = paramsQuery.value;
-  return value === null && refusal === null ? null : dialogOf(open);
+  return open === null ? null : dialogOf(open);
 }
 
 function dialogOf(open: OpenDialog) {
@@ -70,26 +61,6 @@ function dialogOf(open: OpenDialog) {
       return <AddAddressDialog member={open.member} />;
     case 'rename':
       return <RenameDialog member={open.member} />;
-    case 'set':
-      return <SetDialog param={open.param} old={null} />;
-    case 'put-back':
-      return <SetDialog param={null} old={open.old} />;
-    case 'several':
-      return <Lazy load={loadSeveral} />;
-    case 'unset':
-      return <UnsetDialog param={open.param} />;
-    case 'map':
-      return <MapDialog app={open.app} />;
-    case 'unmap':
-      return <UnmapDialog mapping={open.mapping} />;
-    case 'create-app':
-      return <CreateAppDialog />;
-    case 'create-app-from':
-      return <Lazy load={loadCreateAppFrom} />;
-    case 'set-app-param':
-      return <SetAppParamDialog app={open.app} param={open.param} />;
-    case 'remove-app':
-      return <RemoveAppDialog app={open.app} />;
     default:
       return <Lazy load={loadSuccession} />;
   }

@@ -1,36 +1,68 @@
-/** The versions of the grove, newest first. */
-import { historyQuery } from '../data/node.ts';
-import { authorOf, memberChangeWords } from '../grove/history-words.ts';
-import { Loaded } from '../parts/loaded.tsx';
-import { Ago } from '../parts/time.tsx';
+/** The view of all versions that this node keeps. A search covers all of them, shown or not. */
+import { useState } from 'preact/hooks';
+import type { History } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { Find, isFinding, isFound } from '../grove/find.tsx';
+import { authorOf } from '../grove/history-words.ts';
+import { Loaded, useLast } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
+import { Timeline, versionsMax } from './timeline.tsx';
 
+const versionsAtFirst = 25;
+const versionsMore = 100;
+
+// w[impl view.history]
 export function HistoryView() {
+  return <InGrove title="History">{() => <Versions />}</InGrove>;
+}
+
+function Versions() {
+  const [wanted, setWanted] = useState(versionsAtFirst);
+  const limit = isFinding() ? versionsMax : wanted;
+  const reading = query<readonly History[]>('/grove/history', { limit });
+  const isLoading = reading.value.value === null;
   return (
-    <InGrove title="History">
-      {() => (
-        <View title="History">
-          <Loaded of={historyQuery} what="the history">
-            {(entries) => (
-              <ol class="history">
-                {entries.map((entry) => (
-                  <li key={entry.hash ?? entry.seq}>
-                    <span class="tabular">version {entry.seq}</span>
-                    <Ago time={entry.created_at} />
-                    <span class="by">{authorOf(entry)}</span>
-                    <span class="change">
-                      {[
-                        ...memberChangeWords(entry),
-                        ...entry.changes.flatMap((change) => ('name' in change ? [change.name] : [])),
-                      ].join(', ')}
-                    </span>
-                  </li>
-                ))}
-              </ol>
-            )}
-          </Loaded>
-        </View>
-      )}
-    </InGrove>
+    <View title="History">
+      <Find placeholder="Find a param, value, member, author or message" />
+      <Loaded of={useLast(reading)} what="the history">
+        {(entries) => {
+          const found = entries.filter(isMatch);
+          const stored = entries.filter(({ hash }) => hash === undefined);
+          const oldest = stored.at(-1)?.seq ?? 1;
+          const hasOlder = isLoading || (stored.length >= limit && limit < versionsMax && oldest > 1);
+          return (
+            <>
+              {found.length === 0 && !isLoading && <p class="empty">No version matches.</p>}
+              <Timeline entries={found} />
+              {hasOlder ? (
+                <button
+                  type="button"
+                  class="show-more"
+                  onClick={() => setWanted(Math.min(versionsMax, wanted + versionsMore))}
+                >
+                  {isLoading ? 'Loading older versions…' : 'Show older versions'}
+                </button>
+              ) : (
+                oldest > 1 && <p class="note">This node keeps the versions from {oldest} on.</p>
+              )}
+            </>
+          );
+        }}
+      </Loaded>
+    </View>
   );
+}
+
+function isMatch(entry: History): boolean {
+  const isChanged = entry.changes.some((change) =>
+    isFound(
+      ...('name' in change
+        ? [change.name, change.old_value, change.new_value, change.member?.label ?? null]
+        : []),
+      'label' in change ? change.label : null,
+      'group' in change ? (change.group ?? null) : null,
+      'trial' in change ? 'trial' : null,
+    ),
+  );
+  return isChanged || isFound(`version ${entry.seq}`, authorOf(entry), entry.message ?? null);
 }

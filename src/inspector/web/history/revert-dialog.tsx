@@ -1,16 +1,106 @@
-/** Gives every param the value that it had at a version. */
-import { ChangeDialog } from '../grove/change-dialog.tsx';
+/** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
+import { useEffect, useState } from 'preact/hooks';
+import { status } from '../data/node.ts';
+import { type Answer, request } from '../data/request.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import {
+  announce,
+  isIncomplete,
+  optionParams,
+  type Published,
+  PublishFields,
+  plainPublish,
+  submitText,
+} from '../params/publish-options.tsx';
+import { ActionForm, Refusal } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { Tick } from '../parts/tick.tsx';
+import { ChangeList } from './change-list.tsx';
 
-export function RevertDialog({ seq }: { readonly seq: number }) {
+interface RevertDialogProps {
+  readonly seq: number;
+  /** Of a replaced version, whose number another version has too. */
+  readonly hash?: string | undefined;
+  /** Only this param. */
+  readonly name?: string | undefined;
+}
+
+interface Reverted extends Published {
+  readonly secrets_changed?: readonly { readonly name: string }[];
+  readonly secrets_unreadable?: readonly { readonly name: string }[];
+}
+
+// w[impl view.revert]
+export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
+  const [options, setOptions] = useState({
+    ...plainPublish,
+    message: `Revert ${name === undefined ? '' : `${name} `}to version ${seq}`,
+  });
+  const [secrets, setSecrets] = useState(false);
+  const [answer, setAnswer] = useState<Answer<Reverted> | null>(null);
+  const wanted = {
+    ...(hash === undefined ? { seq } : { hash }),
+    ...(name === undefined ? {} : { names: [name] }),
+    ...(secrets ? { secrets } : {}),
+  };
+  const current = status.value?.is_member === true ? status.value.current_seq : 0;
+  const [previewed, setPreviewed] = useState(secrets);
+  useEffect(() => {
+    let isWanted = true;
+    void request<Reverted>('/grove/revert', { ...wanted, dry_run: true }).then((preview) => {
+      if (!isWanted) return;
+      setAnswer(preview);
+      setPreviewed(secrets);
+    });
+    return () => {
+      isWanted = false;
+    };
+  }, [secrets, current]);
+  const preview = answer?.ok === true ? answer.value : null;
+  const changedSecrets = namesOf(preview?.secrets_changed);
+  const unreadable = namesOf(preview?.secrets_unreadable);
+  const isEmpty = preview === null || preview.changes.length === 0;
   return (
-    <ChangeDialog
-      title={`Revert to version ${seq}`}
-      method="/grove/revert"
-      params={() => ({ seq })}
-      submit="Revert"
-      said={(published) => `Published as version ${published}.`}
-    >
-      <p>Every param gets the value that it had at version {seq}, in a new version.</p>
-    </ChangeDialog>
+    <Dialog title={`Revert ${name === undefined ? '' : `${name} `}to version ${seq}`} close={closeDialog}>
+      <ActionForm<Reverted>
+        method="/grove/revert"
+        params={() => ({ ...wanted, ...optionParams(options) })}
+        basis={{ seq: preview?.seq ?? current, changed: () => 'the list of changes was made anew' }}
+        submit={submitText(options, 'Revert')}
+        disabled={isEmpty || previewed !== secrets || isIncomplete(options)}
+        cancel={closeDialog}
+        done={(reverted) => {
+          announce(reverted);
+          closeDialog();
+        }}
+      >
+        <p>
+          A new version gives{' '}
+          {name === undefined ? 'params and groups what they' : `${name} the values that it`} had at version{' '}
+          {seq}. Nobody is invited or revoked.
+        </p>
+        <div class="preview" role="status">
+          {answer === null && <p class="faint">Comparing…</p>}
+          {answer?.ok === false && <Refusal refusal={answer.refusal} />}
+          {preview !== null && <h3>{isEmpty ? 'Nothing would change.' : 'This would change'}</h3>}
+          {preview !== null && <ChangeList changes={preview.changes} />}
+        </div>
+        {name === undefined && (changedSecrets !== '' || secrets) && (
+          <Tick
+            text={`Also revert the secrets that changed since: ${changedSecrets}`}
+            value={secrets}
+            change={setSecrets}
+          />
+        )}
+        {unreadable !== '' && (
+          <p class="warning">This leader cannot open the old value of {unreadable}: set it anew.</p>
+        )}
+        <PublishFields options={options} change={setOptions} />
+      </ActionForm>
+    </Dialog>
   );
+}
+
+function namesOf(secrets: readonly { readonly name: string }[] = []): string {
+  return [...new Set(secrets.map(({ name }) => name))].join(', ');
 }

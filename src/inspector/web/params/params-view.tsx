@@ -1,25 +1,137 @@
-/** The params of the grove. */
-import { historyQuery, paramsQuery } from '../data/node.ts';
-import { Find } from '../grove/find.tsx';
-import { Params } from '../grove/params.tsx';
+/** The view of the grove's params: which members have which value, and why. */
+import '../styles/params.css';
+import { useId, useState } from 'preact/hooks';
+import { naturalOrder } from '../../../text/index.ts';
+import { addressOf, route, setOptions } from '../app/route.ts';
+import { membersQuery } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { showDialog } from '../grove/dialog-state.ts';
+import { Find, findText, foundCount, isFound } from '../grove/find.tsx';
+import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
+import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
+import { ParamRow } from './param-row.tsx';
+import { SetDialog } from './set-dialog.tsx';
+import { ApplyFileDialog, exportSettings } from './settings-file.tsx';
+import { SeveralDialog } from './several-dialog.tsx';
+import { TrialPanel } from './trial-panel.tsx';
+import { groupsQuery, type Value, valuesQuery } from './values.ts';
+
+const paramsAtOnce = 100;
 
 export function ParamsView() {
+  return <InGrove title="Params">{(status) => <Params known={status} />}</InGrove>;
+}
+
+function Params({ known }: { readonly known: Membership }) {
+  const [shownMax, setShownMax] = useState(paramsAtOnce);
+  const { on } = route.value.options;
+  // The editors need all values, whichever are listed.
+  const isLoaded = valuesQuery.value.value !== null;
+  const reading = on === undefined ? valuesQuery : query<readonly Value[]>('/grove/params', { on });
+  const params = byName(reading.value.value ?? []);
+  const found = params.filter(([name, values]) =>
+    values.some(({ value, group, member }) => isFound(name, value, group ?? null, member?.label ?? null)),
+  );
   return (
-    <InGrove title="Params">
-      {(status) => (
-        <View title="Params">
-          <Find placeholder="Find a param or a value" />
-          <Loaded of={paramsQuery} what="the params">
-            {() => (
-              <Loaded of={historyQuery} what="the history">
-                {() => <Params status={status} />}
-              </Loaded>
-            )}
-          </Loaded>
-        </View>
+    <View
+      title="Params"
+      count={reading.value.value === null ? undefined : foundCount(found.length, params.length)}
+      actions={
+        <>
+          <button type="button" onClick={() => void exportSettings()}>
+            <Icon name="save" /> Export
+          </button>
+          <LeaderOnly status={known} what="Params are set">
+            <button type="button" onClick={() => showDialog(<ApplyFileDialog />)}>
+              <Icon name="open" /> Apply a file…
+            </button>
+            <button type="button" disabled={!isLoaded} onClick={() => showDialog(<SeveralDialog />)}>
+              Change several…
+            </button>
+            <button
+              type="button"
+              class="primary"
+              disabled={!isLoaded}
+              onClick={() => showDialog(<SetDialog />)}
+            >
+              <Icon name="plus" /> Set a param…
+            </button>
+          </LeaderOnly>
+        </>
+      }
+    >
+      <TrialPanel />
+      <div class="param-filters">
+        <Find placeholder="Find a param or a value" />
+        <ValuesOf on={on ?? ''} />
+      </div>
+      <Loaded of={reading} what="the params">
+        {() =>
+          found.length === 0 ? (
+            <p class="empty">
+              {params.length > 0
+                ? 'No param matches.'
+                : on === undefined
+                  ? 'The grove has no params yet.'
+                  : `${on} has no values.`}{' '}
+              The <a href={addressOf('history', { options: { find: findText() } })}>history</a> has those that
+              were unset.
+            </p>
+          ) : (
+            <ul class="params">
+              {found.slice(0, shownMax).map(([name, values]) => (
+                <ParamRow key={name} name={name} values={values} canChange={leads(known) && isLoaded} />
+              ))}
+            </ul>
+          )
+        }
+      </Loaded>
+      {found.length > shownMax && (
+        <button type="button" class="show-more" onClick={() => setShownMax(shownMax + paramsAtOnce)}>
+          Show more params
+        </button>
       )}
-    </InGrove>
+    </View>
+  );
+}
+
+function byName(values: readonly Value[]): readonly (readonly [string, readonly Value[]])[] {
+  const lists = new Map<string, Value[]>();
+  for (const value of values) {
+    if (!lists.has(value.name)) lists.set(value.name, []);
+    lists.get(value.name)?.push(value);
+  }
+  return [...lists].toSorted(([a], [b]) => naturalOrder(a, b));
+}
+
+/** Narrows the list to the values that one member or group has. The names are loaded when the field is first used. */
+function ValuesOf({ on }: { readonly on: string }) {
+  const id = useId();
+  const [isUsed, use] = useState(false);
+  const groups = isUsed ? (groupsQuery.value.value ?? []).map(({ name }) => name) : [];
+  const labels = isUsed ? (membersQuery.value.value ?? []).map(({ label }) => label) : [];
+  return (
+    <>
+      <input
+        type="search"
+        aria-label="Show the values of a member or group"
+        placeholder="Values of a member or group"
+        list={id}
+        defaultValue={on}
+        onFocus={() => use(true)}
+        onInput={({ currentTarget: { value } }) => {
+          if (value === '' || groups.includes(value) || labels.includes(value))
+            setOptions({ on: value || null });
+        }}
+        onChange={({ currentTarget: { value } }) => setOptions({ on: value.trim() || null })}
+      />
+      <datalist id={id}>
+        {[...groups.toSorted(naturalOrder), ...new Set(labels.toSorted(naturalOrder))].map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </>
   );
 }

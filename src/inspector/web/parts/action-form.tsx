@@ -80,6 +80,11 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
     >
       {props.children}
       {refusal !== null && <Refusal refusal={refusal} />}
+      {refusal?.details?.needs_force === true && (
+        <button type="button" class="quiet-danger" onClick={(event) => void send(event, { force: true })}>
+          Publish anyway
+        </button>
+      )}
       {isBusy && <Patience method={props.method} hurry={(event) => void hurry(event)} />}
       <div class="form-actions">
         {props.cancel !== undefined && (

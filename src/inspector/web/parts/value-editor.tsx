@@ -4,10 +4,9 @@
  * known to the page.
  */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { lineDiff } from '../../../apps/rules/index.ts';
 import { secretIn, withoutByteOrderMark } from '../../../text/index.ts';
+import { Difference } from './difference.tsx';
 import { Icon } from './icon.tsx';
-import { ScrollBox } from './scroll-box.tsx';
 import { Tick } from './tick.tsx';
 
 interface ValueEditorProps {
@@ -148,29 +147,4 @@ function ValueState({ value, present }: { readonly value: string; readonly prese
       <Difference from={present} to={value} />
     </>
   );
-}
-
-/** The difference view truncates longer lines. The editor shows full lines. */
-const lineCharactersMax = 400;
-/** Lines of a difference that are seen without scrolling, as the style sheet has it. */
-const linesSeen = 9;
-
-export function Difference({ from, to }: { readonly from: string; readonly to: string }) {
-  // The added newlines prevent a difference that consists only of a missing newline at the end.
-  const lines = lineDiff(`${from}\n`, `${to}\n`).split('\n');
-  const drawn = lines.map((line, place) => <DifferenceLine key={place} line={line} />);
-  // What does not scroll needs no stop of the Tab key.
-  if (lines.length <= linesSeen) return <pre class="difference">{drawn}</pre>;
-  return (
-    <ScrollBox element="pre" class="difference" label="What differs">
-      {drawn}
-    </ScrollBox>
-  );
-}
-
-const signs: { readonly [sign: string]: string } = { '-': 'out', '+': 'in' };
-
-function DifferenceLine({ line }: { readonly line: string }) {
-  const text = line.length > lineCharactersMax ? `${line.slice(0, lineCharactersMax)}…` : line;
-  return <span class={`difference-line ${signs[line[0] ?? ''] ?? ''}`}>{`${text}\n`}</span>;
 }

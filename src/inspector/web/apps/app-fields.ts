@@ -8,12 +8,12 @@ export function appName(app: App): string {
 
 const states: { readonly [state: string]: { readonly word: string; readonly tone: string } } = {
   'not-installed': { word: 'not installed', tone: 'quiet' },
-  installing: { word: 'is being installed', tone: 'busy' },
+  installing: { word: 'installing', tone: 'busy' },
   idle: { word: 'ready', tone: 'good' },
   operating: { word: 'runs a command', tone: 'busy' },
   retrying: { word: 'failed, tries again', tone: 'bad' },
-  held: { word: 'held, waits for you', tone: 'bad' },
-  probation: { word: 'on probation', tone: 'busy' },
+  held: { word: 'on hold', tone: 'bad' },
+  probation: { word: 'in probation', tone: 'busy' },
   undoing: { word: 'undoes a change', tone: 'busy' },
   'rolled-back': { word: 'undid a change', tone: 'bad' },
 };
@@ -69,6 +69,10 @@ export interface AppParamShown {
   readonly hasLines: boolean;
   /** Set here, and no default. */
   readonly isSet: boolean;
+  /** The grove's param that it follows. */
+  readonly follows: string | null;
+  /** Where that value comes from, unless it is the grove's: `, from the group north`. */
+  readonly from: string;
 }
 
 export function appParams(app: App): readonly AppParamShown[] {
@@ -84,9 +88,17 @@ export function appParams(app: App): readonly AppParamShown[] {
         isSecret: param.secret === true,
         hasLines: param.kind === 'multiline',
         isSet: param.is_set === true,
+        follows: textOf(param.grove_param),
+        from: sourceWords(param),
       },
     ];
   });
+}
+
+function sourceWords({ source, group, tried }: App): string {
+  const level =
+    source === 'group' ? `, from the group ${textOf(group)}` : source === 'member' ? ', own value' : '';
+  return tried === true ? `${level}, on trial` : level;
 }
 
 function isObject(value: Json): value is { readonly [field: string]: Json } {

@@ -1,29 +1,33 @@
-/** The dialogs for letting a parameter of an app follow one of the grove, and for ending that. */
-import { useEffect, useState } from 'preact/hooks';
+/** The dialogs for letting a param of an app follow one of the grove, and for ending that. */
+import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
-import { type App, apps, type Mapping, mappings, params } from '../data/node.ts';
-import { request } from '../data/request.ts';
+import { type App, appsQuery, type Mapping } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { isSecret } from '../params/typed-value.ts';
+import { valuesQuery } from '../params/values.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
-import { type AppParamShown, appName, appParams } from './app-fields.ts';
-import { closeDialog } from './dialog-state.ts';
+import { appName, appParams } from './app-fields.ts';
 
-export function MapDialog({ app }: { readonly app: string | null }) {
-  const names = apps.value.map(appName);
-  const [wantedApp, setApp] = useState(app ?? '');
+export function MapDialog() {
+  const names = (appsQuery.value.value ?? []).map(appName);
+  const [wantedApp, setApp] = useState('');
   // The list of apps may arrive after the dialog opened.
   const chosenApp = names.find((name) => name === wantedApp) ?? names[0] ?? '';
-  const free = useFreeParams(chosenApp);
+  const details = chosenApp === '' ? null : query<App>('/apps/show', { app: chosenApp }).value.value;
+  const free = details === null ? null : appParams(details).filter(({ follows }) => follows === null);
   const [chosenParam, setParam] = useState('');
   const follower = free?.find(({ name }) => name === chosenParam) ?? free?.[0];
   const appParam = follower?.name ?? '';
-  // The node refuses to give a secret of the grove to a parameter that is not secret itself.
-  const fitting = params.value.filter(({ readers }) => readers === undefined || follower?.isSecret === true);
+  // The node refuses to give a secret of the grove to a param that is not secret itself.
+  const params = [...new Map((valuesQuery.value.value ?? []).map((value) => [value.name, value])).values()];
+  const fitting = params.filter((param) => !isSecret(param) || follower?.isSecret === true);
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (
-    <Dialog title="Let an app follow the grove" close={closeDialog}>
+    <Dialog title="Follow a param of the grove" close={closeDialog}>
       <ActionForm
         method="/grove/map"
         params={() => ({ app: chosenApp, app_param: appParam, grove_param: groveParam })}
@@ -36,49 +40,35 @@ export function MapDialog({ app }: { readonly app: string | null }) {
         }}
       >
         <p>
-          The app's value is the grove's from now on, on this node only. While it follows, it is not set by
-          hand.
+          The app on this node gets the grove’s value, now and whenever it changes. You cannot set the app
+          param by hand while it follows.
         </p>
         <Field label="App" kind="choice" choices={names} value={chosenApp} change={setApp} required />
         <Field
-          label="Parameter of the app"
+          label="Param of the app"
           kind="choice"
           choices={(free ?? []).map(({ name }) => name)}
           value={appParam}
           change={setParam}
           required
           {...(free?.length === 0
-            ? { hint: `Every parameter of ${chosenApp} follows one of the grove already.` }
+            ? { hint: `Every param of ${chosenApp} follows one of the grove already.` }
             : {})}
         />
         <Field
-          label="Parameter of the grove"
+          label="Param of the grove"
           kind="choice"
           choices={fitting.map(({ name }) => name)}
           value={groveParam}
           change={setGroveParam}
           required
-          {...(fitting.length < params.value.length
-            ? { hint: 'Secrets of the grove are offered for secret parameters of an app only.' }
+          {...(fitting.length < params.length
+            ? { hint: 'Secrets of the grove are offered for secret params of an app only.' }
             : {})}
         />
       </ActionForm>
     </Dialog>
   );
-}
-
-/** The app's params without a mapping; null until the node has answered. */
-function useFreeParams(app: string): readonly AppParamShown[] | null {
-  const [details, setDetails] = useState<App | null>(null);
-  useEffect(() => {
-    if (app === '') return;
-    void request<App>('/apps/show', { app }).then((answer) => {
-      if (answer.ok) setDetails(answer.value);
-    });
-  }, [app]);
-  if (details === null || appName(details) !== app) return null;
-  const taken = new Set(mappings.value.filter((one) => one.app === app).map(({ app_param }) => app_param));
-  return appParams(details).filter(({ name }) => !taken.has(name));
 }
 
 export function UnmapDialog({ mapping }: { readonly mapping: Mapping }) {

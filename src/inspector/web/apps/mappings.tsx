@@ -1,8 +1,10 @@
 /** Params of local apps that follow grove params, with their state. */
-import { can, type Mapping, mappings, params } from '../data/node.ts';
+import { can, type Mapping, mappingsQuery, status } from '../data/node.ts';
+import { showDialog } from '../grove/dialog-state.ts';
 import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
 import { Section } from '../parts/section.tsx';
-import { openDialog } from './dialog-state.ts';
+import { MapDialog, UnmapDialog } from './mapping-dialogs.tsx';
 
 const words: { readonly [state: string]: { readonly word: string; readonly tone: string } } = {
   'in-sync': { word: 'follows', tone: 'good' },
@@ -14,50 +16,50 @@ const words: { readonly [state: string]: { readonly word: string; readonly tone:
 };
 
 export function Mappings() {
-  if (!can('/grove/mappings')) return null;
+  if (status.value?.is_member !== true) return null;
   return (
     <Section
-      title="What apps follow"
+      title="Params that apps follow"
       id="mappings"
-      count={mappings.value.length}
+      count={mappingsQuery.value.value?.length}
       actions={
         can('/grove/map') && (
-          <button
-            type="button"
-            disabled={params.value.length === 0}
-            onClick={() => (openDialog.value = { kind: 'map', app: null })}
-          >
+          <button type="button" onClick={() => showDialog(<MapDialog />)}>
             <Icon name="plus" /> Follow…
           </button>
         )
       }
     >
-      {mappings.value.length === 0 ? (
-        <p class="empty">No app on this node follows a parameter of the grove.</p>
-      ) : (
-        <table class="rows steady">
-          <thead>
-            <tr>
-              <th scope="col">App</th>
-              <th scope="col">Its parameter</th>
-              <th scope="col">Follows</th>
-              <th scope="col">State</th>
-              <th scope="col" class="number-column">
-                Applied
-              </th>
-              <th scope="col">Last error</th>
-              <th scope="col" class="action-column">
-                <span class="unseen">Actions</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {mappings.value.map((mapping) => (
-              <MappingRow key={`${mapping.app} ${mapping.app_param}`} mapping={mapping} />
-            ))}
-          </tbody>
-        </table>
-      )}
+      <Loaded of={mappingsQuery} what="the followed params">
+        {(mappings) =>
+          mappings.length === 0 ? (
+            <p class="empty">No app on this node follows a param of the grove.</p>
+          ) : (
+            <table class="rows steady">
+              <thead>
+                <tr>
+                  <th scope="col">App</th>
+                  <th scope="col">App param</th>
+                  <th scope="col">Follows</th>
+                  <th scope="col">State</th>
+                  <th scope="col" class="number-column">
+                    Applied
+                  </th>
+                  <th scope="col">Last error</th>
+                  <th scope="col" class="action-column">
+                    <span class="unseen">Actions</span>
+                  </th>
+                </tr>
+              </thead>
+              <tbody>
+                {mappings.map((mapping) => (
+                  <MappingRow key={`${mapping.app} ${mapping.app_param}`} mapping={mapping} />
+                ))}
+              </tbody>
+            </table>
+          )
+        }
+      </Loaded>
     </Section>
   );
 }
@@ -68,7 +70,7 @@ function MappingRow({ mapping }: { readonly mapping: Mapping }) {
   return (
     <tr>
       <th scope="row">{app}</th>
-      <td data-label="Its parameter">{app_param}</td>
+      <td data-label="App param">{app_param}</td>
       <td data-label="Follows">{grove_param}</td>
       <td data-label="State">
         <span class={`chip ${tone}`}>{word}</span>
@@ -85,7 +87,7 @@ function MappingRow({ mapping }: { readonly mapping: Mapping }) {
             type="button"
             class="quiet-danger"
             aria-label={`${app}: stop following ${grove_param}`}
-            onClick={() => (openDialog.value = { kind: 'unmap', mapping })}
+            onClick={() => showDialog(<UnmapDialog mapping={mapping} />)}
           >
             Stop…
           </button>

@@ -1,14 +1,19 @@
 /** Local apps of this node, their values, and whether their last run went well. */
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
-import { type App, apps, can, mappings, refresh } from '../data/node.ts';
+import { type App, appsQuery, can } from '../data/node.ts';
+import { query, refresh } from '../data/query.ts';
 import { request } from '../data/request.ts';
+import { showDialog } from '../grove/dialog-state.ts';
+import { isFound } from '../grove/find.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
 import { LongText } from '../parts/long-text.tsx';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
+import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
 import {
   type AppParamShown,
   type AppRun,
@@ -18,50 +23,66 @@ import {
   appRuns,
   appState,
 } from './app-fields.ts';
-import { openDialog } from './dialog-state.ts';
-import { foundCount, isFound } from './find.tsx';
+import { ChangeAppDialog } from './definition-dialogs.tsx';
 
-export function Apps() {
-  if (!can('/apps/list')) return null;
-  const found = apps.value.filter((app) => isFound(appName(app)));
+export function AppList() {
+  const list = appsQuery.value.value;
   return (
     <Section
-      title="Apps on this node"
+      title="Apps"
       id="apps"
-      count={foundCount(found.length, apps.value.length)}
+      count={list?.length}
       actions={
         can('/apps/create') && (
-          <button type="button" onClick={() => (openDialog.value = { kind: 'create-app' })}>
+          <button type="button" onClick={() => showDialog(<CreateAppDialog />)}>
             <Icon name="plus" /> Create an app…
           </button>
         )
       }
     >
-      {apps.value.length === 0 ? (
-        <p class="empty">There is no app on this node. An app is what a parameter of the grove configures.</p>
-      ) : (
-        <ul class="apps">
-          {found.map((app) => (
-            <AppItem key={appName(app)} app={app} />
-          ))}
-        </ul>
-      )}
+      <Loaded of={appsQuery} what="the apps">
+        {(apps) =>
+          apps.length === 0 ? (
+            <p class="empty">
+              There is no app on this node. An app is a program that the grove’s params configure.
+            </p>
+          ) : (
+            <ul class="apps">
+              {apps
+                .filter((app) => isFound(appName(app)))
+                .map((app) => (
+                  <AppItem key={appName(app)} app={app} isFew={apps.length <= unfoldedMax} />
+                ))}
+            </ul>
+          )
+        }
+      </Loaded>
     </Section>
   );
 }
 
-function AppItem({ app }: { readonly app: App }) {
+/** Each app's details are a query of their own, and a page has a bounded number of those. */
+const unfoldedMax = 12;
+
+function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean }) {
   const name = appName(app);
   const problem = appProblem(app);
-  const shown = useDetails(app);
+  const [isOpen, open] = useState(false);
+  const details = isFew || isOpen ? query<App>('/apps/show', { app: name }).value.value : null;
+  const shown = details ?? app;
   return (
     <li>
       <div class="app">
         <h3>{name}</h3>
         <span class={`chip ${appState(app).tone}`}>{appState(app).word}</span>
-        <AppActions app={app} />
+        <AppActions app={app} details={details} />
       </div>
       {problem !== null && <p class="refusal">{sentence(problem)}</p>}
+      {!isFew && (
+        <button type="button" class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
+          Params and runs<span class="unseen"> of {name}</span>
+        </button>
+      )}
       <ul class="app-params">
         {appParams(shown).map((param) => (
           <AppParam key={param.name} app={name} param={param} />
@@ -74,22 +95,36 @@ function AppItem({ app }: { readonly app: App }) {
 
 const stuck: ReadonlySet<unknown> = new Set(['retrying', 'held', 'rolled-back']);
 
-function AppActions({ app }: { readonly app: App }) {
+function AppActions({ app, details }: { readonly app: App; readonly details: App | null }) {
   const name = appName(app);
   return (
     <span class="param-actions">
-      {stuck.has(app.state) && <Act app={name} method="/apps/retry" text="Try again" done="is tried again" />}
+      {details?.hold !== undefined && (
+        <Act app={name} method="/apps/resume" text="Resume" done="is resumed" />
+      )}
+      {stuck.has(app.state) && details?.hold === undefined && (
+        <Act app={name} method="/apps/retry" text="Try again" done="is tried again" />
+      )}
       {app.state === 'operating' && <Act app={name} method="/apps/cancel" text="Stop" done="is stopped" />}
       {app.state === 'idle' && <Act app={name} method="/apps/run" text="Run" done="runs" />}
       {app.state === 'not-installed' && (
         <Act app={name} method="/apps/install/invoke" text="Install" done="is being installed" />
+      )}
+      {details !== null && can('/apps/apply') && (
+        <button
+          type="button"
+          aria-label={`Change the app ${name}`}
+          onClick={() => showDialog(<ChangeAppDialog app={details} />)}
+        >
+          Change…
+        </button>
       )}
       {can('/apps/remove') && (
         <button
           type="button"
           class="quiet-danger"
           aria-label={`Remove ${name}`}
-          onClick={() => (openDialog.value = { kind: 'remove-app', app })}
+          onClick={() => showDialog(<RemoveAppDialog app={app} />)}
         >
           Remove…
         </button>
@@ -124,9 +159,9 @@ function Act({ app, method, text, done }: ActProps) {
 function Runs({ app, runs }: { readonly app: string; readonly runs: readonly AppRun[] }) {
   if (runs.length === 0) return null;
   return (
-    <details class="removed">
+    <details class="app-runs">
       <summary>
-        What was run for it<span class="unseen">: {app}</span>
+        Last runs<span class="unseen">: {app}</span>
       </summary>
       <ol class="runs">
         {runs.map(({ id, words, startedAt, isBad, output }) => (
@@ -145,30 +180,17 @@ function Runs({ app, runs }: { readonly app: string; readonly runs: readonly App
   );
 }
 
-/** `/apps/show` of one app, read again whenever the list changed. */
-function useDetails(app: App): App {
-  const [details, setDetails] = useState<App>(app);
-  useEffect(() => {
-    if (!can('/apps/show')) return;
-    void request<App>('/apps/show', { app: appName(app) }).then((answer) => {
-      if (answer.ok) setDetails(answer.value);
-    });
-  }, [app]);
-  return details;
-}
-
 function AppParam({ app, param }: { readonly app: string; readonly param: AppParamShown }) {
-  const bound = mappings.value.find((mapping) => mapping.app === app && mapping.app_param === param.name);
-  const { name, value, isSecret, isSet } = param;
+  const { name, value, isSecret, isSet, follows, from } = param;
   return (
     <li>
       <span class="param-name">{name}</span>
       {isSecret ? (
-        <span class="value">secret, never shown</span>
+        <em class="faint">secret, never shown</em>
       ) : (
         <LongText text={value} what={`${name} of ${app}`} />
       )}
-      {bound === undefined ? (
+      {follows === null ? (
         <span class="param-actions">
           {isSet && can('/apps/params/unset') && (
             <button
@@ -186,14 +208,17 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
             <button
               type="button"
               aria-label={`Set ${name} of ${app}`}
-              onClick={() => (openDialog.value = { kind: 'set-app-param', app, param })}
+              onClick={() => showDialog(<SetAppParamDialog app={app} param={param} />)}
             >
               Set…
             </button>
           )}
         </span>
       ) : (
-        <span class="faint">follows {bound.grove_param}</span>
+        <span class="faint">
+          follows {follows}
+          {from}
+        </span>
       )}
     </li>
   );

@@ -3,13 +3,14 @@ import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
+import { closeDialog, showDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
 import { type AppParamShown, appName } from './app-fields.ts';
-import { closeDialog, openDialog } from './dialog-state.ts';
+import { CreateAppFromDialog } from './definition-dialogs.tsx';
 
 export function CreateAppDialog() {
   const draft = useDraft('create app', { app: '', names: '', command: '' });
@@ -38,7 +39,7 @@ export function CreateAppDialog() {
       >
         <p>
           For kinds, defaults, secrets, templates and services{' '}
-          <button type="button" class="link" onClick={() => (openDialog.value = { kind: 'create-app-from' })}>
+          <button type="button" class="link" onClick={() => showDialog(<CreateAppFromDialog />)}>
             describe it in a file
           </button>
           .
@@ -46,7 +47,7 @@ export function CreateAppDialog() {
         <DraftNote draft={draft} />
         <Field label="Name" value={app} change={(text) => change({ app: text })} required />
         <Field
-          label="Parameters"
+          label="Params"
           value={names}
           change={(text) => change({ names: text })}
           hint="Names, separated by spaces. All of them are plain text."
@@ -100,7 +101,7 @@ export function SetAppParamDialog({ app, param }: SetAppParamDialogProps) {
             value={value}
             change={setValue}
             present={param.value}
-            whySecret="It is kept and shown as plain text: give the parameter the kind password in the definition of the app."
+            whySecret="It is kept and shown as plain text: give the param the kind password in the definition of the app."
             isEmptyMeant={isEmptyMeant}
             meanEmpty={meanEmpty}
           />
@@ -126,8 +127,8 @@ export function RemoveAppDialog({ app }: { readonly app: App }) {
         }}
       >
         <p>
-          Its values, what they follow and its record of runs are forgotten. What it configured stays as it
-          is.
+          The node deletes the app’s values and runs, and the app stops following the grove. Its files and its
+          program stay as they are.
         </p>
       </ActionForm>
     </Dialog>

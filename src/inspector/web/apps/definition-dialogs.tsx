@@ -1,0 +1,157 @@
+/** An app's definition as the text that `seedling-ctl apps apply` takes: creating an app from it, and changing one after a preview. */
+import { useState } from 'preact/hooks';
+import { notify } from '../app/notices.tsx';
+import { useDraft } from '../data/drafts.ts';
+import type { App } from '../data/node.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ActionForm } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { DifferenceLines } from '../parts/difference.tsx';
+import { DraftNote } from '../parts/draft-note.tsx';
+import { FileText } from '../parts/file-text.tsx';
+import { PreviewBox } from '../parts/preview.tsx';
+import { appName } from './app-fields.ts';
+import { definitionText } from './definition-text.ts';
+
+const hint = 'YAML or JSON, as the manual’s page on apps describes it.';
+
+const example = `app: my-app
+params:
+  - name: greeting
+    default_value: hello
+#  - name: token
+#    kind: password          # kept encrypted, set on this node
+#render:
+#  - target: /etc/my-app.conf
+#    template: |
+#      greeting = {{greeting}}
+#on_change: [/usr/local/bin/my-app-changed]
+#signal: {pid_file: /run/my-app.pid, signal: SIGHUP}
+#restart: {unit: my-app.service}
+`;
+
+export function CreateAppFromDialog() {
+  const draft = useDraft('create app from text', '');
+  const { typed: text, change: setText } = draft;
+  return (
+    <Dialog title="Create an app from a file" close={closeDialog}>
+      <ActionForm<{ readonly app: string; readonly warnings?: readonly string[] }>
+        method="/apps/create-from"
+        params={() => ({ text })}
+        submit="Create"
+        cancel={() => {
+          draft.forget();
+          closeDialog();
+        }}
+        done={({ app, warnings = [] }) => {
+          draft.forget();
+          notify(`The app ${app} is created on this node.`);
+          for (const warning of warnings) notify(`${app}: ${warning}`, 'bad');
+          closeDialog();
+        }}
+      >
+        <DraftNote draft={draft} />
+        <FileText label="Definition" hint={hint} text={text} change={setText} />
+        <details>
+          <summary>An example</summary>
+          <pre class="output">{example}</pre>
+        </details>
+      </ActionForm>
+    </Dialog>
+  );
+}
+
+interface Following {
+  readonly app_param: string;
+  readonly grove_param: string;
+}
+
+/** The answer of `/apps/apply` with `dry_run`. */
+interface Preview {
+  readonly app: string;
+  readonly changed: readonly string[];
+  readonly dropped: readonly string[];
+  readonly mapped: readonly Following[];
+  readonly unmapped: readonly Following[];
+  readonly files: readonly {
+    readonly target: string;
+    readonly state: string;
+    readonly detail: string | null;
+    readonly diff: string | null;
+  }[];
+  readonly runs: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+// w[impl view.change-app]
+/** `app`: the answer of `/apps/show`. */
+export function ChangeAppDialog({ app }: { readonly app: App }) {
+  const name = appName(app);
+  const draft = useDraft(`change app ${name}`, definitionText(app));
+  const text = draft.typed;
+  const [previewed, setPreviewed] = useState<{ readonly of: string; readonly preview: Preview } | null>(null);
+  const preview = previewed?.of === text ? previewed.preview : null;
+  const isReady = preview?.app === name;
+  return (
+    <Dialog title={`Change the app ${name}`} close={closeDialog}>
+      <ActionForm<Preview>
+        method="/apps/apply"
+        params={() => ({ text, dry_run: !isReady })}
+        submit={isReady ? 'Apply' : 'Preview'}
+        cancel={() => {
+          draft.forget();
+          closeDialog();
+        }}
+        done={(answer) => {
+          if (!isReady) return setPreviewed({ of: text, preview: answer });
+          draft.forget();
+          notify(`The app ${name} is changed on this node.`);
+          closeDialog();
+        }}
+      >
+        <DraftNote draft={draft} />
+        <FileText label="Definition" hint={hint} text={text} change={draft.change} />
+
+        {preview !== null && !isReady && (
+          <p class="refusal" role="alert">
+            This defines the app {preview.app}, and not {name}. An app cannot be renamed: create a new one.
+          </p>
+        )}
+        {isReady && <PreviewOf preview={preview} />}
+      </ActionForm>
+    </Dialog>
+  );
+}
+
+function PreviewOf({ preview }: { readonly preview: Preview }) {
+  const { changed, dropped, mapped, unmapped, files, runs, warnings = [] } = preview;
+  const sentences = [
+    changed.length === 0
+      ? 'The definition stays as it is.'
+      : `Changed in the definition: ${changed.join(', ')}.`,
+    ...dropped.map((name) => `The value of ${name} is dropped.`),
+    ...mapped.map(({ app_param, grove_param }) => `${app_param} follows ${grove_param}.`),
+    ...unmapped.map(({ app_param, grove_param }) => `${app_param} stops following ${grove_param}.`),
+    ...runs.map((run) => `Then: ${run}`),
+  ];
+  return (
+    <PreviewBox>
+      {sentences.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+      {files
+        .filter(({ state }) => state !== 'same')
+        .map(({ target, detail, diff }) => (
+          <div key={target}>
+            <code>{target}</code> {detail}
+            {diff !== null && <DifferenceLines text={diff} />}
+          </div>
+        ))}
+      {warnings.map((warning) => (
+        <p key={warning} class="warning">
+          {warning}
+        </p>
+      ))}
+    </PreviewBox>
+  );
+}

@@ -1,0 +1,107 @@
+/** Versions on a line, newest first: author, message, changes, and the way back to each. */
+import '../styles/history.css';
+import { type History, status } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { showDialog } from '../grove/dialog-state.ts';
+import { authorOf } from '../grove/history-words.ts';
+import { leads } from '../grove/leader-only.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { Ago } from '../parts/time.tsx';
+import { ChangeList, isolated } from './change-list.tsx';
+import { RevertDialog } from './revert-dialog.tsx';
+
+/** A node keeps no more, and one answer has room for them. */
+export const versionsMax = 200;
+
+export function ParamHistory({ name }: { readonly name: string }) {
+  return (
+    <div class="param-history">
+      <Loaded
+        of={query<readonly History[]>('/grove/history', { limit: versionsMax, name })}
+        what={`the history of ${name}`}
+      >
+        {(entries) =>
+          entries.length === 0 ? (
+            <p class="empty">It has not changed in the versions that this node keeps.</p>
+          ) : (
+            <Timeline entries={entries} name={name} />
+          )
+        }
+      </Loaded>
+    </div>
+  );
+}
+
+interface TimelineProps {
+  readonly entries: readonly History[];
+  /** The entries are those of this param, and only it is reverted. */
+  readonly name?: string;
+}
+
+export function Timeline({ entries, name }: TimelineProps) {
+  const known = status.value;
+  const canRevert = known?.is_member === true && leads(known);
+  const present = name === undefined && known?.is_member === true ? known.current_seq : entries[0]?.seq;
+  return (
+    <ol class="timeline" aria-label={name === undefined ? 'Versions, newest first' : `Versions of ${name}`}>
+      {entries.map((entry) => {
+        const { seq, hash, set_aside_by, message } = entry;
+        const isPresent = seq === present && hash === undefined;
+        return (
+          <li
+            key={hash ?? seq}
+            data-version={seq}
+            class={isPresent ? 'present' : hash === undefined ? '' : 'set-aside'}
+          >
+            <div class="version-head">
+              <strong class="tabular">Version {seq}</strong>
+              <span class="faint">
+                <Ago time={entry.created_at} />, <bdi class="by">{authorOf(entry)}</bdi>
+              </span>
+              {set_aside_by !== undefined && (
+                <span class="chip warn">replaced by version {set_aside_by}</span>
+              )}
+              {isPresent && <span class="chip">current</span>}
+              {canRevert && !isPresent && (
+                <button
+                  type="button"
+                  aria-label={`Revert to here: ${name === undefined ? '' : `${name} at `}version ${seq}`}
+                  onClick={() => showDialog(<RevertDialog seq={seq} hash={hash} name={name} />)}
+                >
+                  Revert to here
+                </button>
+              )}
+            </div>
+            {message !== undefined && (
+              <p class="version-message">
+                “<bdi>{message}</bdi>”
+              </p>
+            )}
+            <ChangeList changes={entry.changes} more={name === undefined ? otherChanges(entry) : []} />
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+function otherChanges({
+  seq,
+  changes,
+  leader,
+  standbys,
+  next_leader,
+  names_recovery_key,
+  is_first_stored,
+}: History): readonly string[] {
+  const standbyLabels = standbys?.map(({ label }) => isolated(label)).join(', ');
+  const sentences = [
+    seq === 1 && 'The grove is founded',
+    leader !== undefined && `New leader: ${isolated(leader.label)}`,
+    standbys !== undefined && `Standbys: ${standbyLabels || 'none'}`,
+    next_leader !== undefined && `Handed over to ${isolated(next_leader.label)}`,
+    names_recovery_key === true && 'The grove has a recovery key',
+    is_first_stored === true && 'The oldest version that this node keeps',
+  ].filter((sentence) => sentence !== false);
+  return sentences.length + changes.length === 0 ? ['No value or member changed'] : sentences;
+}

@@ -1,0 +1,138 @@
+/** One param: its value on each level with the members that have it, and unfolded its history. */
+import { useState } from 'preact/hooks';
+import { naturalOrder } from '../../../text/index.ts';
+import { addressOf } from '../app/route.ts';
+import { showDialog } from '../grove/dialog-state.ts';
+import { isFound } from '../grove/find.tsx';
+import { ParamHistory } from '../history/timeline.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { LongText } from '../parts/long-text.tsx';
+import { SetDialog, UnsetDialog } from './set-dialog.tsx';
+import { isSecret } from './typed-value.ts';
+import { forLevel, levelKey, membersText, type Value } from './values.ts';
+
+interface ParamRowProps {
+  readonly name: string;
+  readonly values: readonly Value[];
+  readonly canChange: boolean;
+}
+
+const levelsShown = 5;
+
+// w[impl view.levels]
+export function ParamRow({ name, values, canChange }: ParamRowProps) {
+  const [isOpen, open] = useState(false);
+  const [isWhole, showWhole] = useState(false);
+  const found = values.filter(({ value, group, member }) =>
+    isFound(name, value, group ?? null, member?.label ?? null),
+  );
+  const ordered = found.toSorted((a, b) => rankOf(a) - rankOf(b) || naturalOrder(forLevel(a), forLevel(b)));
+  const isUnderTrial = values.some(({ tried }) => tried);
+  return (
+    <li data-param={name}>
+      <div class="param">
+        <div class="param-head">
+          <button
+            type="button"
+            class="unfold"
+            aria-expanded={isOpen}
+            aria-label={`History of ${name}`}
+            title={`History of ${name}`}
+            onClick={() => open(!isOpen)}
+          >
+            <Icon name="more" />
+            <span class="param-name">{name}</span>
+          </button>
+          {values[0]?.kind !== 'text' && <span class="param-kind">{values[0]?.kind}</span>}
+        </div>
+        <ul class="levels">
+          {ordered.slice(0, isWhole ? undefined : levelsShown).map((value) => (
+            <LevelRow
+              key={`${value.tried} ${levelKey(value)}`}
+              value={value}
+              isOnly={values.length === 1}
+              canChange={canChange && !isUnderTrial}
+            />
+          ))}
+          {ordered.length > levelsShown && (
+            <li>
+              <button type="button" class="link" aria-expanded={isWhole} onClick={() => showWhole(!isWhole)}>
+                {isWhole ? 'Show fewer' : `Show all ${ordered.length} values`}
+                <span class="unseen"> of {name}</span>
+              </button>
+            </li>
+          )}
+        </ul>
+      </div>
+      {isOpen && <ParamHistory name={name} />}
+    </li>
+  );
+}
+
+function rankOf({ tried, group, member }: Value): number {
+  if (group === undefined && member === undefined && tried !== true) return 0;
+  return tried === true ? 1 : group !== undefined ? 2 : 3;
+}
+
+interface LevelRowProps {
+  readonly value: Value;
+  readonly isOnly: boolean;
+  readonly canChange: boolean;
+}
+
+function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
+  const { name, group, member, members_count, readers, for_all } = value;
+  const what = `${name}${forLevel(value)}`;
+  return (
+    <li class={value.tried === true ? 'tried' : ''} data-level={group ?? member?.label ?? ''}>
+      <span class="level-value">
+        {value.unset !== true && isSecret(value) ? (
+          <em class="faint">
+            secret, for{' '}
+            {for_all === true || readers === undefined ? 'every member' : membersText(readers.length)}
+          </em>
+        ) : (
+          <LongText text={value.unset === true ? null : value.value} what={what} />
+        )}
+      </span>
+      <span class="level-who">
+        {value.tried === true && <span class="chip busy">on trial</span>}
+        {group !== undefined && (
+          <a href={addressOf('members', { options: { group } })}>
+            group <bdi>{group}</bdi>
+          </a>
+        )}
+        {member !== undefined && (
+          <a href={addressOf('members', { options: { find: member.label } })}>
+            <bdi>{member.label}</bdi>
+          </a>
+        )}
+        {levelKey(value) === '' && value.tried !== true && (
+          <span>{isOnly ? 'everybody' : 'everybody else'}</span>
+        )}
+        <span class="faint">
+          {member !== undefined ? 'own value' : members_count === undefined ? '' : membersText(members_count)}
+        </span>
+      </span>
+      {canChange && (
+        <span class="level-actions">
+          <button
+            type="button"
+            aria-label={`Change ${what}`}
+            onClick={() => showDialog(<SetDialog name={name} level={value} />)}
+          >
+            Change…
+          </button>
+          <button
+            type="button"
+            class="plain"
+            aria-label={`Unset ${what}`}
+            onClick={() => showDialog(<UnsetDialog value={value} />)}
+          >
+            Unset…
+          </button>
+        </span>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,191 @@
+/** What every change of params can have: a message for the history, and a trial on some members first. */
+import { useId } from 'preact/hooks';
+import type { HistoryChange, Json } from '../../contract.ts';
+import { notify } from '../app/notices.tsx';
+import { Choice } from '../parts/choice.tsx';
+import { Field } from '../parts/field.tsx';
+import { Tick } from '../parts/tick.tsx';
+import { MemberPicker } from './member-picker.tsx';
+import { groupsQuery } from './values.ts';
+
+const unitSeconds = { seconds: 1, minutes: 60, hours: 3_600 } as const;
+
+export interface BakeTime {
+  readonly amount: string;
+  readonly unit: keyof typeof unitSeconds;
+}
+
+export interface PublishOptions {
+  readonly message: string;
+  readonly isTried: boolean;
+  /** `number`: the leader chooses `count` members. */
+  readonly who: 'number' | 'chosen';
+  readonly count: string;
+  readonly chosen: readonly string[];
+  readonly bake: BakeTime;
+  readonly promotes: boolean;
+}
+
+export const plainPublish: PublishOptions = {
+  message: '',
+  isTried: false,
+  who: 'number',
+  count: '2',
+  chosen: [],
+  bake: { amount: '5', unit: 'minutes' },
+  promotes: false,
+};
+
+export function optionParams(options: PublishOptions): { readonly [name: string]: Json } {
+  const { message, isTried, who, count, chosen, bake, promotes } = options;
+  const trial = {
+    try_on: who === 'number' ? Number(count) : chosen,
+    bake_secs: secondsOf(bake),
+    promote: promotes,
+  };
+  return { ...(message.trim() === '' ? {} : { message: message.trim() }), ...(isTried ? trial : {}) };
+}
+
+export function isIncomplete({ isTried, who, chosen }: PublishOptions): boolean {
+  return isTried && who === 'chosen' && chosen.length === 0;
+}
+
+export function submitText({ isTried }: PublishOptions, text = 'Publish'): string {
+  return isTried ? 'Start the trial' : text;
+}
+
+/** The answer of a method that publishes. */
+export interface Published {
+  readonly seq: number;
+  readonly changes: readonly HistoryChange[];
+  readonly trial?: number;
+  readonly notes?: readonly string[];
+}
+
+/** Says no more than that it was published: the strip tells whether the change works. */
+export function announce({ seq, changes, trial, notes = [] }: Published, more = ''): void {
+  if (changes.length === 0) notify('Nothing differs, so nothing was published.');
+  else notify(`${trial === undefined ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
+  for (const note of notes) notify(note);
+}
+
+interface OptionsProps {
+  readonly options: PublishOptions;
+  readonly change: (options: PublishOptions) => void;
+}
+
+// w[impl view.trial]
+export function PublishFields({ options, change }: OptionsProps) {
+  return (
+    <>
+      <div class={options.isTried ? 'try-first open' : 'try-first'}>
+        <Tick
+          text="Try first on…"
+          value={options.isTried}
+          change={(isTried) => change({ ...options, isTried })}
+        />
+        {options.isTried && <TrialFields options={options} change={change} />}
+      </div>
+      <Field
+        label="Message"
+        value={options.message}
+        change={(message) => change({ ...options, message })}
+        hint="Optional. It is kept with the version in the history."
+      />
+    </>
+  );
+}
+
+function TrialFields({ options, change }: OptionsProps) {
+  const { who, count, chosen, bake, promotes } = options;
+  const set = (changed: Partial<PublishOptions>) => change({ ...options, ...changed });
+  return (
+    <>
+      <Choice
+        legend="Who tries it"
+        titles={{ number: 'A number of members', chosen: 'Members or groups that I choose' }}
+        value={who}
+        change={(name) => set({ who: name })}
+      />
+      {who === 'chosen' && (
+        <MemberPicker
+          legend="Members of the trial"
+          groups={groupsQuery.value.value ?? []}
+          chosen={chosen}
+          change={(names) => set({ chosen: names })}
+        />
+      )}
+      <div class="field-row">
+        {who === 'number' && (
+          <NumberField label="How many" value={count} min={1} change={(text) => set({ count: text })} />
+        )}
+        <BakeField bake={bake} change={(time) => set({ bake: time })} />
+      </div>
+      <Tick text="Promote by itself" value={promotes} change={(isWanted) => set({ promotes: isWanted })} />
+      <p class="hint">
+        If an app of one of them fails, the trial is aborted. If all are well after the bake time,{' '}
+        {promotes ? 'the others get the change.' : 'it waits for you to promote it.'}
+      </p>
+    </>
+  );
+}
+
+export function BakeField({
+  bake,
+  change,
+}: {
+  readonly bake: BakeTime;
+  readonly change: (bake: BakeTime) => void;
+}) {
+  return (
+    <>
+      <NumberField
+        label="Bake time"
+        value={bake.amount}
+        min={0}
+        change={(amount) => change({ ...bake, amount })}
+      />
+      <Field
+        label="Unit"
+        kind="choice"
+        choices={Object.keys(unitSeconds)}
+        value={bake.unit}
+        change={(unit) => change({ ...bake, unit: unit as BakeTime['unit'] })}
+      />
+    </>
+  );
+}
+
+export function secondsOf({ amount, unit }: BakeTime): number {
+  return Number(amount) * unitSeconds[unit];
+}
+
+/** In the largest unit that divides it. */
+export function bakeTimeOf(seconds: number): BakeTime {
+  const unit = (['hours', 'minutes'] as const).find((name) => seconds % unitSeconds[name] === 0) ?? 'seconds';
+  return { amount: String(seconds / unitSeconds[unit]), unit };
+}
+
+interface NumberFieldProps {
+  readonly label: string;
+  readonly value: string;
+  readonly min: number;
+  readonly change: (text: string) => void;
+}
+
+function NumberField({ label, value, min, change }: NumberFieldProps) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <input
+        id={id}
+        type="number"
+        min={min}
+        required
+        value={value}
+        onInput={(event) => change(event.currentTarget.value)}
+      />
+    </div>
+  );
+}

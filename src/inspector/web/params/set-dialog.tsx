@@ -1,0 +1,190 @@
+/** Setting and unsetting one value of a param, on one level. */
+import { useState } from 'preact/hooks';
+import { isParamKind, paramKinds } from '../../../protocol/index.ts';
+import { useDraft } from '../data/drafts.ts';
+import { useBasis } from '../grove/basis.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ActionForm } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { DraftNote } from '../parts/draft-note.tsx';
+import { Field } from '../parts/field.tsx';
+import { MemberPicker } from './member-picker.tsx';
+import {
+  announce,
+  isIncomplete,
+  optionParams,
+  type Published,
+  PublishFields,
+  plainPublish,
+  submitText,
+} from './publish-options.tsx';
+import { isSecret, kindFor, moved, typedOf, withKind, withoutSecret } from './typed-value.ts';
+import { LevelField, NameField, ValueField } from './value-fields.tsx';
+import {
+  forLevel,
+  type Level,
+  levelKey,
+  levelParams,
+  membersText,
+  type Value,
+  valueOn,
+  valuesNamed,
+} from './values.ts';
+
+interface SetAnswer extends Published {
+  readonly for_all?: boolean;
+  readonly reader_labels?: readonly string[];
+  readonly overridden?: number;
+}
+
+/** Without a name the dialog asks for one. */
+export function SetDialog({
+  name: given = '',
+  level = {},
+}: {
+  readonly name?: string;
+  readonly level?: Level;
+}) {
+  const draft = useDraft(
+    `set ${given} ${levelKey(level)}`,
+    { ...typedOf(given, level), options: plainPublish },
+    withoutSecret,
+  );
+  const { typed } = draft;
+  const { options } = typed;
+  const change = (changed: Partial<typeof typed>) => draft.change({ ...typed, ...changed });
+  const name = typed.name.trim();
+  const isForAll = typed.level.group === undefined && typed.level.member === undefined;
+  const hasReaders = isSecret(typed) && isForAll;
+  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
+  const [chosen, setReaders] = useState<readonly string[] | null>();
+  const presentReaders = readersOf(valueOn(name, {}));
+  const readers = chosen === undefined ? presentReaders : chosen;
+  const chosenReaders =
+    chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
+  return (
+    <Dialog title={given === '' ? 'Set a param' : `Change ${given}`} close={closeDialog}>
+      <ActionForm<SetAnswer>
+        method="/grove/params/set"
+        params={() => ({
+          name,
+          kind: kindFor(typed),
+          value: typed.value,
+          ...levelParams(typed.level),
+          ...chosenReaders,
+          ...optionParams(options),
+        })}
+        disabled={(hasReaders && readers?.length === 0) || isIncomplete(options)}
+        {...useBasis([name])}
+        submit={submitText(options)}
+        cancel={(isWaiting) => {
+          if (!isWaiting) draft.forget();
+          closeDialog();
+        }}
+        done={(answer) => {
+          announce(answer, afterwards(answer));
+          draft.forget();
+          closeDialog();
+        }}
+      >
+        <DraftNote draft={draft} />
+        {given === '' && (
+          <NameField
+            label="Name"
+            typed={typed}
+            change={(next) => {
+              change(next);
+              if (readersOf(valueOn(next.name, {})) !== null) setReaders(undefined);
+            }}
+          />
+        )}
+        <ValueField label="Value" typed={typed} change={change} />
+        <LevelField level={typed.level} change={(next) => change(moved(typed, typed.name, next))} />
+        {isForAll && <Overridden name={name} />}
+        <div class="field-row">
+          <Field
+            label="Kind"
+            kind="choice"
+            choices={isParamKind(typed.kind) ? paramKinds : [...paramKinds, typed.kind]}
+            value={kindFor(typed)}
+            change={(kind) => change(withKind(typed, kind))}
+          />
+          {hasReaders && (
+            <Field
+              label="Readable by"
+              kind="choice"
+              choices={readerChoices}
+              value={readerChoices[readers === null ? 0 : 1]}
+              change={(choice) => setReaders(choice === readerChoices[0] ? null : [])}
+            />
+          )}
+        </div>
+        {hasReaders && readers !== null && (
+          <MemberPicker
+            legend="Members that can read it, besides the leader and the standbys"
+            chosen={readers}
+            change={setReaders}
+          />
+        )}
+        {hasReaders && readers === null && presentReaders !== null && (
+          <p class="note" role="status">
+            Only some members can read {name} now. Every member will be able to read the new value.
+          </p>
+        )}
+        <PublishFields options={options} change={(next) => change({ options: next })} />
+      </ActionForm>
+    </Dialog>
+  );
+}
+
+const readerChoices = ['every member', 'some members'] as const;
+
+/** Null where every member can read the secret. */
+function readersOf(value: Value | undefined): readonly string[] | null {
+  return value?.for_all === false ? (value.readers ?? []) : null;
+}
+
+function afterwards({ for_all, reader_labels }: SetAnswer): string {
+  const who = for_all === true ? 'every member' : reader_labels?.join(', ');
+  return who === undefined ? '' : ` It can be read by ${who}.`;
+}
+
+function Overridden({ name }: { readonly name: string }) {
+  const others = valuesNamed(name).filter((value) => value.tried !== true && levelKey(value) !== '');
+  const count = others.reduce((sum, { members_count = 0 }) => sum + members_count, 0);
+  if (count === 0) return null;
+  return <p class="hint">Except for {membersText(count)} with a group’s or an own value.</p>;
+}
+
+// w[impl view.dangerous]
+export function UnsetDialog({ value }: { readonly value: Value }) {
+  const [options, setOptions] = useState(plainPublish);
+  const { name } = value;
+  return (
+    <Dialog title={`Unset ${name}${forLevel(value)}`} close={closeDialog}>
+      <ActionForm<Published>
+        method="/grove/params/unset"
+        params={() => ({ name, ...levelParams(value), ...optionParams(options) })}
+        {...useBasis([name])}
+        submit={submitText(options, `Unset ${name}`)}
+        disabled={isIncomplete(options)}
+        dangerous
+        cancel={closeDialog}
+        done={(answer) => {
+          announce(answer);
+          closeDialog();
+        }}
+      >
+        <p>
+          {value.member !== undefined
+            ? 'The member gets its group’s value instead, or else the grove’s. Without either, its apps use their defaults.'
+            : value.group !== undefined
+              ? 'The group’s members get the grove’s value instead. Without one, their apps use their defaults.'
+              : 'Members without a group’s or an own value lose the param, and their apps use their defaults.'}{' '}
+          You can revert this in the history.
+        </p>
+        <PublishFields options={options} change={setOptions} />
+      </ActionForm>
+    </Dialog>
+  );
+}

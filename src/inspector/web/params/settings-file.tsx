@@ -1,0 +1,96 @@
+/** The settings as a file: saving it, and applying one after a preview. */
+import { useState } from 'preact/hooks';
+import { notify } from '../app/notices.tsx';
+import { request } from '../data/request.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ChangeList } from '../history/change-list.tsx';
+import { ActionForm } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { download } from '../parts/download.ts';
+import { FileText } from '../parts/file-text.tsx';
+import { PreviewBox } from '../parts/preview.tsx';
+import { sentence } from '../parts/sentence.tsx';
+import { Tick } from '../parts/tick.tsx';
+import {
+  announce,
+  isIncomplete,
+  optionParams,
+  type Published,
+  PublishFields,
+  plainPublish,
+  submitText,
+} from './publish-options.tsx';
+
+// w[impl view.files]
+export async function exportSettings(): Promise<void> {
+  const answer = await request<{ readonly seq: number; readonly text: string }>('/grove/export');
+  if (answer.ok) download(answer.value.text, `grove-version-${answer.value.seq}.yaml`, 'application/yaml');
+  else notify(sentence(answer.refusal.message), 'bad');
+}
+
+interface Preview extends Published {
+  readonly renamed: readonly { readonly from: string; readonly to: string }[];
+  readonly warnings: readonly string[];
+}
+
+/** The text is in no draft: files from elsewhere hold passwords. */
+export function ApplyFileDialog() {
+  const [file, setFile] = useState({ text: '', prune: false });
+  const [options, setOptions] = useState(plainPublish);
+  const [previewed, setPreviewed] = useState<{ readonly of: typeof file; readonly preview: Preview } | null>(
+    null,
+  );
+  const preview = previewed?.of === file ? previewed.preview : null;
+  const isReady = preview !== null && preview.changes.length > 0;
+  return (
+    <Dialog title="Apply a file" close={closeDialog}>
+      <ActionForm<Preview>
+        method="/grove/apply-file"
+        params={() => ({ ...file, ...(isReady ? optionParams(options) : { dry_run: true }) })}
+        {...(isReady ? { basis: { seq: preview.seq, changed: () => 'the preview is out of date' } } : {})}
+        cameFirst={() => setPreviewed(null)}
+        submit={isReady ? submitText(options) : 'Preview'}
+        disabled={isReady && isIncomplete(options)}
+        cancel={closeDialog}
+        done={(answer) => {
+          if (!isReady) return setPreviewed({ of: file, preview: answer });
+          announce(answer);
+          closeDialog();
+        }}
+      >
+        <FileText
+          label="Settings"
+          hint="A file as Export saves it, a .env file, or a flat map in YAML or JSON."
+          text={file.text}
+          change={(text) => setFile({ ...file, text })}
+        />
+        <Tick
+          text="Prune: unset what the file lacks, except secrets"
+          value={file.prune}
+          change={(prune) => setFile({ ...file, prune })}
+        />
+        {preview !== null && <PreviewOf preview={preview} />}
+        {isReady && <PublishFields options={options} change={setOptions} />}
+      </ActionForm>
+    </Dialog>
+  );
+}
+
+function PreviewOf({ preview: { changes, renamed, warnings } }: { readonly preview: Preview }) {
+  return (
+    <PreviewBox>
+      <h3>{changes.length === 0 ? 'The grove already is as the file says.' : 'This would change'}</h3>
+      <ChangeList changes={changes} />
+      {renamed.map(({ from, to }) => (
+        <p key={from} class="hint">
+          <bdi>{from}</bdi> becomes {to}
+        </p>
+      ))}
+      {warnings.map((warning) => (
+        <p key={warning} class="warning">
+          {sentence(warning)}
+        </p>
+      ))}
+    </PreviewBox>
+  );
+}

@@ -1,0 +1,124 @@
+/** The dialog for several changes in one version, which members receive together. */
+import type { Json } from '../../contract.ts';
+import { useDraft } from '../data/drafts.ts';
+import { useBasis } from '../grove/basis.ts';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ActionForm } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { DraftNote } from '../parts/draft-note.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Tick } from '../parts/tick.tsx';
+import {
+  announce,
+  isIncomplete,
+  optionParams,
+  type Published,
+  PublishFields,
+  plainPublish,
+  submitText,
+} from './publish-options.tsx';
+import { kindFor, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
+import { LevelField, NameField, ValueField } from './value-fields.tsx';
+import { type Level, levelParams, valueOn } from './values.ts';
+
+type Row = TypedValue & { readonly isUnset: boolean };
+
+/** More is the work of a file. */
+const rowsMax = 20;
+
+export function SeveralDialog() {
+  const blank = (level: Level): Row => ({ ...typedOf('', level), isUnset: false });
+  const begin = { rows: [blank({}), blank({})], options: plainPublish };
+  const draft = useDraft('several', begin, (typed) => ({ ...typed, rows: typed.rows.map(withoutSecret) }));
+  const { rows, options } = draft.typed;
+  const level = rows[0]?.level ?? {};
+  const setRows = (next: Row[]) => draft.change({ rows: next, options });
+  const filled = rows.filter(isFilled);
+  return (
+    <Dialog title="Change several params" close={closeDialog}>
+      <ActionForm<Published>
+        method="/grove/params/apply"
+        params={() => ({ ...changesOf(filled), ...optionParams(options) })}
+        {...useBasis(filled.map(({ name }) => name.trim()))}
+        submit={submitText(options)}
+        disabled={isIncomplete(options)}
+        cancel={(isWaiting) => {
+          if (!isWaiting) draft.forget();
+          closeDialog();
+        }}
+        done={(answer) => {
+          announce(answer);
+          draft.forget();
+          closeDialog();
+        }}
+      >
+        <p>All of them are published in one version, or none.</p>
+        <DraftNote draft={draft} />
+        {rows.map((row, place) => (
+          <RowFields
+            key={place}
+            row={row}
+            number={place + 1}
+            isRequired={place === 0 || isFilled(row)}
+            change={(changed) => setRows(rows.with(place, { ...row, ...changed }))}
+          />
+        ))}
+        <div>
+          <button
+            type="button"
+            disabled={rows.length >= rowsMax}
+            onClick={() => setRows([...rows, blank(level)])}
+          >
+            <Icon name="plus" /> Another
+          </button>
+        </div>
+        <LevelField
+          level={level}
+          change={(next) => setRows(rows.map((row) => ({ ...row, ...moved(row, row.name, next) })))}
+        />
+        <PublishFields options={options} change={(next) => draft.change({ rows, options: next })} />
+      </ActionForm>
+    </Dialog>
+  );
+}
+
+/** Whether a row has any input. The browser requires the other fields of such a row before it submits the form. */
+function isFilled({ name, value, isUnset, isEmptyMeant }: Row): boolean {
+  return name.trim() !== '' || value !== '' || isUnset || isEmptyMeant;
+}
+
+interface RowFieldsProps {
+  readonly row: Row;
+  readonly number: number;
+  readonly isRequired: boolean;
+  readonly change: (changed: Partial<Row>) => void;
+}
+
+function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
+  const { name, level, isUnset } = row;
+  return (
+    <fieldset class="several" aria-label={`Change ${number}`}>
+      <NameField label={`Name ${number}`} typed={row} change={change} isRequired={isRequired} />
+      {!isUnset && (
+        <ValueField label={`Value ${number}`} typed={row} change={change} isRequired={isRequired} />
+      )}
+      {(valueOn(name, level) !== undefined || isUnset) && (
+        <Tick
+          text={`Unset ${name || `param ${number}`}`}
+          value={isUnset}
+          change={(isWanted) => change({ isUnset: isWanted })}
+        />
+      )}
+    </fieldset>
+  );
+}
+
+function changesOf(rows: readonly Row[]): { readonly [name: string]: Json } {
+  const placeOf = ({ name, level }: Row) => ({ name: name.trim(), ...levelParams(level) });
+  return {
+    set: rows
+      .filter(({ isUnset }) => !isUnset)
+      .map((row) => ({ ...placeOf(row), kind: kindFor(row), value: row.value })),
+    unset: rows.filter(({ isUnset }) => isUnset).map(placeOf),
+  };
+}

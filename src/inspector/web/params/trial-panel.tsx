@@ -1,0 +1,219 @@
+/** The trial that runs, or that has just ended: its change, its members, its bake time, and what the operator can do. */
+import '../styles/trial.css';
+import { useState } from 'preact/hooks';
+import { naturalOrder } from '../../../text/index.ts';
+import type { TrialStatus } from '../../contract.ts';
+import { addressOf } from '../app/route.ts';
+import { status } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
+import { showDialog } from '../grove/dialog-state.ts';
+import { leads } from '../grove/leader-only.tsx';
+import { ChangeList } from '../history/change-list.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { Ago, durationText } from '../parts/time.tsx';
+import { BakeField, bakeTimeOf, secondsOf } from './publish-options.tsx';
+
+type TrialMember = TrialStatus['members'][number];
+
+const states: {
+  readonly [state in TrialStatus['state']]: {
+    readonly word: string;
+    readonly tone: string;
+    readonly step: number;
+  };
+} = {
+  confirming: { word: 'running', tone: 'busy', step: 0 },
+  baking: { word: 'baking', tone: 'busy', step: 1 },
+  asking: { word: 'running', tone: 'busy', step: 2 },
+  passed: { word: 'passed', tone: 'good', step: 3 },
+  promoted: { word: 'promoted', tone: 'good', step: 4 },
+  paused: { word: 'paused', tone: 'warn', step: -1 },
+  aborted: { word: 'aborted', tone: 'bad', step: -1 },
+};
+
+/** Worst first. */
+const memberStates: {
+  readonly [state in TrialMember['state']]: { readonly word: string; readonly tone: string };
+} = {
+  failed: { word: 'failed', tone: 'bad' },
+  silent: { word: 'silent', tone: 'bad' },
+  waiting: { word: 'waiting', tone: 'busy' },
+  'no-evidence': { word: 'no app', tone: 'quiet' },
+  confirmed: { word: 'confirmed', tone: 'good' },
+};
+
+const membersShown = 8;
+
+// w[impl view.trial]
+/** Renders nothing without a trial, and on a node that does not lead. */
+export function TrialPanel() {
+  const known = status.value;
+  if (known?.is_member !== true || known.role !== 'leader') return null;
+  const reading = query<{ readonly trial: TrialStatus | null }>('/grove/trial');
+  const trial = reading.value.value?.trial ?? null;
+  if (trial === null) return null;
+  const isOld = trial.ended_seq !== null && trial.ended_seq < known.current_seq;
+  if (isOld && !trial.members.some(({ has_tried_values }) => has_tried_values)) return null;
+  return (
+    <Loaded of={reading} what="the trial">
+      {() => <Trial trial={trial} canAct={leads(known)} />}
+    </Loaded>
+  );
+}
+
+function Trial({ trial, canAct }: { readonly trial: TrialStatus; readonly canAct: boolean }) {
+  const { word, tone, step } = states[trial.state];
+  return (
+    <section class={`trial ${tone}`} aria-labelledby="trial-title" data-trial={trial.state}>
+      <header>
+        <h2 id="trial-title">Trial of version {trial.id}</h2>
+        <span class={`chip ${tone}`}>{word}</span>
+        <span class="faint">
+          began <Ago time={trial.started_at} />
+        </span>
+        {canAct && trial.ended_seq === null && (
+          <span class="trial-actions">
+            {trial.state === 'paused' && (
+              <button
+                type="button"
+                class="primary"
+                onClick={() => showDialog(<ResumeDialog trial={trial} />)}
+              >
+                Resume…
+              </button>
+            )}
+            <button
+              type="button"
+              class={trial.state === 'passed' ? 'primary' : ''}
+              onClick={() => showDialog(<PromoteDialog trial={trial} />)}
+            >
+              Promote…
+            </button>
+            <button type="button" onClick={() => showDialog(<AbortDialog trial={trial} />)}>
+              Abort…
+            </button>
+          </span>
+        )}
+      </header>
+      <p class="wrap">{trial.text}</p>
+      {step >= 0 && <Steps trial={trial} step={step} />}
+      <div class="trial-parts">
+        <div>
+          <h3>Change</h3>
+          <ChangeList changes={trial.changes} isTrial />
+        </div>
+        <Members members={trial.members} />
+      </div>
+    </section>
+  );
+}
+
+function Steps({ trial, step }: { readonly trial: TrialStatus; readonly step: number }) {
+  const { members, bake_secs, bake_left_secs, promotes } = trial;
+  const confirmed = members.filter(({ state }) => state === 'confirmed').length;
+  const left = bake_left_secs ?? bake_secs;
+  // Rounded up, as in the node's sentence.
+  const shownLeft = left < 60 ? left : Math.min(bake_secs, Math.ceil(left / 60) * 60);
+  const bake = durationText(bake_secs * 1_000);
+  const steps = [
+    { title: 'Members apply it', share: confirmed / Math.max(1, members.length) },
+    {
+      title:
+        step === 1 ? `Bake time: ${durationText(shownLeft * 1_000)} left of ${bake}` : `Bake time: ${bake}`,
+      share: 1 - left / Math.max(1, bake_secs),
+    },
+    { title: 'Members confirm again', share: confirmed / Math.max(1, members.length) },
+    { title: step > 3 ? 'Promoted' : promotes ? 'Promoted by itself' : 'You promote it', share: 0 },
+  ];
+  return (
+    <ol class="trial-steps">
+      {steps.map(({ title, share }, place) => (
+        <li key={place} class={place < step ? 'done' : ''} aria-current={place === step ? 'step' : undefined}>
+          <progress aria-hidden="true" value={place < step ? 1 : place === step ? share : 0} />
+          {title}
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function Members({ members }: { readonly members: readonly TrialMember[] }) {
+  const [isWhole, showWhole] = useState(false);
+  const rank = ({ state }: TrialMember) => Object.keys(memberStates).indexOf(state);
+  const ordered = members.toSorted((a, b) => rank(a) - rank(b) || naturalOrder(a.label, b.label));
+  return (
+    <div>
+      <h3>Members</h3>
+      <ul class="trial-members">
+        {ordered.slice(0, isWhole ? undefined : membersShown).map(({ fingerprint, label, state, text }) => (
+          <li key={fingerprint}>
+            <a href={addressOf('members', { options: { find: label } })}>
+              <bdi>{label}</bdi>
+            </a>
+            <span class={`chip ${memberStates[state].tone}`}>{memberStates[state].word}</span>
+            <span class="faint">{text}</span>
+          </li>
+        ))}
+      </ul>
+      {members.length > membersShown && (
+        <button type="button" class="link" aria-expanded={isWhole} onClick={() => showWhole(!isWhole)}>
+          {isWhole ? 'Show fewer' : `Show all ${members.length} members`}
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** The id makes sure that the dialog acts on the trial that it shows, so no version is expected. */
+const actsOn = ({ id }: TrialStatus) => ({ params: () => ({ id }), expects: false });
+
+function PromoteDialog({ trial }: { readonly trial: TrialStatus }) {
+  return (
+    <ChangeDialog
+      title="Promote the trial"
+      method="/grove/trial/promote"
+      {...actsOn(trial)}
+      submit="Promote"
+      said={(seq) => `Promoted in version ${seq}.`}
+    >
+      <p>The other members get this change, too.</p>
+      <ChangeList changes={trial.changes} isTrial />
+      {trial.state !== 'passed' && <p class="warning">The trial has not passed. {trial.text}</p>}
+    </ChangeDialog>
+  );
+}
+
+function AbortDialog({ trial }: { readonly trial: TrialStatus }) {
+  return (
+    <ChangeDialog
+      title="Abort the trial"
+      method="/grove/trial/abort"
+      {...actsOn(trial)}
+      submit="Abort"
+      dangerous
+      said={(seq) => `Aborted in version ${seq}.`}
+    >
+      <p>The members of the trial go back to their former values. No other member has had the change.</p>
+    </ChangeDialog>
+  );
+}
+
+function ResumeDialog({ trial }: { readonly trial: TrialStatus }) {
+  const [bake, setBake] = useState(bakeTimeOf(trial.bake_secs));
+  return (
+    <ChangeDialog
+      title="Resume the trial"
+      method="/grove/trial/resume"
+      {...actsOn(trial)}
+      params={() => ({ id: trial.id, bake_secs: secondsOf(bake) })}
+      submit="Resume"
+      said={(seq) => `Resumed in version ${seq}.`}
+    >
+      <p>The members are asked again, and the bake time begins anew.</p>
+      <div class="field-row">
+        <BakeField bake={bake} change={setBake} />
+      </div>
+    </ChangeDialog>
+  );
+}

@@ -1,0 +1,62 @@
+/** What an operator has typed for one value, and how it follows a change of its name, level or kind. */
+import { isParamKind, isSecretKind, kindOfValue } from '../../../protocol/index.ts';
+import { secretIn } from '../../../text/index.ts';
+import { type Level, levelOf, valueOn, valuesNamed } from './values.ts';
+
+export interface TypedValue {
+  readonly name: string;
+  readonly level: Level;
+  readonly kind: string;
+  /** The operator chose the kind, so that another name does not replace it. */
+  readonly isKindChosen: boolean;
+  readonly value: string;
+  readonly isEmptyMeant: boolean;
+}
+
+/** The editor's beginning: the value that stands there now. */
+export function typedOf(name = '', level: Level = {}): TypedValue {
+  const present = valueOn(name, level);
+  const kind = valuesNamed(name)[0]?.kind ?? 'text';
+  const isEmptyMeant = present?.value === '' && !isSecret({ kind });
+  return {
+    name,
+    level: levelOf(level),
+    kind,
+    isKindChosen: false,
+    value: present?.value ?? '',
+    isEmptyMeant,
+  };
+}
+
+export function isSecret({ kind }: { readonly kind: string }): boolean {
+  return isParamKind(kind) && isSecretKind(kind);
+}
+
+function isUntouched({ name, level, value }: TypedValue): boolean {
+  return value === (valueOn(name, level)?.value ?? '');
+}
+
+// w[impl view.set-secrets]
+/** Typed text stays. It is masked from the moment that the name is a secret's, and no later name unmasks it. */
+export function moved(typed: TypedValue, name: string, level: Level): TypedValue {
+  const fresh = typedOf(name, level);
+  if (isSecret(typed) && (typed.isKindChosen || typed.value !== '')) return { ...typed, name, level };
+  if (isUntouched(typed) && !typed.isKindChosen) return fresh;
+  return { ...typed, name, level, kind: isSecret(fresh) ? fresh.kind : typed.kind };
+}
+
+/** A published value is no secret any more, and a secret's text never becomes plain. */
+export function withKind(typed: TypedValue, kind: string): TypedValue {
+  const isEmptied = isSecret({ kind }) ? !isSecret(typed) && isUntouched(typed) : isSecret(typed);
+  return { ...typed, kind, isKindChosen: true, ...(isEmptied ? { value: '', isEmptyMeant: false } : {}) };
+}
+
+/** A value of several lines needs the kind that keeps them, whatever was chosen for one line. */
+export function kindFor({ kind, value }: TypedValue): string {
+  return kind === 'text' ? kindOfValue(value) : kind;
+}
+
+/** What a closed dialog may remember: no secret, and no text that looks like one. */
+export function withoutSecret<Typed extends TypedValue>(typed: Typed): Typed {
+  return isSecret(typed) || secretIn(typed.name, typed.value) !== null ? { ...typed, value: '' } : typed;
+}
