@@ -114,9 +114,9 @@ it('a certificate and its key are renewed as one version, and reverted, without 
        site-key: {kind: password, file: site.key}`,
   );
   const apply = async () =>
-    ((await leader.daemon.ask('grove', 'apply', settings, '--wait')) as { seq: number }).seq;
+    (await leader.daemon.ask('grove', 'apply', settings, '--wait')) as { seq: number };
   const first = makeCertificate('first');
-  const seq = await apply();
+  const { seq } = await apply();
   await member.daemon.ask('apps', 'apply', recipe);
   await settled(member.watch, 'nginx');
   const ca = [first, makeCertificate('second')];
@@ -132,9 +132,9 @@ it('a certificate and its key are renewed as one version, and reverted, without 
     }
   })();
   try {
-    expect(await apply()).toBe(seq + 1);
+    expect(await apply()).toMatchObject({ changes: [{ name: 'site-certificate' }, { name: 'site-key' }] });
     await expect.poll(() => newest).toBe('second: one');
-    expect(await apply()).toBe(seq + 1);
+    expect(await apply()).toMatchObject({ changes: [] });
     await leader.daemon.ask('grove', 'revert', String(seq), '--secrets', '--wait');
     await expect.poll(() => newest).toBe('first: one');
   } finally {
