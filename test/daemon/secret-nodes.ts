@@ -1,4 +1,4 @@
-/** Real nodes in this process, operated through the command line, for the tests about secrets. */
+/** Real nodes in this process, operated through the command line, for the tests about secrets and levels. */
 import { expect, onTestFinished } from 'vitest';
 import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
@@ -6,7 +6,8 @@ import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 export type OperatedNode = Awaited<ReturnType<typeof operatedNode>>;
 
 export async function operatedNode(options: Partial<NodeOptions> = {}) {
-  const { path: dataDir, remove } = temporaryDirectory();
+  const { path, remove } = temporaryDirectory();
+  const { dataDir = path } = options;
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...options });
   onTestFinished(async () => {
     await node.close();
@@ -20,7 +21,8 @@ export async function operatedNode(options: Partial<NodeOptions> = {}) {
     return stdout + stderr;
   };
   const json = async (...words: readonly string[]) => JSON.parse((await attempt('--json', ...words)).stdout);
-  return { dataDir, control: node.control, fingerprint: node.control.status().own_fp, attempt, run, json };
+  const { control, fingerprint, listening, close } = node;
+  return { dataDir, control, fingerprint, listening, close, attempt, run, json };
 }
 
 /** A leader `office`, and members of these labels. */

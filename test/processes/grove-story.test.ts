@@ -68,7 +68,7 @@ describe('three nodes on one machine', () => {
     const watch = await b.follow();
     await paramArrived(b, [watch], 'hello');
     expect(await run(b, 'grove', 'params')).toEqual([
-      { name: 'greeting', kind: 'text', value: 'hello', version_seq: 3 },
+      { name: 'greeting', kind: 'text', value: 'hello', version_seq: 3, source: 'grove' },
     ]);
   });
 

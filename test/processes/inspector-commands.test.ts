@@ -90,7 +90,7 @@ describe('seedling-ctl debug bundle', () => {
     expect(json('peers.json')).toMatchObject([{ connected: true, seq: 3 }]);
     const followers = node() === leader ? { followers: 0, followers_unknown: 0 } : {};
     expect(json('params.json')).toEqual([
-      { name: 'greeting', kind: 'text', version_seq: 3, value_bytes: 18, ...followers },
+      { name: 'greeting', kind: 'text', version_seq: 3, source: 'grove', value_bytes: 18, ...followers },
     ]);
     expect(json('clock.json')).toMatchObject({
       round_trip_ms: expect.any(Number) as number,

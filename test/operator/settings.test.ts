@@ -1,0 +1,487 @@
+/** The methods about groups, levels and revert, on a real leader whose members are only invited. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type GroveNode, startNode } from '../../src/daemon/index.ts';
+import {
+  askToEnrol,
+  type ClosableOperatorClient,
+  connectOperator,
+  readLocalOperatorKey,
+} from '../../src/operator/index.ts';
+import { decodeEnrolmentToken } from '../../src/protocol/index.ts';
+import type { Json } from '../../src/protocol/types.ts';
+import { createEndpoint, createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
+
+type Params = { readonly [key: string]: Json };
+
+let dataDir: string;
+let node: GroveNode;
+let client: ClosableOperatorClient;
+let fingerprints: Map<string, string>;
+
+beforeEach(async () => {
+  dataDir = mkdtempSync(join(tmpdir(), 'grove-settings-'));
+  node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
+  client = await connect(readLocalOperatorKey(dataDir));
+  fingerprints = new Map([['office', node.fingerprint]]);
+  await done('/grove/init', { label: 'office' });
+  for (const label of ['clinic-1', 'clinic-2', 'clinic-3']) await invite(label);
+  await done('/grove/groups/add', { group: 'north', members: ['clinic-1', 'clinic-2'] });
+});
+afterEach(async () => {
+  await client.dispose();
+  await node.close();
+  rmSync(dataDir, { recursive: true, force: true });
+});
+
+function connect(identity: Identity) {
+  return connectOperator({ address: node.listening[0] ?? '', fingerprint: node.fingerprint, identity });
+}
+
+async function done<Answer = Params>(method: string, params: Params = {}): Promise<Answer> {
+  const answer = await client.request(method, params);
+  if (!answer.ok) throw new Error(`${method}: ${answer.reason.message}`);
+  return answer.value as Answer;
+}
+
+/** Also checks that the refusal published nothing. */
+async function refused(method: string, params: Params, by = client) {
+  const before = seq();
+  const answer = await by.request(method, params);
+  if (answer.ok) throw new Error(`${method} was not refused`);
+  expect(seq()).toBe(before);
+  return answer.reason;
+}
+
+function invite(label: string, more: Params = {}) {
+  const { fingerprint } = createEphemeralIdentity();
+  fingerprints.set(label, fingerprint);
+  return done('/grove/invite', { fingerprint, label, ...more });
+}
+
+function seq(): number {
+  const held = node.control.version();
+  return held.ok ? held.value.seq : 0;
+}
+
+const member = (label: string) => ({ fingerprint: fingerprints.get(label), label });
+const set = (name: string, value: string, more: Params = {}) =>
+  done('/grove/params/set', { name, value, ...more });
+
+/** Every value as `name on level = value`, and every group as `group: labels`. */
+async function settings(): Promise<readonly string[]> {
+  type Row = { name: string; value: string; group?: string; member?: { label: string }; secret?: true };
+  const values = await done<Row[]>('/grove/values');
+  const groups = await done<{ name: string; members: { label: string }[] }[]>('/grove/groups');
+  return [
+    ...groups.map(({ name, members }) => `${name}: ${members.map(({ label }) => label).join(' ')}`),
+    ...values.map(
+      (row) =>
+        `${row.name} on ${row.group ?? row.member?.label ?? 'grove'} = ${row.secret ? '(secret)' : row.value}`,
+    ),
+  ];
+}
+
+describe('a group', () => {
+  // i[verify settings.groups] i[verify settings.group-add] i[verify settings.names]
+  it('is found in any letter case, takes a member once, and is listed with its members and params', async () => {
+    expect(await done('/grove/groups/add', { group: 'NORTH', members: ['clinic-3', 'Clinic-1'] })).toEqual({
+      seq: 6,
+      changes: [{ change: 'group-joined', group: 'north', ...member('clinic-3') }],
+    });
+    expect(await done('/grove/groups/add', { group: 'north', members: ['clinic-3'] })).toEqual({
+      seq: 6,
+      changes: [],
+    });
+    await set('ntp', 'n', { on: 'North' });
+    const members = ['clinic-1', 'clinic-2', 'clinic-3'].map(member);
+    expect(await done('/grove/groups')).toEqual([{ name: 'north', members, params: ['ntp'] }]);
+    const rows = await done<{ label: string; groups?: string[] }[]>('/grove/members');
+    expect(rows.filter((row) => !('groups' in row)).map(({ label }) => label)).toEqual(['office']);
+    expect(rows).toContainEqual(expect.objectContaining({ label: 'clinic-3', groups: ['north'] }));
+    expect(await refused('/grove/params/set', { name: 'ntp', value: 'x', on: 'nroth' })).toMatchObject({
+      code: 'not_found',
+      message: expect.stringMatching(/no group is called "nroth".*no label here is "nroth"/),
+    });
+    expect(await refused('/grove/groups/add', { group: 'clinic-1' })).toMatchObject({
+      code: 'already_installed',
+    });
+  });
+
+  // i[verify settings.group-remove]
+  it('goes with its last member, unless a value is on it', async () => {
+    await done('/grove/groups/add', { group: 'south', members: ['clinic-3'] });
+    await set('ntp', 'n', { on: 'north' });
+    await done('/grove/groups/remove', { group: 'south', members: ['clinic-3'] });
+    await done('/grove/groups/remove', { group: 'north', members: ['clinic-1', 'clinic-2', 'clinic-3'] });
+    expect(await settings()).toEqual(['north: ', 'ntp on north = n']);
+    expect((await refused('/grove/groups/remove', { group: 'north' })).message).toContain(
+      'still has a value of ntp',
+    );
+    await done('/grove/params/unset', { name: 'ntp', on: 'north' });
+    await done('/grove/groups/remove', { group: 'north' });
+    expect(await settings()).toEqual([]);
+  });
+
+  // i[verify settings.invite]
+  it('is joined with the invitation, also with a repeated one', async () => {
+    expect(await invite('clinic-4', { groups: ['North', 'coast'] })).toMatchObject({
+      seq: 6,
+      members_count: 5,
+    });
+    const again = { fingerprint: 'clinic-3', groups: ['coast'] };
+    expect(await done('/grove/invite', again)).toMatchObject({ seq: 7, already_member: true });
+    expect(await done('/grove/invite', again)).toMatchObject({
+      seq: 7,
+      invite: expect.stringMatching(/^grove1:/),
+    });
+    expect(await settings()).toEqual(['coast: clinic-3 clinic-4', 'north: clinic-1 clinic-2 clinic-4']);
+  });
+
+  // i[verify settings.groups-need-admin]
+  it('is not changed by a key with the role publish, which may apply a file that has the same groups', async () => {
+    const key = createEphemeralIdentity();
+    await done('/keys/authorise', { fingerprint: key.fingerprint, label: 'ci', role: 'publish' });
+    const job = await connect(key);
+    const values = [{ name: 'ntp', value: 'n', on: 'north' }];
+    const apply = (...members: string[]) => ({
+      set: values,
+      groups: [{ name: 'north', members }],
+      prune: true,
+    });
+    expect(await job.request('/grove/params/apply', apply('clinic-2', 'clinic-1'))).toMatchObject({
+      ok: true,
+    });
+    for (const [method, params] of [
+      ['/grove/params/apply', apply('clinic-3')],
+      ['/grove/params/apply', { set: [{ name: 'ntp', value: 'g' }], prune: true }],
+      ['/grove/revert', { seq: 4 }],
+    ] as const)
+      expect(await refused(method, params, job)).toMatchObject({ code: 'unauthorized' });
+    await job.dispose();
+  });
+});
+
+describe('a value', () => {
+  beforeEach(async () => {
+    await set('ntp', 'n', { on: 'north' });
+    await set('ntp', 'own', { on: 'clinic-2' });
+  });
+
+  // i[verify settings.source] i[verify settings.params-on] i[verify settings.values] i[verify settings.overridden]
+  it('is shown with its level and the number of members that have it', async () => {
+    expect(await done('/grove/params')).toEqual([]);
+    expect(await set('ntp', 'g')).toMatchObject({ seq: 8, overridden: 2 });
+    expect(await set('motto', 'kia ora')).not.toHaveProperty('overridden');
+    const ntpOn = async (on: string) => (await done<Params[]>('/grove/params', { on }))[1];
+    const ntp = { name: 'ntp', kind: 'text' };
+    expect(await ntpOn('clinic-3')).toEqual({ ...ntp, value: 'g', source: 'grove', version_seq: 8 });
+    const ofNorth = { ...ntp, value: 'n', source: 'group', group: 'north' };
+    expect(await ntpOn('clinic-1')).toEqual({ ...ofNorth, version_seq: null });
+    expect(await ntpOn('north')).toMatchObject(ofNorth);
+    const own = { ...ntp, value: 'own', source: 'member', member: member('clinic-2') };
+    expect(await ntpOn('clinic-2')).toMatchObject(own);
+    expect(await done('/grove/values')).toEqual([
+      { name: 'motto', kind: 'text', value: 'kia ora', source: 'grove', members_count: 4 },
+      { ...ntp, value: 'g', source: 'grove', members_count: 2 },
+      { ...ofNorth, members_count: 1 },
+      { ...own, members_count: 1 },
+    ]);
+    expect(await done('/grove/values', { name: 'ntp', seq: 6 })).toEqual([{ ...ofNorth, members_count: 2 }]);
+  });
+
+  // i[verify settings.values] i[verify settings.one-way]
+  it('under trial is listed beside the standing one, and a trial of nothing new publishes nothing', async () => {
+    const change = { set: [{ name: 'motto', value: 'new' }], unset: [{ name: 'ntp', on: 'north' }] };
+    expect(
+      await done('/grove/params/apply', {
+        set: [{ name: 'ntp', value: 'n', on: 'north' }],
+        try_on: ['north'],
+      }),
+    ).toEqual({ seq: 7, changes: [] });
+    expect(await refused('/grove/params/apply', { ...change, promote: true })).toMatchObject({
+      details: { field: 'promote' },
+    });
+    const started = await done('/grove/params/apply', {
+      ...change,
+      try_on: ['north', 'clinic-3'],
+      bake_secs: 60,
+    });
+    expect(started).toMatchObject({ seq: 8, trial: 8 });
+    expect(await done('/grove/values')).toMatchObject([
+      { name: 'motto', value: 'new', source: 'grove', tried: true, members_count: 3 },
+      { name: 'ntp', group: 'north', members_count: 0 },
+      { name: 'ntp', source: 'member', members_count: 1 },
+      { name: 'ntp', group: 'north', tried: true, unset: true, members_count: 1 },
+    ]);
+    expect(await done('/grove/params', { on: 'clinic-1' })).toMatchObject([{ name: 'motto', tried: true }]);
+    expect(await done('/grove/params')).toEqual([]);
+  });
+
+  // i[verify settings.source]
+  it('names its level in the mappings and in the app that follows it', async () => {
+    await done('/grove/groups/add', { group: 'north', members: ['office'] });
+    const app = { app: 'clock', params: [{ name: 'server' }, { name: 'zone' }], follow: { server: 'ntp' } };
+    await done('/apps/apply', { text: JSON.stringify(app) });
+    const source = { source: 'group', group: 'north' };
+    expect(await done('/grove/mappings')).toMatchObject([source]);
+    const { params } = await done<{ params: Params[] }>('/apps/show', { app: 'clock' });
+    expect(params).toEqual([
+      expect.objectContaining(source),
+      expect.not.objectContaining({ source: expect.anything() }),
+    ]);
+  });
+
+  // i[verify settings.message] i[verify settings.history-of-param]
+  it('keeps its message in the history, which can be read for one param', async () => {
+    await done('/grove/params/apply', {
+      set: ['ntp', 'motto'].map((name) => ({ name, value: 'x' })),
+      message: 'Ticket 7',
+    });
+    await done('/grove/revoke', { fingerprint: 'clinic-3', message: 'stolen' });
+    expect(await done('/grove/history', { limit: 1 })).toMatchObject([{ message: 'stolen' }]);
+    expect(await done('/grove/history', { name: 'motto' })).toMatchObject([
+      { seq: 8, message: 'Ticket 7', changes: [{ name: 'motto' }] },
+    ]);
+    for (const message of ['two\nlines', 'x'.repeat(501)])
+      expect(await refused('/grove/params/unset', { name: 'ntp', message })).toMatchObject({
+        details: { field: 'message' },
+      });
+  });
+
+  // i[verify settings.one-way]
+  it('is answered with its own changes when several requests come at once', async () => {
+    const actor = { kind: 'program', id: 'test', display: 'test' };
+    const answers = await Promise.all(
+      ['a', 'a', 'b'].map((value) => node.settings.set({ name: 'motto', value }, actor)),
+    );
+    expect(answers).toMatchObject([
+      { value: { seq: 8, changes: [{ old_value: null, new_value: 'a' }] } },
+      { value: { seq: 8, changes: [] } },
+      { value: { seq: 9, changes: [{ old_value: 'a', new_value: 'b' }] } },
+    ]);
+  });
+
+  // i[verify settings.embedded]
+  it('is read and refused in the same way for an embedding program', async () => {
+    expect(node.settings.params({ on: 'clinic-1' })).toEqual({
+      ok: true,
+      value: await done('/grove/params', { on: 'clinic-1' }),
+    });
+    expect(node.settings.values({ name: 'No Name' })).toMatchObject({
+      reason: { details: { field: 'name' } },
+    });
+  });
+});
+
+describe('/grove/params/apply', () => {
+  const file = {
+    groups: [{ name: 'south', members: ['clinic-3'] }],
+    set: [
+      { name: 'banner', value: 'one line' },
+      { name: 'banner', value: 'two\nlines', on: 'south' },
+      { name: 'tls-key', kind: 'password', value: 'hunter2', on: 'south' },
+    ],
+  };
+
+  // i[verify settings.apply] i[verify settings.dry-run]
+  it('publishes groups, values and secrets as one version, as its dry run said, and only once', async () => {
+    const dry = await done('/grove/params/apply', { ...file, dry_run: true });
+    expect([dry.seq, seq()]).toEqual([5, 5]);
+    expect(await refused('/grove/params/apply', { ...file, dry_run: true, expect_seq: 4 })).toMatchObject({
+      details: { current_seq: 5 },
+    });
+    const published = await done('/grove/params/apply', file);
+    expect(published).toMatchObject({
+      seq: 6,
+      changes: dry.changes,
+      notes: [expect.stringMatching(/^1 member does not get.*banner/)],
+    });
+    expect(await done('/grove/params/apply', file)).toEqual({ seq: 6, changes: [] });
+    expect(await done('/grove/values', { name: 'banner' })).toMatchObject([
+      { kind: 'multiline' },
+      { kind: 'multiline' },
+    ]);
+    const shown = [
+      dry,
+      published,
+      await done('/grove/values'),
+      await done('/grove/history'),
+      await done('/server/audit'),
+    ];
+    expect(JSON.stringify(shown)).not.toContain('hunter2');
+  });
+
+  // i[verify settings.apply]
+  it('refuses to unset a missing param, unless the request describes a state', async () => {
+    expect(await refused('/grove/params/apply', { unset: ['gone'] })).toMatchObject({ code: 'not_found' });
+    expect(await done('/grove/params/apply', { unset: ['gone'], dry_run: false })).toEqual({
+      seq: 5,
+      changes: [],
+    });
+  });
+
+  // i[verify settings.prune]
+  it('prunes plain values and groups, but no secret and no group that has one, and never everything', async () => {
+    await done('/grove/params/apply', file);
+    await set('ntp', 'own', { on: 'clinic-1' });
+    await set('token', 'hunter3', { kind: 'password' });
+    expect(await refused('/grove/params/apply', { prune: true })).toMatchObject({
+      details: { field: 'prune' },
+    });
+    await done('/grove/params/apply', { set: [{ name: 'ntp', value: 'g' }], prune: true });
+    expect(await settings()).toEqual([
+      'south: clinic-3',
+      'ntp on grove = g',
+      'tls-key on south = (secret)',
+      'token on grove = (secret)',
+    ]);
+  });
+});
+
+describe('/grove/revert', () => {
+  /** The text of the secret on a level. */
+  function opened(name: string, on?: string): string | null {
+    const held = node.control.version();
+    const secret = held.ok
+      ? [...held.value.secrets, ...(held.value.values ?? [])].find(
+          (one) => one.name === name && ('on' in one ? one.on : undefined) === on,
+        )
+      : undefined;
+    return held.ok && secret !== undefined && 'seq' in secret
+      ? node.control.openSecret(held.value, secret)
+      : null;
+  }
+
+  // i[verify settings.revert]
+  it('puts back all levels and groups, for a replacement too, and leaves later members their own', async () => {
+    await done('/grove/params/apply', {
+      set: ['north', 'clinic-2', 'clinic-3'].map((on) => ({ name: 'ntp', value: on, on })),
+    });
+    const good = seq();
+    await invite('clinic-2', { replace: true });
+    await done('/grove/revoke', { fingerprint: 'clinic-3' });
+    await invite('clinic-4');
+    await done('/grove/params/apply', {
+      groups: [
+        { name: 'north', members: ['clinic-4'] },
+        { name: 'south', members: ['clinic-1', 'clinic-2'] },
+      ],
+      set: ['south', 'clinic-4'].map((on) => ({ name: 'ntp', value: on, on })),
+      prune: true,
+    });
+    expect(await done('/grove/revert', { seq: good })).toMatchObject({
+      notes: [expect.stringMatching(/keep their groups and own values: clinic-4\.$/)],
+    });
+    expect(await settings()).toEqual([
+      'north: clinic-1 clinic-2 clinic-4',
+      'ntp on north = north',
+      'ntp on clinic-2 = clinic-2',
+      'ntp on clinic-4 = clinic-4',
+    ]);
+    expect(await done('/grove/revert', { seq: good })).toMatchObject({ changes: [] });
+  });
+
+  // i[verify settings.revert]
+  it('of one name changes no group, except to make the group of a value again', async () => {
+    await set('ntp', 'n', { on: 'north' });
+    const good = seq();
+    await done('/grove/params/apply', {
+      groups: [{ name: 'south', members: ['clinic-3'] }],
+      set: [{ name: 'motto', value: 'x' }],
+      prune: true,
+    });
+    await done('/grove/revert', { seq: good, names: ['ntp'] });
+    expect(await settings()).toEqual([
+      'north: clinic-1 clinic-2',
+      'south: clinic-3',
+      'motto on grove = x',
+      'ntp on north = n',
+    ]);
+  });
+
+  // i[verify settings.revert-secrets]
+  it('names changed secrets, and puts them back only when asked', async () => {
+    const secret = (name: string, value: string, more: Params = {}) => ({
+      name,
+      value,
+      kind: 'password',
+      ...more,
+    });
+    await done('/grove/params/apply', {
+      set: [
+        secret('key', 'first', { on: 'north' }),
+        secret('token', 'first', { for: ['office'] }),
+        { name: 'pin', value: '1' },
+      ],
+    });
+    const good = seq();
+    await done('/grove/params/apply', {
+      set: [
+        secret('key', 'second', { on: 'north' }),
+        secret('token', 'second', { for_all: true }),
+        secret('pin', '2'),
+        secret('added', 'x'),
+      ],
+    });
+    const key = { name: 'key', source: 'group', group: 'north' };
+    const changed = expect.arrayContaining([
+      key,
+      ...['token', 'pin', 'added'].map((name) => ({ name, source: 'grove' })),
+    ]);
+    expect(await done('/grove/revert', { seq: good })).toMatchObject({
+      changes: [],
+      secrets_changed: changed,
+      secrets_restored: [],
+    });
+    expect(await done('/grove/revert', { seq: good, names: ['key'] })).toMatchObject({
+      secrets_restored: [key],
+    });
+    expect([opened('key', 'north'), opened('token')]).toEqual(['first', 'second']);
+    const answer = await done('/grove/revert', { seq: good, secrets: true });
+    expect(JSON.stringify(answer)).not.toMatch(/first|second/);
+    expect(opened('token')).toBe('first');
+    expect(await done('/grove/params')).toMatchObject([
+      { name: 'pin', value: '1' },
+      { name: 'token', for_all: false, reader_labels: ['office'] },
+    ]);
+    expect(await done('/grove/revert', { seq: good, secrets: true })).toMatchObject({
+      changes: [],
+      secrets_changed: [],
+    });
+  });
+});
+
+// i[verify token.groups]
+it('a token with conflicting groups is refused, and a later conflict leaves the machine out of the second group', async () => {
+  async function enrol(token: string, host: string): Promise<void> {
+    const decoded = decodeEnrolmentToken(token);
+    const endpoint = await createEndpoint({ identity: createEphemeralIdentity(), listen: ['127.0.0.1:0'] });
+    expect(decoded.ok && (await askToEnrol({ endpoint, token: decoded.value, host }))).toMatchObject({
+      ok: true,
+    });
+    await endpoint.close();
+  }
+  const wanted = { uses: 2, groups: ['North', 'coast'] };
+  const created = await done<{ token: string }>('/grove/token/create', wanted);
+  expect(created).toMatchObject({
+    groups: ['north', 'coast'],
+    notes: [expect.stringContaining('no group coast yet')],
+  });
+  await enrol(created.token, 'early');
+  await done('/grove/params/apply', {
+    set: ['north', 'coast', 'early'].map((on) => ({ name: 'ntp', value: on, on })),
+  });
+  expect((await refused('/grove/token/create', wanted)).message).toContain(
+    'a new member would get ntp from two groups',
+  );
+  await enrol(created.token, 'late');
+  expect((await settings()).slice(0, 2)).toEqual(['coast: early', 'north: clinic-1 clinic-2 early late']);
+  const [listed] = await done<{ members: Params[] }[]>('/grove/token/list');
+  expect(listed?.members.map(({ groups_left_out }) => groups_left_out)).toEqual([undefined, ['coast']]);
+  expect(await done('/grove/history', { limit: 1 })).toMatchObject([
+    { message: expect.stringMatching(/^Not put into coast: /) },
+  ]);
+});
