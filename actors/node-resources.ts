@@ -33,6 +33,8 @@ export interface NodeResources extends AppResources {
 
   /** By request. */
   readonly secretInputs: Map<string, SecretInput>;
+  /** The public key in the newest report of a member; null without a report. */
+  readonly reportedKey: (fingerprint: string) => string | null;
 
   /** The node is on a metered line. */
   readonly metered: boolean;

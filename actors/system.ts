@@ -26,6 +26,7 @@ import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
+import { relayStateOf } from './gossip/gossip-states.ts';
 import { reportNews } from './gossip/report-triggers.ts';
 import { Reporter } from './gossip/reporter.ts';
 import { storedReports } from './gossip/signed-reports.ts';
@@ -163,6 +164,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     shelf,
     reporter,
     lost,
+    reportedKey: (fingerprint) => relayStateOf(supervisor.system)?.known.get(fingerprint)?.report.key ?? null,
     counters,
     log,
     ...kept,

@@ -7,7 +7,7 @@ import { createSealer } from './secret-sealer.ts';
 // i[impl settings.dry-run]
 /** Null when the change has no effect. Any member can preview plain values, but only the leader can compare and seal secrets. */
 export function previewChange(
-  { ports, work }: Needs<'work', 'store' | 'clock' | 'signer' | 'random'>,
+  { ports, work, reportedKey }: Needs<'work' | 'reportedKey', 'store' | 'clock' | 'signer' | 'random'>,
   current: Payload | null,
   change: Change,
   secretValues: readonly string[],
@@ -17,7 +17,7 @@ export function previewChange(
     const details = { leader_fp: current.leader_fp };
     return { ok: false, reason: { code: 'requirements_invalid', message: 'not the leader', details } };
   }
-  const sealer = createSealer(ports, current);
+  const sealer = createSealer(ports, current, [], reportedKey);
   const draft = draftPayload(current, change, {
     now: clock.now(),
     signer,

@@ -23,7 +23,7 @@ import type { ShelvedPayload } from './payload-shelf.ts';
 import { createSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
-  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs',
+  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs' | 'reportedKey',
   'store' | 'clock' | 'signer' | 'random'
 >;
 
@@ -50,7 +50,7 @@ export function publishChange(needs: PublishNeeds) {
       signer: ports.signer,
       limits: needs.work.limits,
       leavesOut: base.leavesOut,
-      sealer: { prepared: keys, ...createSealer(ports, base.payload) },
+      sealer: { prepared: keys, ...createSealer(ports, base.payload, [], needs.reportedKey) },
       secretValues: [value].flat(),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });

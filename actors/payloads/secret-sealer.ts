@@ -15,12 +15,13 @@ export function ownKeyOf({ signer }: Pick<GrovePorts, 'signer'>): OwnKey {
 // g[impl secret.member-keys]
 /**
  * Members send their public keys with their signed reports, and the terms name those of leaders. `proved`: more keys, from
- * handshakes.
+ * handshakes. `reportedKey`: the key in a report that may not be stored yet, which takes some seconds.
  */
 export function createSealer(
   ports: Pick<GrovePorts, 'store' | 'signer' | 'random'>,
   current: Pick<Payload, 'terms'> | null,
   proved: readonly string[] = [],
+  reportedKey: (fingerprint: string) => string | null = () => null,
 ): SecretSealer {
   let known: ReadonlyMap<string, string> | null = null;
   const read = () => {
@@ -34,6 +35,8 @@ export function createSealer(
   return {
     own: ownKeyOf(ports),
     keyOf: (fingerprint) => {
+      const reported = reportedKey(fingerprint);
+      if (reported !== null) return reported;
       known ??= read();
       return known.get(fingerprint) ?? null;
     },

@@ -4,11 +4,11 @@ import { nanoid } from 'nanoid';
 import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
 import type { GroveCommand, GroveStatus, NodeControl, PeerStatus, Problem } from '../../operator/index.ts';
 import {
+  allValues,
   formatTimestamp,
   invitersOf,
   linkOf,
   payloadView,
-  secretsOf,
   shortFingerprint,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
@@ -232,7 +232,7 @@ function statusOf(parts: ControlSources): GroveStatus {
     payload_hash: standing.version.hash,
     created_at: standing.createdAt,
     members_count: payload.members.length,
-    params_count: payload.params.length + secretsOf(payload).length,
+    params_count: new Set(allValues(payload).map(({ name }) => name)).size,
     connected_peers: connectedPeers(parts).size,
     was_dialled: wasDialled(parts),
     problems,
