@@ -20,11 +20,23 @@ const pageRequests = [
 ];
 
 let published = 0;
-async function publish(leader) {
+async function publish(leader, place = { name: 'greeting' }) {
   published += 1;
   const value = `value-${published}`;
-  await leader.ask('/grove/params/set', { name: 'greeting', kind: 'text', value, force: true });
+  await leader.ask('/grove/params/set', { ...place, kind: 'text', value, force: true });
   await leader.settled(value);
+}
+
+const groups = { count: 20, values: 10 };
+const onGrove = 'a publish';
+const onGroup = 'a publish on a group';
+
+let isInGroup = false;
+async function changeGroup(leader) {
+  isInGroup = !isInGroup;
+  const step = isInGroup ? 'add' : 'remove';
+  await leader.ask(`/grove/groups/${step}`, { group: 'spare', members: ['clinic-10'], force: true });
+  await leader.settled();
 }
 
 const everywhere = [
@@ -49,7 +61,29 @@ const subjects = {
       ...['/grove/standby/list', '/grove/token/list', '/keys/list'].map((name) => method(name)),
       method('/grove/members', { limit: 50 }),
       page,
-      ['a publish', publish],
+      [onGrove, publish],
+    ],
+  },
+  'members in groups': {
+    sizes: 'members',
+    start: (directory, size) => leaderOfMembers(directory, size, groups),
+    requests: [
+      ...['/grove/groups', '/grove/values', '/grove/params', '/grove/members', '/grove/status'].map((name) =>
+        method(name),
+      ),
+      method('/grove/rollout'),
+      method('/grove/params', { on: 'clinic-10' }),
+      method('/grove/params/set', { name: 'setting-1', value: 'other', on: 'region-1', dry_run: true }),
+      [onGrove, publish],
+      [onGroup, (leader) => publish(leader, { name: 'setting-1', on: 'region-1' })],
+      [
+        'a publish on a group, then `/grove/values`',
+        async (leader) => {
+          await publish(leader, { name: 'setting-1', on: 'region-1' });
+          await leader.ask('/grove/values');
+        },
+      ],
+      ['a member joins or leaves a group', changeGroup],
     ],
   },
   apps: {
@@ -69,7 +103,7 @@ export async function benchScale(settings, log) {
   const data = {};
   for (const [name, subject] of Object.entries(subjects)) {
     data[name] = [];
-    for (const size of settings[name]) {
+    for (const size of settings[subject.sizes ?? name]) {
       log(`scale: a leader with ${size} ${name}`);
       data[name].push(await measureLeader(subject, size, settings));
     }
@@ -82,12 +116,14 @@ export async function benchScale(settings, log) {
     title: 'Scale',
     tables: [
       ...Object.entries(data).map(([name, sizes]) => requestsTable(name, sizes)),
+      groupsTable(data.members[1], data['members in groups'][1]),
       table(['leader with', `peak memory during ${settings.scrapes} scrapes (MiB)`], memory),
     ],
     notes: [
       `Processor time is the leader's, the mean of ${settings.repeats} requests after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
       'Members: one runs and is linked; the signed reports of the others were put into the store. The history has over 100 versions, and 8 members were just revoked.',
+      `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,
       'Apps: each writes one file and follows the published param.',
     ],
     data,
@@ -99,6 +135,7 @@ async function measureLeader({ start, requests }, size, settings) {
   let leader = null;
   try {
     leader = await start(directory, size);
+    const { members_count: membersCount, room } = await leader.ask('/grove/status');
     const costs = {};
     let scrapedMiB = null;
     for (const [name, request, own] of requests) {
@@ -106,7 +143,7 @@ async function measureLeader({ start, requests }, size, settings) {
       // After the first request, which is the first scrape, and before the others leave their garbage.
       scrapedMiB ??= (await watched(leader, () => leader.http('/metrics'), settings.scrapes)).peakMiB;
     }
-    return { size, scrapedMiB, costs };
+    return { size, membersCount, room, scrapedMiB, costs };
   } finally {
     await leader?.stop();
     rmSync(directory, { recursive: true, force: true });
@@ -125,6 +162,23 @@ async function watched(leader, request, times) {
   await leader.probe.call('watch');
   for (let done = 0; done < times; done += 1) await request(leader);
   return leader.probe.call('watched');
+}
+
+function groupsTable(plain, grouped) {
+  const plainMs = plain.costs[onGrove].processorMs;
+  const rows = [onGrove, onGroup].map((request) => {
+    const { processorMs } = grouped.costs[request];
+    const ratio = processorMs / plainMs;
+    return [
+      request,
+      `${grouped.room.bytes_left}`,
+      figure(plainMs),
+      figure(processorMs),
+      `${figure(ratio)} ${verdict(ratio, { atMost: 2 })}`,
+    ];
+  });
+  const subject = `${grouped.membersCount} members in ${groups.count} groups with ${groups.values} values each`;
+  return table([subject, 'room left (bytes)', 'without groups (ms)', 'with groups (ms)', 'ratio'], rows);
 }
 
 function requestsTable(name, [small, large]) {

@@ -27,18 +27,20 @@ const revoked = 8;
 const waitMsMax = 120_000;
 
 /** A leader with a history, recently revoked members, and a signed report of each member. One member runs and is linked. */
-export async function leaderOfMembers(directory, count) {
+export async function leaderOfMembers(directory, count, groups = { count: 0, values: 0 }) {
   const dataDir = join(directory, 'leader');
   const member = await startDaemon(join(directory, 'member'));
-  const signers = Array.from({ length: count - 2 }, () => createNodeSigner(createEphemeralIdentity()));
-  const status = await found(dataDir, member, signers);
+  const signers = Array.from({ length: count - 2 + revoked }, () =>
+    createNodeSigner(createEphemeralIdentity()),
+  );
+  const status = await found(dataDir, member, signers, groups);
   storeReports(dataDir, status, signers.slice(revoked));
   const leader = await startLeader(dataDir);
   await until('the member is linked', async () => (await leader.ask('/grove/status')).connected_peers === 1);
   return { ...leader, settled: () => sleep(100), stop: () => Promise.all([leader.stop(), member.stop()]) };
 }
 
-async function found(dataDir, member, signers) {
+async function found(dataDir, member, signers, groups) {
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   const change = async (wanted) => {
     const outcome = await node.control.execute({ type: 'change', change: wanted, force: true }, actor);
@@ -51,7 +53,7 @@ async function found(dataDir, member, signers) {
       wanted: `clinic-${index}`,
       isNumbered: false,
     }));
-    await change({ kind: 'enrol', newcomers });
+    await change({ kind: 'enrol', newcomers: newcomers.slice(0, -revoked) });
     for (let version = 0; version < versions; version += 1)
       await change({
         kind: 'params',
@@ -59,7 +61,9 @@ async function found(dataDir, member, signers) {
         unset: [],
       });
     for (const { fp } of newcomers.slice(0, revoked)) await change({ kind: 'revoke', fp });
+    await change({ kind: 'enrol', newcomers: newcomers.slice(-revoked) });
     await change({ kind: 'invite', member: { fp: member.fingerprint, label: 'linked' } });
+    if (groups.count > 0) await change(intoGroups(node.control.members().value, groups));
     const [address] = node.listening;
     await member.ask('/grove/join', { address, inviter_fp: node.fingerprint, leader_fp: node.fingerprint });
     const [reachedAt] = readNodeAddresses(member.directory);
@@ -71,6 +75,24 @@ async function found(dataDir, member, signers) {
   } finally {
     await node.close();
   }
+}
+
+/** Puts every member into one group, and gives each group its values. */
+function intoGroups(members, { count, values }) {
+  const names = Array.from({ length: count }, (_, number) => `region-${number}`);
+  const groups = names.map((name, number) => {
+    const add = members.filter((_, index) => index % count === number).map(({ fingerprint }) => fingerprint);
+    return { name, add, remove: [] };
+  });
+  const set = names.flatMap((on) =>
+    Array.from({ length: values }, (_, number) => ({
+      name: `setting-${number}`,
+      kind: 'text',
+      value: `host-${number}.${on}.example.org`,
+      on,
+    })),
+  );
+  return { kind: 'settings', groups, set };
 }
 
 /** The reports arrived over the last five minutes, as in a running grove. */
