@@ -9,12 +9,15 @@ import {
   type ClosableOperatorClient,
   connectOperator,
   readLocalOperatorKey,
+  settingsOf,
 } from '../../src/operator/index.ts';
 import { decodeEnrolmentToken } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
 
 type Params = { readonly [key: string]: Json };
+
+const actor = { kind: 'program', id: 'test', display: 'test' };
 
 let dataDir: string;
 let node: GroveNode;
@@ -85,7 +88,7 @@ async function settings(): Promise<readonly string[]> {
 }
 
 describe('a group', () => {
-  // i[verify settings.groups] i[verify settings.group-add] i[verify settings.names]
+  // i[verify settings.groups] i[verify settings.group-add] i[verify settings.level-names]
   it('is found in any letter case, takes a member once, and is listed with its members and params', async () => {
     expect(await done('/grove/groups/add', { group: 'NORTH', members: ['clinic-3', 'Clinic-1'] })).toEqual({
       seq: 6,
@@ -253,7 +256,6 @@ describe('a value', () => {
 
   // i[verify settings.one-way]
   it('is answered with its own changes when several requests come at once', async () => {
-    const actor = { kind: 'program', id: 'test', display: 'test' };
     const answers = await Promise.all(
       ['a', 'a', 'b'].map((value) => node.settings.set({ name: 'motto', value }, actor)),
     );
@@ -400,6 +402,24 @@ describe('/grove/revert', () => {
       'motto on grove = x',
       'ntp on north = n',
     ]);
+  });
+
+  // i[verify settings.revert-secrets]
+  it('leaves a secret that this leader cannot open, and puts back the rest', async () => {
+    await set('key', 'first', { kind: 'password', on: 'north' });
+    const good = seq();
+    await set('key', 'second', { on: 'north' });
+    await set('motto', 'later');
+    // Like a leader that came by a recovery, after that version.
+    const recovered = settingsOf({ ...node.control, openSecret: () => null });
+    expect(await recovered.revert({ seq: good, secrets: true }, actor)).toMatchObject({
+      value: {
+        unset: ['motto'],
+        secrets_restored: [],
+        secrets_unreadable: [{ name: 'key', group: 'north' }],
+      },
+    });
+    expect(opened('key', 'north')).toBe('second');
   });
 
   // i[verify settings.revert-secrets]

@@ -9,7 +9,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const page = readFileSync(join(root, 'docs/embedding.md'), 'utf8');
-const example = /```js\n(.*?)```/s.exec(page)?.[1] ?? '';
+const [example = '', aboutGroups = ''] = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code);
+const withGroups = `${example.slice(0, example.indexOf('const answer'))}${aboutGroups}await node.close();\n`;
 const execute = promisify(execFile);
 /** On an idle machine every step needs less than a tenth of it. */
 const deadlineMs = 60_000;
@@ -36,6 +37,11 @@ describe('the package grove-node', () => {
     expect(await run('example.mjs', example)).toBe('ntp-server = 192.0.2.1\n');
   });
 
+  it('runs the example about groups', { timeout: deadlineMs }, async () => {
+    const printed = /That prints `(.*?)`/.exec(page)?.[1];
+    expect(await run('groups.mjs', withGroups.replace('grove-data', 'groups-data'))).toBe(`${printed}\n`);
+  });
+
   it('has types that accept the example and refuse a misspelt option', {
     timeout: 2 * deadlineMs,
   }, async () => {
@@ -43,12 +49,13 @@ describe('the package grove-node', () => {
     const typeRoots = [join(root, 'node_modules/@types')];
     writeFileSync(join(project, 'package.json'), '{"type":"module"}');
     writeFileSync(join(project, 'right.ts'), example);
+    writeFileSync(join(project, 'groups.ts'), withGroups);
     writeFileSync(join(project, 'wrong.ts'), example.replace('dataDir:', 'dataDirectory:'));
     writeFileSync(
       join(project, 'tsconfig.json'),
       JSON.stringify({
         compilerOptions: { ...options, target: 'es2023', typeRoots },
-        files: ['right.ts', 'wrong.ts'],
+        files: ['right.ts', 'groups.ts', 'wrong.ts'],
       }),
     );
     const compiler = join(root, 'node_modules/typescript/bin/tsc');

@@ -66,7 +66,10 @@ it('a change is refused by their names; forced, the old member keeps its link an
     return members.find((member) => member.fingerprint === fingerprint);
   };
   await expect.poll(() => standingOf(current)).toMatchObject({ seq, state: 'up-to-date' });
-  await expect.poll(() => standingOf(old)).toMatchObject({ seq, problems: ['upgrade-needed'] });
+  await expect.poll(() => standingOf(old)).toMatchObject({ seq });
+  expect(await old.ask('grove', 'status')).toMatchObject({
+    problems: expect.arrayContaining([expect.objectContaining({ code: 'upgrade-needed' })]),
+  });
   expect(await standingOf(old)).not.toMatchObject({ state: 'up-to-date' });
   expect(await old.ask('grove', 'peers')).toContainEqual(
     expect.objectContaining({ fingerprint: leader.fingerprint, connected: true }),

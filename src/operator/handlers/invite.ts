@@ -14,6 +14,7 @@ import { publishChange } from '../settings/publish.ts';
 
 const replaceSchema = z.boolean().optional();
 
+// i[impl settings.invite]
 const inviteMethod = defineMethod(
   '/grove/invite',
   () =>

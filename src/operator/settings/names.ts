@@ -7,7 +7,7 @@ import { findNamed } from '../schemas.ts';
 
 const nameCharactersMax = 64;
 
-// i[impl settings.names]
+// i[impl settings.level-names]
 export class Names {
   readonly #payload: Payload;
   /** The spelling of each group, by its name in lower case. */
