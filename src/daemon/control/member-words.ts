@@ -122,7 +122,7 @@ export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isNewest: boolean;
   /** The member vanished so soon after the publish that the version is the likely cause. */
   readonly isSoon: boolean;
-  /** That version began the running trial, and the member is one of those that try it. */
+  /** That version is a step of the running trial, and the member is one of those that try it. */
   readonly isTrial?: boolean;
 }
 

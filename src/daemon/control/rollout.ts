@@ -216,7 +216,8 @@ function lostOf(scene: Scene, { fp, verdict }: JudgedMember, takesSeconds: numbe
   if (verdict.lostAfter === null) return null;
   const { seq, changed, publishedMs } = verdict.lostAfter;
   const isSoon = (verdict.sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesSeconds * 1_000;
-  const isTrial = seq === scene.standing.trial?.id && scene.trialMembers.has(fp);
+  const { id, since, asked } = scene.standing.trial ?? {};
+  const isTrial = scene.trialMembers.has(fp) && [id, since, asked].includes(seq);
   return { seq, changed, isNewest: seq === scene.verdicts.wanted.newest.seq, isSoon, isTrial };
 }
 

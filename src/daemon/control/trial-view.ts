@@ -43,7 +43,7 @@ export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialS
     };
   }
   const members = judgementOf(parts.system, parts.clock)?.members ?? [];
-  return { ok: true, value: { ...statusOf(parts, payload, trial, course), ended_seq: null, members } };
+  return { ok: true, value: { ...statusOf(parts, payload, trial, course, members), ended_seq: null } };
 }
 
 /** Null without a trial, and on a node that does not lead. */
@@ -72,8 +72,9 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   if (payload === null) return [];
   const { trial } = payload;
   const about = { next: null, fingerprint: null };
+  const context = trialMachineOf(parts.system.supervisor.system)?.context;
   if (trial === undefined) {
-    const abort = trialMachineOf(parts.system.supervisor.system)?.context.lastAbort;
+    const abort = context?.lastAbort;
     if (abort?.seq !== payload.seq) return [];
     const text = `Version ${abort.seq} aborted the trial of version ${abort.id}: ${abort.reason.replace(/\.$/, '')}.`;
     return [{ text, mood: abort.hasFailed ? 'bad' : 'good', ...about }];
@@ -81,7 +82,7 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   const course = runningCourse(parts);
   if (course !== null) {
     const mood = course.state === 'paused' ? 'bad' : 'working';
-    return [{ ...about, ...describeTrial(payload, trial, course), mood }];
+    return [{ ...about, ...describeTrial(payload, trial, course, context?.judgement?.members ?? []), mood }];
   }
   const names = triedNames(payload, parts.ownFingerprint);
   const text =
@@ -91,18 +92,25 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   return [{ text, mood: 'working', ...about }];
 }
 
-function statusOf({ store }: TrialSources, payload: Payload, trial: Trial, course: TrialCourse) {
+function statusOf(
+  { store }: TrialSources,
+  payload: Payload,
+  trial: Trial,
+  course: TrialCourse,
+  members: TrialStatus['members'],
+) {
   const { trial: _trial, ...withoutTrial } = payload;
   const changes = listChanges(diffPayloads(withoutTrial, payload)).filter((change) => 'tried' in change);
   const startedMs = receivedMsOf(store, trial.id);
   return {
     id: trial.id,
     ...course,
-    ...describeTrial(payload, trial, course),
+    ...describeTrial(payload, trial, course, members),
     started_at: startedMs === null ? payload.created_at : formatTimestamp(startedMs),
     bake_secs: trial.bake_secs,
     promotes: trial.promotes,
     changes,
+    members,
   };
 }
 
@@ -163,7 +171,7 @@ function endedStatus(parts: TrialSources, ended: EndedTrial): TrialStatus {
     ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
   const members = membersAtEnd(parts, ended);
-  const status = { ...statusOf(parts, payload, trial, course), ended_seq: entry.seq, members };
+  const status = { ...statusOf(parts, payload, trial, course, members), ended_seq: entry.seq };
   const keeping = members.flatMap(({ label, has_tried_values }) => (has_tried_values ? [label] : []));
   if (keeping.length === 0) return status;
   const [verb, pronoun] = keeping.length === 1 ? ['has', 'it is'] : ['have', 'they are'];

@@ -5,10 +5,12 @@ import type { Payload, Trial } from '../../protocol/types.ts';
 /** How far a trial has come. */
 export type TrialCourse = Pick<TrialStatus, 'state' | 'verdict' | 'reason' | 'bake_left_secs'>;
 
+type Members = readonly Pick<TrialStatus['members'][number], 'label' | 'state'>[];
+
 /** Params and members that one sentence names. */
 const namedMax = 3;
 
-export const promoteOrAbort =
+const promoteOrAbort =
   'run `seedling-ctl grove trial promote` to give the change to every member, or `seedling-ctl grove trial abort`';
 
 // g[impl trial.words]
@@ -17,17 +19,20 @@ export function describeTrial(
   payload: Pick<Payload, 'members'>,
   trial: Trial,
   { state, verdict, reason, bake_left_secs }: TrialCourse,
+  members: Members,
 ): Pick<TrialStatus, 'text' | 'next'> {
   const subject = `The trial of ${trialSubject(payload, trial)}`;
+  const waiting = members.flatMap((member) => (member.state === 'waiting' ? [member.label] : [])).sort();
+  const awaited = waiting.length === members.length ? 'its members' : listText(waiting, 'its members');
   const others = 'no other member has the change';
   if (state === 'paused' && verdict === 'failed') {
     const next = 'the leader publishes the abort as soon as it can: see `seedling-ctl status`';
     return { text: `${subject} has failed, and is not aborted yet: ${reason}.`, next };
   }
   const words: { readonly [State in TrialState]: readonly [text: string, next: string | null] } = {
-    confirming: [`waits for its members; ${others}`, null],
+    confirming: [`waits for ${awaited}; ${others}`, null],
     baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}; ${others}`, null],
-    asking: [`has baked, and its members are asked again; ${others}`, null],
+    asking: [`has baked, and waits for ${awaited} to confirm it again; ${others}`, null],
     passed: [`has passed; ${others} yet`, trial.promotes ? null : promoteOrAbort],
     paused: [
       `is paused: ${reason}`,

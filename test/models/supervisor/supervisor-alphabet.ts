@@ -254,6 +254,7 @@ export function otherEvents(moment: SupervisorMoment): readonly SupervisorPossib
   const may: SupervisorPossible[] = [
     possible('gives a up', { type: 'link.retire', fingerprint: 'a' }),
     possible('an app tells', { type: 'app.happened', events: [] }),
+    possible('the trial tells', { type: 'trial.happened', event: { type: 'grove.trial-passed', trial: 4 } }),
     possible('saves', { type: 'book.save', rows: [] }),
     possible('has addresses to tell', { type: 'peers.changed', entries: [], news: [] }),
     possible('slept', { type: 'world.changed', what: 'slept', ownAddresses: [] }),

@@ -314,6 +314,7 @@ function judgeAlways(
     ids.includes('publisher') === (life === 'leading' || life === 'founding'),
     `a publisher while ${life}`,
   );
+  demand(ids.includes('trial') === (life === 'leading'), `a trial's machine while ${life}`);
   for (const service of services) demand(ids.includes(service), `there is no ${service}`);
   const peers = ids.filter((id) => id.startsWith('peer.')).toSorted();
   const due = Object.keys(links).map((id) => `peer.${id}`);

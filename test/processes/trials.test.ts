@@ -1,0 +1,165 @@
+/** Trials on real nodes, through the command line. The whole nodes of test/actors/trial have the other cases. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { Rollout, TrialStatus } from '../../src/operator/index.ts';
+import { unpackReleased } from '../released/program.ts';
+import { Notes } from './apps-support.ts';
+import { formGrove } from './publishing.ts';
+import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
+
+let place: Place;
+beforeEach(() => {
+  place = createPlace();
+});
+afterEach(() => place.clear());
+
+const patiently = { timeout: deadlineMs, interval: 200 };
+
+function fileWith(name: string, content: string): string {
+  const path = join(place.path, name);
+  writeFileSync(path, content);
+  return path;
+}
+
+async function trialOn(leader: Daemon): Promise<TrialStatus> {
+  return ((await leader.ask('grove', 'trial')) as unknown as { trial: TrialStatus }).trial;
+}
+
+async function rolloutOn(leader: Daemon): Promise<Rollout> {
+  return (await leader.ask('grove', 'rollout')) as unknown as Rollout;
+}
+
+/** An app whose health check fails with a release that is called broken. Returns the notes of its command. */
+async function installShop(node: Daemon, name: string): Promise<Notes> {
+  const notes = new Notes(place, name);
+  const target = join(place.path, `${name}.conf`);
+  const definition = {
+    app: 'shop',
+    params: [{ name: 'release' }, { name: 'key', kind: 'password' }],
+    follow: { release: 'release', key: 'key' },
+    render: [{ target, template: '{{release}}' }],
+    on_change: notes.command,
+    confirm: { command: ['grep', '-qv', 'broken', target], within: '3s' },
+  };
+  await node.ask('apps', 'apply', fileWith(`${name}.json`, JSON.stringify(definition)));
+  return notes;
+}
+
+const valuesIn = ({ runs }: Notes, name: string) => [...new Set(runs.map(({ params }) => params[name]))];
+
+// g[verify trial.methods] g[verify trial.metrics]
+it('a broken release is aborted, a good secret is promoted, and after a cut or a takeover only an operator promotes', {
+  timeout: 4 * deadlineMs,
+}, async () => {
+  const [office, one, two, first] = await Promise.all([
+    place.start('office', { argv: ['--metrics', '127.0.0.1:0'] }),
+    place.start('one'),
+    place.start('two'),
+    place.start('spare'),
+  ]);
+  await office.ask('grove', 'init', '--label', 'office');
+  for (const [label, node] of Object.entries({ one, two, spare: first })) {
+    const { invite } = (await office.ask('grove', 'invite', node.fingerprint, label)) as { invite: string };
+    await node.ask('grove', 'join', invite);
+  }
+  const set = (...words: readonly string[]) => office.ctl('grove', 'param', 'set', ...words);
+  const setKey = (key: string, ...words: readonly string[]) =>
+    set('key', '--kind', 'password', '--file', fileWith('key', key), ...words);
+  await office.ask('grove', 'standby', 'add', 'spare');
+  expect(await set('release', '1.5', '--wait')).toMatchObject({ exitCode: 0 });
+  expect(await setKey('the key from before', '--wait')).toMatchObject({ exitCode: 0 });
+  const [atOne, , atSpare] = await Promise.all([
+    installShop(one, 'one'),
+    installShop(two, 'two'),
+    installShop(first, 'spare'),
+  ]);
+  const followed = async () => (await rolloutOn(office)).members.filter(({ apps }) => apps?.followed === 1);
+  await expect.poll(followed, patiently).toHaveLength(3);
+
+  await first.stop();
+  const shortly = ['--bake', '1s', '--promote', '--wait'];
+  const [broken, spare] = await Promise.all([
+    set('release', 'broken', '--try-on', 'one,two', ...shortly),
+    place.start('spare'),
+  ]);
+  expect(broken).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringMatching(/was aborted: (one|two) undid release: the health check failed/),
+  });
+  await expect.poll(async () => (await rolloutOn(office)).up_to_date, patiently).toBe(4);
+  expect(atOne.runs.at(-1)?.params.release).toBe('1.5');
+
+  expect(await setKey('the key that is tried', '--try-on', '2', ...shortly)).toMatchObject({ exitCode: 0 });
+  expect((await trialOn(office)).members.map(({ label }) => label).sort()).toEqual(['one', 'two']);
+  expect(valuesIn(atSpare, 'key')).toEqual(['the key from before', 'the key that is tried']);
+
+  two.process.kill('SIGSTOP');
+  const cutOff = await set('release', '1.6', '--try-on', 'one,two', ...shortly);
+  two.process.kill('SIGCONT');
+  expect(cutOff).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('is paused: two does not answer'),
+  });
+  const metrics = await (
+    await fetch(String(office.log().find(({ msg }) => msg === 'metrics are served')?.url))
+  ).text();
+  for (const line of [
+    'grove_trial_state{state="paused"} 1',
+    'grove_trials_started_total 3',
+    'grove_trials_aborted_total 1',
+  ])
+    expect(metrics).toContain(`\n${line}\n`);
+
+  await office.ask('grove', 'trial', 'resume', '--bake', '1h');
+  await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking', bake_secs: 3_600 });
+  expect(await office.ask('grove', 'trial', 'resume')).toMatchObject({ changes: [] });
+  await office.stop('SIGKILL');
+  await spare.ask('grove', 'take-over');
+  expect(await trialOn(spare)).toMatchObject({
+    state: 'paused',
+    reason: expect.stringContaining('replaced'),
+  });
+  expect(valuesIn(atSpare, 'release')).toEqual(['1.5']);
+
+  const { seq } = (await spare.ask('grove', 'trial', 'promote')) as { seq: number };
+  expect(await spare.ask('grove', 'trial', 'promote')).toMatchObject({ seq, changes: [] });
+  expect((await spare.ctl('grove', 'trial', 'abort')).stderr).toContain(`was promoted in version ${seq}`);
+  await expect.poll(() => valuesIn(atSpare, 'release'), patiently).toEqual(['1.5', '1.6']);
+});
+
+// g[verify report.levels]
+it('a released member is up to date beside a group, and neither in it nor as a member of a trial', async () => {
+  const [office, old] = await Promise.all([
+    place.start('office'),
+    place.start('old', { program: unpackReleased(place.directory('released')) }),
+  ]);
+  await formGrove(place, office, old);
+  const seen = async () => (await rolloutOn(office)).members.find(({ is_self }) => !is_self);
+  await office.ask('grove', 'group', 'add', 'north', office.fingerprint, '--wait');
+  expect(await seen()).toMatchObject({ state: 'up-to-date', is_older: true });
+
+  const tried = [
+    'release',
+    '1.6',
+    '--try-on',
+    old.fingerprint,
+    '--bake',
+    '1s',
+    '--promote',
+    '--force',
+    '--wait',
+  ];
+  expect(await office.ctl('grove', 'param', 'set', ...tried)).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('runs an older program'),
+  });
+  expect(await seen()).toMatchObject({ state: 'failing', is_in_trial: true });
+  await office.ask('grove', 'trial', 'abort');
+  await office.ask('grove', 'group', 'add', 'north', old.fingerprint, '--force');
+  await expect.poll(seen, patiently).toMatchObject({
+    state: 'failing',
+    groups: ['north'],
+    reason: expect.stringContaining('knows no groups'),
+  });
+});
