@@ -12,7 +12,6 @@ export const enrolmentsName = 'enrolments';
 export const probesName = 'probes';
 export const actuatorName = 'paramActuator';
 export const trialName = 'trial';
-export const trialWatchName = 'trialWatch';
 
 export function peerName(linkId: string): string {
   return `peer.${linkId}`;
@@ -29,6 +28,11 @@ export const toSupervisor = actorOfNode(supervisorName);
 /** The wire that the peer actor of a link invokes; undefined when the link has closed. */
 export function wireOfLink(system: System, linkId: string): AnyActorRef | undefined {
   return system.get(peerName(linkId))?.getSnapshot().children.wire;
+}
+
+/** The watch that the leader's trial machine invokes; undefined while no trial runs. */
+export function watchOfTrial(system: System): AnyActorRef | undefined {
+  return system.get(trialName)?.getSnapshot().children.trialWatch;
 }
 
 /**

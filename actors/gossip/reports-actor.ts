@@ -4,7 +4,7 @@
  */
 import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom, supervisorName, trialWatchName, wireOfLink } from '../../machines/index.ts';
+import { reportsName, sendFrom, supervisorName, watchOfTrial, wireOfLink } from '../../machines/index.ts';
 import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
   handleInRelay,
@@ -36,7 +36,7 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
   step: (relay, event, { system }) => {
     const next = handleInRelay(relay, completed(event, relay, system));
     const isNews = next.state.known !== relay.known || next.state.lost !== relay.lost;
-    if (!isNews || system.get(trialWatchName) === undefined) return next;
+    if (!isNews || watchOfTrial(system) === undefined) return next;
     return { state: next.state, outputs: [...next.outputs, { do: 'tell-trial' }] };
   },
   carryOut: (output, relay, { self, system, timers }) => {
@@ -53,7 +53,7 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
         return;
       }
       case 'tell-trial':
-        sendFrom<ReportsChanged>(self, system.get(trialWatchName), { type: 'reports.changed' });
+        sendFrom<ReportsChanged>(self, watchOfTrial(system), { type: 'reports.changed' });
         return;
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));

@@ -1,6 +1,6 @@
 /** On the leader: judges the members of the running trial, and tells its machine when they stand otherwise. */
 import { fromCallback } from 'xstate';
-import { supervisorName } from '../../machines/index.ts';
+import { supervisorName, watchOfTrial } from '../../machines/index.ts';
 import type { ReportsChanged, TrialJudged } from '../../machines/trial/trial-events.ts';
 import type { Clock } from '../../src/ports/index.ts';
 import { judgeTrial, type TrialJudgement } from '../../src/protocol/index.ts';
@@ -13,7 +13,8 @@ const settleMs = 100;
 const lookMs = 2_000;
 
 export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'shelf' | 'reporter', 'clock'>) {
-  return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, system }) => {
+  return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
+    const node = { supervisor: system.get(supervisorName), shelf, reporter };
     let told = '';
     let timer: unknown = null;
     let isSoon = false;
@@ -25,9 +26,11 @@ export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'sh
     }
 
     function look(): void {
+      // XState leaves the children of a failed machine running, and the replacement has a watch of its own.
+      if (watchOfTrial(system) !== self) return;
       // The timer first: the judgement may end the trial, and stopping this actor has to clear the timer.
       lookIn(lookMs);
-      const judgement = judgementOf({ supervisor: system.get(supervisorName), shelf, reporter }, clock);
+      const judgement = judgementOf(node, clock);
       const text = JSON.stringify(judgement);
       if (judgement === null || text === told) return;
       told = text;

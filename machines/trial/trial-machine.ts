@@ -4,7 +4,7 @@
  * the machine requests a step, and goes on when a payload shows it.
  */
 import { setup } from 'xstate';
-import { toSupervisor, trialWatchName } from '../actor-of-node.ts';
+import { toSupervisor } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
 import { trialDelays } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
@@ -81,7 +81,7 @@ export const trialMachine = base
         },
       },
       running: {
-        invoke: { src: 'watchTrial', id: trialWatchName, systemId: trialWatchName, input: {} },
+        invoke: { src: 'watchTrial', id: 'trialWatch', input: {} },
         initial: 'advancing',
         on: {
           'trial.changed': [

@@ -132,7 +132,7 @@ it('a broken release is aborted, a good secret is promoted, and after a cut or a
 it('a released member is up to date beside a group, and neither in it nor as a member of a trial', async () => {
   const [office, old] = await Promise.all([
     place.start('office'),
-    place.start('old', { program: unpackReleased(place.directory('released')) }),
+    place.start('old', { program: unpackReleased(place.directory('released'), 'ea6f906') }),
   ]);
   await formGrove(place, office, old);
   const seen = async () => (await rolloutOn(office)).members.find(({ is_self }) => !is_self);

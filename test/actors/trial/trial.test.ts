@@ -1,5 +1,6 @@
 /** Trials on whole nodes: what the apps of members run with, and what the leader does with their reports. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { trialName } from '../../../machines/index.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
@@ -327,6 +328,13 @@ describe('a trial in doubt', () => {
     expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('removed') });
   });
 
+  it('is paused when its machine fails and is replaced', async () => {
+    await tryRelease('1.6');
+    leader.system.supervisor.system.get(trialName).send({ type: 'trial.judged', judgement: null });
+    grove.advance(2 * bakeMs);
+    expect([leader.context.restarts, leader.failures, told()]).toEqual([0, [], ['started', 'paused']]);
+  });
+
   // g[verify trial.paused-after-start]
   it('is paused after a restart of the leader, and still aborted by a failure', async () => {
     await tryRelease('breaks confirm');
@@ -361,6 +369,27 @@ describe('a trial in doubt', () => {
       expect(told(other)).toEqual(['paused', 'resumed', 'passed', 'promoted']);
     },
   );
+});
+
+// g[verify report.levels] g[verify trial.report]
+it('a member whose key is on its way is not up to date, and its app waits without failing the trial', async () => {
+  two = grove.node(5, optionsOf(5));
+  await leader.change({ kind: 'invite', member: two.member, groups: ['north'] });
+  await tryEdit({ secrets: [{ name: 'key', kind: 'password', on: 'north' }] }, true, [
+    'the key of the north',
+  ]);
+  await two.join(leader);
+  await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }), [two]);
+  expect(await seen(two)).toMatchObject({ state: 'waiting', text: 'shop waits for the key of key' });
+  const standing = () => rollout(leader).members.find(({ label }) => label === 'node-5');
+  expect(standing()).toMatchObject({
+    state: 'applying',
+    text: 'waits for the key of the secrets',
+    groups: ['north'],
+  });
+  await leader.change({ kind: 'share-keys' });
+  grove.advance(bakeMs + 20_000);
+  expect([standing()?.state, told()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
 });
 
 // g[verify trial.choice]

@@ -20,7 +20,7 @@ const joins = /^(join$|reaches|drops|[12] ends|join breaks)/;
 const takes =
   /^(join$|found$|publish$|leave$|reaches (a|nobody)|1 (greets|ends|brings)|applied (another|our)|judged)/;
 const founds =
-  /^(found|members moved|leave$|published|publish is|publisher breaks|saves|slept|clock|has addr|2 is|planned)/;
+  /^(found|members moved|leave$|published|publish is|publisher breaks|trial breaks|the trial tells|saves|slept|clock|has addr|2 is|planned)/;
 const struggles = /^(join$|reaches a|1 (greets|ends)|degraded|recovered|after|slept|rejected|withdrawn)/;
 const links = /^([12] (is acc|greets|ends|is lost|hints)|applied one|leave$|departed|gives)/;
 const talks =

@@ -112,6 +112,24 @@ it('details are cut to the size of a report, and the report says that followed n
   }
 });
 
+// g[verify trial.report]
+it('the counts of a trial fit the fullest report, and counts of the wrong form are ignored', () => {
+  const lost = Array(reportLostMax).fill({
+    fp: fingerprints[0],
+    left: true,
+    since: '2026-05-07T11:59:00.123Z',
+  });
+  const problems = Array(reportProblemsMax).fill('mapping-incompatible');
+  const counts = { id: 1_000_000, followed: 100, waiting: 100, failing: 100 };
+  const trial = { ...counts, trouble: { app: 'shop', code: 'app-rolled-back', params: names.slice(0, 3) } };
+  const trialIn = (some: ReportFacts) =>
+    detailsOf(signReport(some, about, leader, { ...details, follows: names, trial })).trial;
+  expect(trialIn(facts)).toEqual(trial);
+  expect(trialIn({ ...facts, lost, problems })).toMatchObject(counts);
+  for (const spoilt of [7, null, { ...counts, failing: -1 }, { ...counts, id: '1' }])
+    expect(detailsOf(Object.assign({}, report, { trial: spoilt })).trial).toBeNull();
+});
+
 // g[verify report.followers]
 it('a report says of two hundred long names that they are followed', () => {
   const said = detailsOf(signReport(facts, about, leader, { ...details, follows: names.slice(0, 200) }));
