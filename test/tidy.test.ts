@@ -24,6 +24,7 @@ import {
 } from './tidy/repository.ts';
 import { checkImports } from './tidy/rooms.ts';
 import { readTree, treeOf } from './tidy/tree.ts';
+import { checkWords } from './tidy/words.ts';
 import { checkXState } from './tidy/xstate.ts';
 
 const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
@@ -48,6 +49,7 @@ describe('the project', () => {
     ['lists in docs/reference/errors.md exactly the codes of its code', checkErrorCodes],
     ['lists in docs/operating/problems.md exactly the problems a node reports', checkProblemCodes],
     ['gives a reason for every dependency', checkDependencies],
+    ['uses one word for one thing in what operators read', checkWords],
     ['has no dead link between its pages', checkLinks],
     ['has a page without scripts and styles in its text', checkPage],
     ['names no path of one machine', checkMachinePaths],
@@ -56,6 +58,28 @@ describe('the project', () => {
     ['has a hash for every package it installs', checkLockedHashes],
   ])('%s', (_title, check) => {
     expect(check(project)).toEqual([]);
+  });
+});
+
+describe('the check of words', () => {
+  it.each([
+    ['src/cli/a.ts', "say('the payload is stored');"],
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the text is source code
+    ['machines/a.ts', 'say(`published as seq ${seq}`);'],
+    ['src/apps/a.ts', "say('the node may not');"],
+    ['docs/operating/a.md', 'Send the invitation.'],
+  ])('finds a banned word in %s', (path, text) => {
+    expect(checkWords(treeOf({ [path]: text }))).toHaveLength(1);
+  });
+
+  it('lets names, commands, comments, assertions and the specification pass', () => {
+    const tree = treeOf({
+      'src/cli/a.ts':
+        "// The payload.\nsay('see grove.payload-applied, or grove payload --seq 3'); assert(a, 'a payload is there');",
+      'docs/operating/a.md': 'The field `payload` has it.',
+      'docs/spec/a.md': 'A payload is signed.',
+    });
+    expect(checkWords(tree)).toEqual([]);
   });
 });
 

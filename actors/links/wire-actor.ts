@@ -235,7 +235,7 @@ function versionOf(patch: PatchMessage, line: Uint8Array, { shelf, work, patches
   if (base === null) return { type: 'patch.unreadable' };
   const { hash, canonical, signed } = base;
   const message = work.applyPatch(patch, { hash, canonical, payload: signed.payload });
-  if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its payload' };
+  if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its version' };
   patches.set(message.payload, { base: hash, line });
   return message;
 }

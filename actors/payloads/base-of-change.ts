@@ -79,7 +79,7 @@ function withoutEndedTrial(earlier: Payload, held: Payload): Payload {
 export function upgradeNeeded(unknown: readonly string[]): Refusal {
   return {
     code: 'requirements_invalid',
-    message: `a newer program led this grove and its payload has parts that this one does not know (${describeUnknownParts(unknown)}): upgrade this node before it leads`,
+    message: `a newer program led this grove, and its version has parts that this one does not know (${describeUnknownParts(unknown)}): upgrade this node before it leads`,
     details: { upgrade_needed: true },
   };
 }

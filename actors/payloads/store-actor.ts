@@ -95,7 +95,7 @@ export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
     const parked = whenStoreFails<ReturnType<typeof ports.store.parked>>(
       () => ports.store.parked(),
       (detail) => {
-        log.warn('payloads that wait could not be read', { detail });
+        log.warn('parked versions could not be read', { detail });
         return [];
       },
     );

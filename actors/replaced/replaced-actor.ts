@@ -68,7 +68,7 @@ export function replacedActor(needs: ReplacedNeeds) {
     const relay = new ClaimRelay(needs, self);
     const guarded = (work: () => void) =>
       whenStoreFails<void>(work, (detail) => {
-        needs.log.warn('a replaced payload could not be read or stored: it is tried again', { detail });
+        needs.log.warn('a replaced version could not be read or stored: it is tried again', { detail });
         relay.wakeIn(retryMsMin);
       });
     guarded(() => {

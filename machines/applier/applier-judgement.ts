@@ -81,7 +81,7 @@ export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | nul
       return {
         kind: 'unfit',
         why: 'below-floor',
-        detail: `this node held number ${verdict.floorSeq} of this grove before and is offered ${verdict.version.seq}: join with --accept-rollback if the grove was restored`,
+        detail: `this node had version ${verdict.floorSeq} of this grove before and is offered ${verdict.version.seq}: join with --accept-rollback if the grove was restored`,
       };
     case 'refuse':
       return { kind: 'refused', reason: verdict.reason, detail: verdict.detail };
@@ -111,7 +111,7 @@ export function rejectionOf(
         fingerprint,
         hash,
         reason,
-        detail: `seq ${outcome.version.seq} is parked`,
+        detail: `version ${outcome.version.seq} is parked`,
         setAside: true,
       };
     }
@@ -136,20 +136,20 @@ export function jumpSettled(requestId: string, refusal: Refusal | null): JumpSet
 export function jumpMissing(seq: number): Refusal {
   return {
     code: 'not_found',
-    message: `no payload with the number ${seq} waits here: \`grove status\` lists those that do`,
+    message: `version ${seq} does not wait here: \`grove status\` lists those that do`,
   };
 }
 
 export function jumpNotStored(detail: string): Refusal {
   return {
     code: 'internal',
-    message: `the payload is accepted but could not be written, and is tried again every ${applierDelays.storeRetry / 1_000} seconds: ${detail}`,
+    message: `the version is accepted but could not be written, and is tried again every ${applierDelays.storeRetry / 1_000} seconds: ${detail}`,
   };
 }
 
 export const jumpGivenUp: Refusal = {
   code: 'operation_in_progress',
-  message: 'the node left its grove before the payload was applied',
+  message: 'the node left its grove before the version was applied',
 };
 
 /** Why a payload accepted by the operator was still not applied; null when it was. */
@@ -162,13 +162,13 @@ export function jumpRefusal(
     return {
       code: 'requirements_invalid',
       message:
-        'the payload is dated in the future and waits for its time: check the clocks of this node and of the leader',
+        'the version is dated in the future and waits for its time: check the clocks of this node and of the leader',
     };
   }
   if (outcome.kind === 'stale' || outcome.kind === 'duplicate' || outcome.kind === 'forked')
-    return { code: 'already_installed', message: 'this node holds a payload of that number, or a newer one' };
+    return { code: 'already_installed', message: 'this node has that version, or a newer one' };
   const detail = 'detail' in outcome ? outcome.detail : 'it was refused before';
-  return { code: 'requirements_invalid', message: `the payload cannot be applied: ${detail}` };
+  return { code: 'requirements_invalid', message: `the version cannot be applied: ${detail}` };
 }
 
 /** Judges a candidate before hashing it. */

@@ -93,7 +93,7 @@ export const actuatorMachine = base
       }),
       refuseBroken: base.enqueueActions(({ event, enqueue }) => {
         if (event.type !== 'app.request') return;
-        const message = `what looks after ${event.app} failed and is started again: try again in a moment`;
+        const message = `the actor of the app ${event.app} failed and is started again: try again in a moment`;
         enqueue.sendTo(toSupervisor, {
           type: 'app.settled',
           requestId: event.requestId,
@@ -203,7 +203,7 @@ function settledAsUnknown({
 }
 
 function settledAsLost(requestId: string, app: string): ActuatorToSupervisor {
-  const message = `what looks after ${app} failed: read \`apps show ${app}\` to see whether the change is in, then try again`;
+  const message = `the actor of the app ${app} failed: read \`apps show ${app}\` to see whether the change is in, then try again`;
   return { type: 'app.settled', requestId, verdict: { ok: false, reason: { code: 'internal', message } } };
 }
 

@@ -111,11 +111,11 @@ export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<Join
         kind: outcome.why,
         detail:
           outcome.why === 'seq_jump'
-            ? 'the number of its payload is more than a million ahead of the one this node held'
-            : 'the payload is dated in the future: check the clocks of this node and of the leader',
+            ? 'its version is more than a million ahead of the last one that this node had'
+            : 'the version is dated in the future: check the clocks of this node and of the leader',
       };
     case 'ignored':
-      return { kind: 'ignored', detail: 'it offers a payload that this node refused or set aside before' };
+      return { kind: 'ignored', detail: 'it offers a version that this node refused or set aside before' };
     case 'refused':
       return {
         kind: abortReasonText(outcome.reason),

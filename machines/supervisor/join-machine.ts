@@ -84,16 +84,16 @@ export const joinMachine = setup({
       return { failures: [...context.failures, ...output.attempts.map(failureOfDial)] };
     }),
     noteSilence: assign(({ context }) =>
-      failLink(context, { kind: 'silent', detail: 'it took the link and sent no payload in time' }),
+      failLink(context, { kind: 'silent', detail: 'it took the link and sent no version in time' }),
     ),
-    dropSilent: sendTo(toSupervisor, ({ context }) => dropped(context, 'no payload in time')),
+    dropSilent: sendTo(toSupervisor, ({ context }) => dropped(context, 'no version in time')),
     dropUnfit: enqueueActions(({ context, event, enqueue }) => {
       const { outcome } = expectType(event, 'candidate.judged');
       const failure = failureOfVerdict(outcome);
       if (failure !== null) enqueue.assign(failLink(context, failure));
       // The peer actor closes the link of a refused payload itself, with the reason.
       if (outcome.kind === 'refused') return;
-      enqueue.sendTo(toSupervisor, dropped(context, 'this payload does not make us a member'));
+      enqueue.sendTo(toSupervisor, dropped(context, 'this version does not list this node'));
     }),
     noteEnd: assign(({ context, event }) =>
       failLink(context, failureOfEnd(expectType(event, 'peer.closed'))),

@@ -170,7 +170,7 @@ const refusals = {
   }),
   accepting: (): Refusal => ({
     code: 'operation_in_progress',
-    message: 'another payload is just being accepted: try again when that has ended',
+    message: 'another version is just being accepted: try again when that has ended',
   }),
   failed: ({ failure }: SupervisorContext): Refusal => ({
     code: 'internal',

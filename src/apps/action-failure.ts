@@ -27,8 +27,8 @@ export function failedFile(error: unknown, done: string, path: string): Failed {
 /** Reasons that read differently for a file that the node writes for an app. */
 const reasons: { readonly [code: string]: string | undefined } = {
   ENOENT: 'it, or its directory, does not exist',
-  EACCES: 'the node may not, check owner and mode',
-  EPERM: 'the node may not, check owner and mode',
+  EACCES: 'permission denied: check the owner and mode',
+  EPERM: 'permission denied: check the owner and mode',
   ELOOP: 'it is a symbolic link: name the file it leads to',
 };
 

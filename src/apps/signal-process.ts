@@ -26,7 +26,7 @@ export async function signalProcess({
     return isCode(error, 'EPERM')
       ? failed(
           'not_permitted',
-          `the node may not signal process ${pid} of ${pid_file}: run it as root or that user`,
+          `permission denied to signal process ${pid} of ${pid_file}: run the node as root or that user`,
         )
       : failed('no_process', `${pid_file} names process ${pid}, which does not run: start the program`);
   }

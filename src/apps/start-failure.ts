@@ -42,7 +42,7 @@ export function startFailure(error: unknown, run: HookRun): HookStartFailure {
     case 'ENOEXEC':
       return {
         kind: 'not_permitted',
-        message: `${program} may not be executed by the node: check its mode (chmod +x) and owner`,
+        message: `${program} is not executable for the node: check its mode (chmod +x) and owner`,
       };
     case 'E2BIG':
       return {

@@ -393,6 +393,6 @@ export function read<Schema extends z.ZodType>(schema: () => Schema, answer: Jso
   throw new CtlError(
     exitCodes.unreachable,
     'bad_answer',
-    `the node's answer is not understood (${field}): is it of another version? --json shows the answer as it is`,
+    `the node's answer is not understood (${field}): does it run another release of Grove? --json shows the answer as it is`,
   );
 }

@@ -48,7 +48,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['grove invite', 'invite one node by its fingerprint'],
       ['grove join', 'join a grove with an invite'],
       ['grove rename', 'give a member another label'],
-      ['grove revoke', 'remove a member from the grove'],
+      ['grove revoke', 'revoke a member'],
       ['grove leave', 'take this node out of its grove'],
       ['fingerprint', "print this node's fingerprint"],
     ],

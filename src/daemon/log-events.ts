@@ -57,7 +57,7 @@ function troubleOf(event: GroveEvent): Trouble | null {
     case 'grove.store-degraded':
       return error('the newest version could not be stored');
     case 'grove.fork-detected':
-      return error(`the leader signed two different payloads as version ${event.seq}`);
+      return error(`the leader signed two different contents as version ${event.seq}`);
     case 'grove.identity-conflict':
       return error(`two processes use the key ${shortFingerprint(event.fp)}`);
     default:

@@ -26,7 +26,7 @@ export async function tellStory(cast: Cast, report: Report, publishes: number): 
 }
 
 async function gather({ leader, second, third }: Cast, report: Report): Promise<void> {
-  report.why('The first node founds a grove and leads it: members accept only settings that it has signed.');
+  report.why('The first node founds a grove and leads it: members accept only versions that it has signed.');
   await step(report, leader, ['grove', 'init', '--label', leader.name], [leader]);
 
   report.why('The leader adds a member by its fingerprint and prints an invite, which is not secret.');
@@ -70,7 +70,7 @@ const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"'
 
 /** On each member an app follows the setting. */
 async function follow({ second, third }: Cast, report: Report): Promise<void> {
-  report.why('On each member an app follows the setting: its command runs now and after every change.');
+  report.why('On each member an app follows the param: its command runs now and after every change.');
   for (const node of [second, third]) {
     const command = JSON.stringify(['/bin/sh', '-c', signScript, node.signFile]);
     await node.run(['apps', 'create', 'sign', '--param', 'text', '--on-change', command]);

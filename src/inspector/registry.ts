@@ -117,7 +117,7 @@ function addGrove(gauge: Add, { status }: MetricValues): void {
   );
   gauge(
     'grove_seq',
-    'The number of the payload in force.',
+    'The version in force.',
     member(({ current_seq }) => current_seq),
   );
   gauge(
@@ -238,9 +238,9 @@ function addCounts(total: Add, { node }: MetricsParts, { counts }: MetricValues)
 }
 
 const eventHelp: { readonly [name: string]: string } = {
-  grove_payloads_applied_total: 'Payloads stored and put in force.',
-  grove_payloads_received_total: 'Payloads with a good signature that came over a link.',
-  grove_payloads_rejected_total: 'Payloads that came over a link and were refused or parked.',
+  grove_payloads_applied_total: 'Versions stored and put in force.',
+  grove_payloads_received_total: 'Versions with a good signature that came over a link.',
+  grove_payloads_rejected_total: 'Versions that came over a link and were refused or parked.',
   grove_publishes_rejected_total: 'Changes of operators that were refused.',
   grove_links_opened_total: 'Links on which both said hello.',
   grove_links_closed_total: 'Links that were up and are over.',

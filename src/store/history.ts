@@ -187,7 +187,7 @@ function storedVersion(
   const { canonical, hash, parsed } = cells.get(row.payload);
   const signature = bytesToHex(row.signature);
   if (!isAuthentic(canonical, signature, leader_key))
-    throw damagedRow(path, 'the signature is not valid for the payload');
+    throw damagedRow(path, 'the signature is not valid for the version');
   const payload = parsed ?? parsePayload(canonical, path);
   const terms = readSuccession(payload);
   return {

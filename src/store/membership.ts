@@ -199,7 +199,7 @@ function toMembership(columns: MembershipColumns, { cells, isAuthentic, path }: 
   const { canonical, hash, parsed } = cells.get(columns.current_payload);
   const signature = bytesToHex(columns.current_signature);
   if (!isAuthentic(canonical, signature, leaderKey))
-    throw damagedRow(path, 'the signature is not valid for the payload');
+    throw damagedRow(path, 'the signature is not valid for the version');
   return {
     groveId: bytesToUuid(columns.grove_id),
     role: columns.role,

@@ -163,7 +163,7 @@ function keepLostNumber(tables: GroveTables, payload: Payload, { seq, line }: Ve
 function nothingAuthentic(path: string): StoreError {
   return new StoreError(
     'corrupt',
-    `${path} is damaged: no payload in it is what its leader signed. Restore the file from a backup, or move it aside and join the grove again`,
+    `${path} is damaged: no version in it is what its leader signed. Restore the file from a backup, or move it aside and join the grove again`,
     { details: { path } },
   );
 }

@@ -111,7 +111,7 @@ describe('joining a grove', () => {
     expect(await told([silent])).toMatchObject({
       ok: false,
       reason: {
-        message: `the node at ${silent.transport.address} was reached, but the join did not work: it took the link and sent no payload in time`,
+        message: `the node at ${silent.transport.address} was reached, but the join did not work: it took the link and sent no version in time`,
       },
     });
     expect(grove.manual.now() - startedMs).toBeLessThan(9_000);
@@ -151,7 +151,7 @@ describe('joining a grove', () => {
     strict.clock.wallOffsetMs -= 3_600_000;
     expect(await told(strict.join(leader))).toEqual([
       'requirements_invalid',
-      'the payload is dated in the future: check the clocks of this node and of the leader',
+      'the version is dated in the future: check the clocks of this node and of the leader',
     ]);
     await leader.stop();
     expect(await told(joiner.join(leader))).toEqual([

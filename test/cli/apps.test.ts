@@ -120,7 +120,10 @@ describe('a command of apps', () => {
       ['grove', 'map', 'web', 'greeting', 'hail'],
       'greeting of web follows hail and has its value now; on_change runs',
     ],
-    [['grove', 'unmap', 'web', 'greeting'], 'greeting of web follows nothing any more and keeps its value'],
+    [
+      ['grove', 'unmap', 'web', 'greeting'],
+      'greeting of web no longer follows the grove, and keeps its value',
+    ],
   ])('says what it did: %j', async (argv, line) => {
     expect(await text(...argv)).toBe(`${line}\n`);
     expect(asked()).toHaveLength(1);

@@ -63,7 +63,7 @@ it('names members without a link and those with an earlier program', () => {
       state: 'good',
       message: '2 of 3 other members linked; without a link: clinic-4 (timed out)',
     },
-    { check: 'versions', state: 'advice', message: 'an earlier program runs on clinic-2' },
+    { check: 'versions', state: 'advice', message: 'an older Grove runs on clinic-2' },
   ]);
 });
 

@@ -72,7 +72,7 @@ describe('a stored grove that the disk damaged', () => {
   it('is refused when no version is authentic', () => {
     damage('UPDATE grove_membership SET current_payload = $', 'current_payload', 'grove_membership');
     sql('DELETE FROM grove_versions');
-    expect(open).toThrow(/no payload in it is what its leader signed/);
+    expect(open).toThrow(/no version in it is what its leader signed/);
   });
 
   // g[verify store.empty]

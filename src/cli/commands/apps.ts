@@ -36,7 +36,7 @@ export function addAppsCommands(program: Command, run: Run): void {
     .description('register an app, with its params and what runs when they change')
     .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file');
   create
-    .option('--from <file>', 'all of it from a file, YAML or JSON; - reads standard input')
+    .option('--from <file>', 'read the definition from a file, YAML or JSON; - reads standard input')
     .option('--param <param>', 'a param; repeatable', collect, [])
     .option(
       '--secret-param <param>',
@@ -103,7 +103,7 @@ function addChangingCommands(apps: Command, run: Run): void {
   takesValueAfter(set, 2).action(run(setParam));
   param
     .command('unset')
-    .description('take the value of a param away: it falls back to its default')
+    .description('unset a param of an app: it falls back to its default')
     .argument('<app>')
     .argument('<app_param>')
     .addHelpText('after', example('seedling-ctl apps param unset web greeting'))

@@ -21,8 +21,8 @@ const passphraseOption = [
 export function addBackupCommands(program: Command, run: Run): void {
   program
     .command('backup')
-    .description('write everything this node needs into one file, while it runs or not')
-    .argument('<file>', 'where to; an earlier backup there is replaced')
+    .description('back up this node into one file, whether it runs or not')
+    .argument('<file>', 'the file to write; an earlier backup there is replaced')
     .option(...passphraseOption)
     .addHelpText(
       'after',
@@ -34,7 +34,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .action(run(backup));
   program
     .command('restore')
-    .description('put a node back from its backup, into the directory that --data-dir names')
+    .description('restore a node from its backup, into the directory that --data-dir names')
     .argument('<file>', 'what seedling-ctl backup wrote')
     .option(...passphraseOption)
     .option('--replace', 'move the files of a node that is in the directory aside')

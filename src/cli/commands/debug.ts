@@ -13,13 +13,13 @@ import { count, safe } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 
 export function addDebugCommands(program: Command, run: Run): void {
-  const debug = program.command('debug').description('what helps to find out what is wrong');
+  const debug = program.command('debug').description('collect data for a bug report');
   debug
     .command('bundle')
-    .description('writes one archive for a bug report: state, events, transitions; no values of params')
-    .argument('[file]', 'where to (default: seedling-debug-….tar.gz in this directory)')
+    .description('write one archive for a bug report: state, events, transitions; no values of params')
+    .argument('[file]', 'the file to write (default: seedling-debug-….tar.gz in this directory)')
     .addOption(
-      new Option('--seconds <n>', 'how long to look on, at most 30').argParser(wholeNumber).default(2),
+      new Option('--seconds <n>', 'how many seconds to record, at most 30').argParser(wholeNumber).default(2),
     )
     .addHelpText(
       'after',

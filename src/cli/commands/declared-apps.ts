@@ -43,27 +43,25 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run(diffApp));
   apps
     .command('run')
-    .description('write the files of an app and run what runs on a change, now')
+    .description('write the files of an app and run its on_change, signal or restart now')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps run web'))
     .action(run((context: CommandContext, name: string) => ask(context, 'run', name)));
   apps
     .command('retry')
-    .description('try again what failed or was undone, without waiting for its time')
+    .description('retry a change that failed or was undone, at once')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps retry web'))
     .action(run((context: CommandContext, name: string) => ask(context, 'retry', name)));
   apps
     .command('cancel')
-    .description(
-      'end what runs for an app; it is not tried again until a newer value comes, or you ask for it',
-    )
+    .description('stop the running change of an app, until a newer value comes or you run apps retry')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps cancel web'))
     .action(run(cancelApp));
   apps
     .command('hold')
-    .description('change nothing of an app and repair none of its files, until apps resume')
+    .description('pause an app: no changes and no repairs of its files until apps resume')
     .argument('<app>')
     .option('--last-good', 'first undo a change that is on probation or has failed')
     .option('--for <time>', 'end the hold after this time, such as 30m or 6h')
@@ -86,7 +84,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run(logs));
   apps
     .command('overwritten')
-    .description('what people had written into the files of an app before the node wrote them anew')
+    .description('copies of files that were edited by hand before the node repaired them')
     .argument('<app>')
     .argument('[copy]', 'print this one')
     .addHelpText('after', example('seedling-ctl apps overwritten web'))

@@ -19,7 +19,7 @@ const messageCharactersMax = 2_000;
 export function addDoctorCommand(program: Command, run: Run): void {
   program
     .command('doctor')
-    .description('looks at the node, its disk, files, clock and network, and says what to do')
+    .description('check the node, its disk, files, clock and network, and say what to do')
     .addHelpText('after', example('seedling-ctl doctor', 'seedling-ctl --json doctor'))
     .action(run(doctor));
 }

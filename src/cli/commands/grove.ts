@@ -119,7 +119,7 @@ export const memberHelp = "a member's label, its fingerprint, or the beginning o
 function addMembershipCommands(grove: Command, run: Run): void {
   const invite = grove
     .command('invite')
-    .description('let a node in, and print what to run on it; for a member, print that again')
+    .description('invite a node, and print the command that joins it; for a member, print the invite again')
     .argument(
       '<member>',
       `the new node's fingerprint, as its seedling-ctl fingerprint prints it; or ${memberHelp}`,
@@ -174,8 +174,8 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .action(run(leave));
   grove
     .command('accept-jump')
-    .description("take a payload that waits because its number is far ahead; ask the leader's operator first")
-    .argument('<seq>', 'its number, as grove status names it', wholeNumber)
+    .description("accept a version that waits because it is far ahead; ask the leader's operator first")
+    .argument('<version>', 'as grove status names it', wholeNumber)
     .addHelpText('after', example('seedling-ctl grove accept-jump 1048577'))
     .action(run(acceptJump));
 }

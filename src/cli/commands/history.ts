@@ -23,7 +23,7 @@ export function addHistoryCommands(grove: Command, run: Run): void {
   addHistoryCommand(grove, run);
   grove
     .command('payload')
-    .description('a signed payload as it was published')
+    .description('a version as it was signed and published')
     .addOption(
       new Option(
         '--seq <n>',

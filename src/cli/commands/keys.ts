@@ -10,7 +10,7 @@ import { example, type Run } from '../help.ts';
 import { named, safe, short, table } from '../output.ts';
 
 export function addKeysCommands(program: Command, run: Run): void {
-  const keys = program.command('keys').description('who may operate the node');
+  const keys = program.command('keys').description('the keys of operators, and their roles');
   keys
     .command('list')
     .description('every authorised key, with its role')

@@ -30,9 +30,9 @@ export interface RecoveryOption {
 export function addRecoveryKeyCommands(grove: Command, run: Run): void {
   const recovery = grove
     .command('recovery-key')
-    .description('the key that can give the grove a new leader whatever happened')
+    .description('a key with which any member can become the leader, also without a standby')
     .command('create')
-    .description('make it, once for each grove (leader only)')
+    .description('make the recovery key, once for each grove (leader only)')
     .argument('<file>', 'where to write it; take it off the machine afterwards')
     .addHelpText('after', example('seedling-ctl grove recovery-key create /media/stick/grove.key'));
   addChangeOptions(recovery).action(run(createRecoveryKey));

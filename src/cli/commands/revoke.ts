@@ -22,7 +22,7 @@ const revokedAnswer = () =>
 export function addRevokeCommand(grove: Command, run: Run): void {
   const revoke = grove
     .command('revoke')
-    .description('put a member out of the grove (leader only)')
+    .description('revoke a member: it gets no later version (leader only)')
     .argument('<member>', memberHelp)
     .option(
       '--recovery-key <file>',
@@ -73,6 +73,6 @@ async function revokeMember(
   const names = older_members.slice(0, olderNamedMax).map(({ label }) => safe(label));
   const more = older_members.length > names.length ? ` and ${older_members.length - names.length} more` : '';
   output.line(
-    `members with an older program may still send it new settings until they are upgraded: ${names.join(', ')}${more}`,
+    `members with an older program may still send it new versions until they are upgraded: ${names.join(', ')}${more}`,
   );
 }

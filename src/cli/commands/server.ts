@@ -23,7 +23,7 @@ export function addServerCommands(program: Command, run: Run): void {
     .action(run(status));
   program
     .command('reload')
-    .description('lets the node read its configuration again, and says what only a restart changes')
+    .description('make the node read its configuration again, and list the changes that need a restart')
     .addHelpText('after', example('seedling-ctl reload'))
     .action(run(reload));
   program

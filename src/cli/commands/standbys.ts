@@ -50,13 +50,13 @@ function addStandbyCommands(standby: Command, run: Run): void {
   addChangeOptions(add).action(run(addStandby));
   const remove = standby
     .command('remove')
-    .description('take that back (leader only)')
+    .description('stop a member from taking over (leader only)')
     .argument('<member>', 'its label, or the beginning of its fingerprint')
     .addHelpText('after', example('seedling-ctl grove standby remove clinic-7'));
   addChangeOptions(remove).action(run(removeStandby));
   const none = standby
     .command('none')
-    .description('say that nobody is to take over (leader only)')
+    .description('declare that the grove needs no standby (leader only)')
     .addHelpText('after', example('seedling-ctl grove standby none'));
   addChangeOptions(none).action(run(noStandby));
   standby

@@ -67,8 +67,8 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     .description('lead the grove from this node, because its leader is lost')
     .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
     .option('--from <version>', `with the recovery key: ${fromHelp}`, versionName)
-    .option('--force', 'although some members run a program that cannot follow')
-    .option('--although-removed', 'although this node was removed from the grove; undoes all changes since')
+    .option('--force', 'take over although some members run an older Grove, which cannot follow')
+    .option('--although-removed', 'take over although this node was revoked; undoes all changes since')
     .option('--yes', 'do not ask')
     .addHelpText(
       'after',
@@ -82,10 +82,10 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
   addRecoveryKeyCommands(grove, run);
   grove
     .command('found-again')
-    .description('when nobody is left who may lead: a new grove with the members and params of this one')
+    .description('start a new grove with the members and params of this one, when no member can take over')
     .option('--from <version>', fromHelp, versionName)
     .option('--keep-leader', 'list the lost leader as a member of the new grove')
-    .option('--force', 'although the leader is heard')
+    .option('--force', 'start a new grove although the leader still answers')
     .addHelpText('after', example('seedling-ctl grove found-again'))
     .action(run(foundAgain));
 }

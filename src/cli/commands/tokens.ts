@@ -49,12 +49,12 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .action(run(create));
   token
     .command('list')
-    .description('every token, and who came with which')
+    .description('every token, and the members that joined with it')
     .addHelpText('after', example('seedling-ctl grove token list'))
     .action(run(list));
   token
     .command('withdraw')
-    .description('let nobody else in with a token; who came with it stays a member')
+    .description('end a token; the members that joined with it stay')
     .argument('<token>', 'its id, the beginning of that, or the token itself')
     .addHelpText('after', example('seedling-ctl grove token withdraw 3fa2b1c09d7e'))
     .action(run(withdraw));

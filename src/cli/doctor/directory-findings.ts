@@ -68,7 +68,11 @@ function rightsFindings(directory: string, owner: Stats): readonly Finding[] {
   const findings: Finding[] = [];
   if ((owner.mode & 0o700) !== 0o700)
     findings.push(
-      bad('rights', `the owner of ${directory} may not write there`, `run chmod 700 ${directory}`),
+      bad(
+        'rights',
+        `the owner of ${directory} has no permission to write there`,
+        `run chmod 700 ${directory}`,
+      ),
     );
   if ((owner.mode & 0o022) !== 0) {
     const message = `other users may write into ${directory}, and replace the node's keys`;
@@ -83,7 +87,7 @@ function rightsFindings(directory: string, owner: Stats): readonly Finding[] {
     if (isPrivate && (file.mode & 0o077) !== 0)
       findings.push(bad('rights', `${path} is open to other users`, `run chmod 600 ${path}`));
     if (file.uid !== owner.uid) {
-      const message = `${path} belongs to another user than its directory, so the node may not be able to use it`;
+      const message = `${path} belongs to another user than its directory, which can lock the node out of it`;
       findings.push(bad('rights', message, `run chown ${owner.uid}:${owner.gid} ${path}`));
     }
   }

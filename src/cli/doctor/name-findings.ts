@@ -24,7 +24,7 @@ async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
     return good('names', `${name} is ${found.join(', ')}`);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-    const message = `others are told to dial ${name}, and this machine finds no address of that name (${code})`;
+    const message = `this node advertises ${name}, and this machine finds no address of that name (${code})`;
     return bad('names', message, 'correct the name in DNS, or the setting advertise, and restart the node');
   }
 }

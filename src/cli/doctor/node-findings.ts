@@ -35,11 +35,11 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
 
 function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status']): Finding {
   const installed = packageVersion();
-  const answers = `the node on ${hostname} answers: version ${version}, up ${duration(uptime_secs)}`;
+  const answers = `the node on ${hostname} answers: Grove ${version}, up ${duration(uptime_secs)}`;
   if (version === installed) return good('node', answers);
   return advice(
     'node',
-    `${answers}; this command line is of version ${installed}`,
+    `${answers}; this seedling-ctl is of Grove ${installed}`,
     'restart the node after an upgrade',
   );
 }
@@ -69,9 +69,9 @@ function addressFindings({ addresses = [], grove }: NodeAnswers['status']): read
   if (addresses.length === 0) return [];
   const list = addresses.join(', ');
   const wasDialled = grove.is_member ? grove.was_dialled : false;
-  if (wasDialled === undefined) return [good('addresses', `it tells others ${list}`)];
+  if (wasDialled === undefined) return [good('addresses', `it advertises ${list}`)];
   if (wasDialled) return [good('addresses', `others reach it at ${list}`)];
-  const text = `it tells others ${list}, and nobody has ever dialled this node since it started`;
+  const text = `it advertises ${list}, and nobody has ever dialled this node since it started`;
   if (!grove.is_member || grove.members_count === 1) return [good('addresses', text)];
   const cause = `${text}: it may be behind NAT or a firewall`;
   return [
@@ -111,7 +111,7 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
   if (outdated.length === 0) return [links];
   const names = outdated.slice(0, namesMax).map(nameOf).join(', ');
   const others = outdated.length > namesMax ? ` and ${outdated.length - namesMax} more` : '';
-  return [links, advice('versions', `an earlier program runs on ${names}${others}`, 'upgrade it there')];
+  return [links, advice('versions', `an older Grove runs on ${names}${others}`, 'upgrade it there')];
 }
 
 function nameOf({ label, fingerprint }: NodeAnswers['peers'][number]): string {

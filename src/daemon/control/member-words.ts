@@ -226,7 +226,7 @@ function describeApplying({ cause, troubles = [] }: Described): MemberWords {
   if (cause === 'restarted')
     return { text: 'has started again', reason: 'it has not reported since its start', next: null };
   const [first] = troubles;
-  if (first === undefined) return { text: 'being told of the new version', reason: null, next: null };
+  if (first === undefined) return { text: 'applying the new version', reason: null, next: null };
   const { reason, next } = troubleWords(first);
   return { text: reason, reason, next };
 }

@@ -196,7 +196,7 @@ async function execute(
         system.request({ type: 'leave', requestId, actor, force: command.force ?? false }),
       );
     case 'accept-jump':
-      return audited('accept-jump', `accept the payload with the number ${command.seq}`, () =>
+      return audited('accept-jump', `accept version ${command.seq}`, () =>
         system.request({ type: 'jump.accept', requestId, actor, seq: command.seq }),
       );
   }

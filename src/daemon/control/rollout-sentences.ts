@@ -69,7 +69,7 @@ function headline(members: readonly MemberStanding[]): RolloutSentence {
   if (upToDate === members.length)
     return { text: `All ${upToDate} members are up to date.`, mood: 'good', ...about };
   const text = `${upToDate} of ${members.length} members ${upToDate === 1 ? 'is' : 'are'} up to date.`;
-  const working = `${applying} ${applying === 1 ? 'is' : 'are'} being told of the new version.`;
+  const working = `${applying} ${applying === 1 ? 'is' : 'are'} applying the new version.`;
   return {
     text: applying === 0 ? text : `${text} ${working}`,
     mood: upToDate + applying === members.length ? 'working' : 'bad',

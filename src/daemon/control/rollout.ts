@@ -142,7 +142,7 @@ const outside: Rollout = {
   sentences: [
     {
       text: 'This node is in no grove.',
-      next: 'run `seedling-ctl grove init` to start one, or `seedling-ctl grove join` with an invitation',
+      next: 'run `seedling-ctl grove init` to start one, or `seedling-ctl grove join` with an invite',
       mood: 'bad',
       fingerprint: null,
     },

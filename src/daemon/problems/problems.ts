@@ -38,7 +38,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (degraded !== null) {
     add(
       'store-degraded',
-      `the newest payload could not be written, the previous one is still in force: ${degraded}`,
+      `the newest version could not be written, and the previous one is still in force: ${degraded}`,
     );
   }
   if (snapshot.matches('revoked') || snapshot.matches('removed')) {
@@ -70,7 +70,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (isForkFresh(evidence, parts, standing.version.seq)) {
     add(
       'fork',
-      'the leader signed two payloads under one number: its key is used twice, or it was restored from a backup. See `seedling-ctl events`',
+      'the leader signed two different versions with one number: its key is used twice, or it was restored from a backup. See `seedling-ctl events`',
     );
   }
   problems.push(...reportedProblems(parts));
@@ -84,7 +84,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (publisher !== undefined && 'value' in publisher && publisher.value === 'holding') {
     add(
       'holding',
-      'the leader waits up to 30 s for members, or for a newer payload that one of them holds, before it publishes; `--force` publishes at once',
+      'the leader waits up to 30 s for members, or for a newer version that one of them holds, before it publishes; `--force` publishes at once',
     );
   }
   return problems;
@@ -95,11 +95,11 @@ function parkedPayloads(parked: readonly ParkedPayload[]): readonly Problem[] {
     reason === 'seq_jump'
       ? {
           code: 'seq-jump',
-          message: `a payload with the number ${seq} waits: it is more than a million ahead. If the leader's operator confirms that number, run \`grove accept-jump ${seq}\``,
+          message: `version ${seq} waits: it is more than a million ahead. If the leader's operator confirms that number, run \`grove accept-jump ${seq}\``,
         }
       : {
           code: 'created-in-future',
-          message: `a payload (${seq}) is dated in the future and waits for its time: check the clocks of this node and of the leader`,
+          message: `version ${seq} is dated in the future and waits for its time: check the clocks of this node and of the leader`,
         },
   );
 }
@@ -124,7 +124,7 @@ function appProblems({ store: { apps }, system }: ControlSources): readonly Prob
         const message = `${app} could not be installed: ${lastError}. Mend it, then run \`apps install ${app}\``;
         return { code: 'install-failed', message };
       }
-      const message = `${app} is not told of its newest values, attempt ${attempts}: ${lastError}. It is tried again; see \`apps show ${app}\``;
+      const message = `${app} failed ${attempts === 1 ? 'once' : `${attempts} times`}: ${lastError}. It is tried again; see \`apps show ${app}\``;
       return { code: 'app-failing', message };
     });
   const misfits = apps.misfits().map(({ app, appParam, misfit }): Problem => {

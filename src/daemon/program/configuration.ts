@@ -314,13 +314,13 @@ export function daemonCommand(): Command {
     .addOption(
       new Option(
         '--strict-timestamp-window',
-        'refuse payloads older than five minutes [SEEDLING_STRICT_TIMESTAMP_WINDOW]',
+        'refuse versions older than five minutes [SEEDLING_STRICT_TIMESTAMP_WINDOW]',
       ),
     )
     .addOption(
       new Option(
         '--announce-first-bytes <n>',
-        `announce longer payloads before sending them [SEEDLING_ANNOUNCE_FIRST_BYTES] (default ${announceFirstBytesMax})`,
+        `announce longer versions before sending them [SEEDLING_ANNOUNCE_FIRST_BYTES] (default ${announceFirstBytesMax})`,
       ).argParser(numberOf),
     )
     .addOption(new Option('--metered', 'keep one link only, to save bytes [SEEDLING_METERED]'))

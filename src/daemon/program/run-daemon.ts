@@ -47,7 +47,7 @@ async function run(stops: StopSignals): Promise<void> {
     log.warn({ detail: message }, 'the ready line could not be written'),
   );
   process.on('uncaughtException', (error) => {
-    log.fatal({ err: error }, 'internal mistake: the node stops, and should be started again');
+    log.fatal({ err: error }, 'internal error: the node stops, and should be started again');
     process.exit(exitFailed);
   });
 

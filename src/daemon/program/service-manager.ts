@@ -29,7 +29,7 @@ export function serviceManager(
       send ??= openDatagrams(address);
       send(message);
     } catch (error) {
-      log.warn({ detail: (error as Error).message }, `systemd could not be told ${message}`);
+      log.warn({ detail: (error as Error).message }, `systemd could not be notified of ${message}`);
     }
   };
   const isWatched = Number(period) > 0 && (watched === undefined || Number(watched) === process.pid);

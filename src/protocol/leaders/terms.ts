@@ -29,7 +29,7 @@ export function readSuccession(payload: JsonObject): Verdict<Succession, Malform
   // Most groves have no terms, and their payloads lack all of these fields.
   if ((issue ?? after ?? standby ?? terms ?? recovery_key ?? now) === undefined) return noSuccession;
   if (issue !== undefined && !isCount(issue, 1)) return malformed('issue', 'is not a whole number from 1');
-  if (after !== undefined && !isVersion(after)) return malformed('after', 'does not name a payload');
+  if (after !== undefined && !isVersion(after)) return malformed('after', 'does not name a version');
   if (recovery_key !== undefined && !isKey(recovery_key))
     return malformed('recovery_key', 'is not a public key');
   if (now !== undefined && now !== true) return malformed('now', 'is not true');

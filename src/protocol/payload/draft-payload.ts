@@ -120,7 +120,7 @@ export function draftPayload(
   // g[impl payload.idempotent]
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
-    return refuse('requirements_invalid', 'the grove has used its last sequence number');
+    return refuse('requirements_invalid', 'the grove has used its last version number');
   const payload = withReaders({ ...changed.value, seq, created_at: formatTimestamp(now) }, options.sealer);
   const draft = measured(payload, { current, isUrgent: isUrgent(change, current, payload), limits });
   const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
@@ -466,7 +466,7 @@ function sizeProblem(payload: Payload, bytes: number, { current, isUrgent, limit
   const remedy = `${isFirstForAll ? 'name the readers of the secret with --for, ' : ''}shorten or unset params, or revoke members`;
   return refuse(
     'requirements_invalid',
-    `the payload would have ${counted} bytes${keys}, at most ${capBytes} are allowed: ${remedy}`,
+    `the grove would have ${counted} bytes${keys}, at most ${capBytes} are allowed: ${remedy}`,
     {
       current_bytes: counted,
       cap_bytes: capBytes,
@@ -484,7 +484,7 @@ function countProblem(payload: Payload, json: Json, { current, isUrgent, limits 
   if (count <= countMax || (current !== null && count <= countedValues(current))) return null;
   return refuse(
     'requirements_invalid',
-    `the payload would have ${count} JSON values, and members read at most ${countMax}: put members into fewer groups, or unset values of groups and members`,
+    `the grove would have ${count} JSON values, and members read at most ${countMax}: put members into fewer groups, or unset values of groups and members`,
     { values_count: count, values_max: countMax },
   );
 }

@@ -70,14 +70,14 @@ export type VerifiedVerdict =
 /** Judges a payload as far as possible without hashing it or verifying its signature. */
 export function judgeCandidate(holding: Holding, message: VersionMessage): CandidateVerdict {
   const { grove_id, seq, leader_fp } = message.payload;
-  if (!isSeq(seq)) return refuse(otherReason('malformed'), 'the payload has no usable seq');
+  if (!isSeq(seq)) return refuse(otherReason('malformed'), 'the version has no usable number');
   // g[impl message.grove-mismatch]
   if (holding.groveId !== null && grove_id !== holding.groveId) {
-    return refuse('grove_mismatch', 'the payload is of another grove');
+    return refuse('grove_mismatch', 'the version is of another grove');
   }
   const read = readSuccession(message.payload);
   if (!read.ok)
-    return refuse(otherReason('malformed'), `the payload's ${read.reason.field} ${read.reason.problem}`);
+    return refuse(otherReason('malformed'), `the version's ${read.reason.field} ${read.reason.problem}`);
   const succession = read.value;
   const candidate = versionOf(succession, seq, '');
   const isFirst = holding.version.seq === 0;
@@ -100,7 +100,7 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   if (recoveryKey !== null && succession.recovery_key !== recoveryKey)
     return refuse(
       otherReason('recovery_key_differs'),
-      'the payload names another recovery key than this node knows',
+      'the version names another recovery key than this node knows',
     );
   const key = succession.terms?.at(-1)?.leader_key ?? leaderKeyOf(holding, message);
   return typeof key === 'string' ? { kind: 'verify', seq, leaderKey: key } : key;
@@ -117,7 +117,7 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
   const isJoining = holding.version.seq === 0;
   if (terms === undefined) {
     const expected = isJoining ? holding.leaderFingerprint : founder;
-    return leader === expected ? null : 'the payload names another leader than the one this node follows';
+    return leader === expected ? null : 'the version names another leader than the one this node follows';
   }
   const [first] = terms;
   // A node that joins by address knows no recovery key: the leader that it was told has to be in the chain.
@@ -128,7 +128,7 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leaders.includes(holding.leaderFingerprint)
       ? null
       : 'the leader that the invite names does not lead this grove, and no leader after it does: ask for a new invite';
-  return leaders[0] === founder ? null : 'the payload is of another founder than the one this node knows';
+  return leaders[0] === founder ? null : 'the version is of another founder than the one this node knows';
 }
 
 // g[impl payload.leader-key]
@@ -141,7 +141,7 @@ function leaderKeyOf(
   if (sent === undefined) {
     return (
       leaderKey ??
-      refuse('signature_invalid', "the leader's public key is not known and did not come with the payload")
+      refuse('signature_invalid', "the leader's public key is not known and did not come with the version")
     );
   }
   // The stored key was checked when it was stored.
@@ -149,7 +149,7 @@ function leaderKeyOf(
   const problem = isHex(sent, 32) ? publicKeyRefusal(sent) : 'malformed';
   if (problem !== null) return refuse('leader_mismatch', `the leader key is refused: ${problem}`);
   if (fingerprintOfKey(sent) === leaderFingerprint) return sent;
-  return refuse('leader_mismatch', 'the key that came with the payload is not the one of the leader');
+  return refuse('leader_mismatch', 'the key that came with the version is not the one of the leader');
 }
 
 export interface VerifiedCandidate {
@@ -185,7 +185,7 @@ export function judgeVerified(
   options: JudgeOptions,
 ): VerifiedVerdict {
   if (!candidate.signatureValid)
-    return refuse('signature_invalid', "the signature is not the leader's over this payload");
+    return refuse('signature_invalid', "the signature is not the leader's over this version");
   const terms = readSuccession(candidate.payload);
   const present = terms.ok ? terms.value.terms?.at(-1) : undefined;
   const leaderFingerprint =
@@ -226,7 +226,7 @@ function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): Ver
   const ageSeconds = Math.floor((options.now - createdAt) / 1000);
   return refuse(
     'version_too_old',
-    `the payload is ${ageSeconds} s old and the strict timestamp window is on`,
+    `the version is ${ageSeconds} s old and the strict timestamp window is on`,
   );
 }
 

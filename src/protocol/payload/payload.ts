@@ -227,13 +227,13 @@ export function abortReasonOf(refusal: PayloadRefusal): AbortReason {
 export function describePayloadRefusal(refusal: PayloadRefusal): string {
   switch (refusal.code) {
     case 'payload_too_large':
-      return `the payload has ${refusal.bytes} bytes, at most ${refusal.bytesMax} are allowed`;
+      return `the version has ${refusal.bytes} bytes, at most ${refusal.bytesMax} are allowed`;
     case 'leader_mismatch':
-      return `the payload names the leader ${refusal.found}, this grove's is ${refusal.expected}`;
+      return `the version names the leader ${refusal.found}, this grove's is ${refusal.expected}`;
     case 'grove_mismatch':
-      return `the payload is of grove ${refusal.found}, this one is ${refusal.expected}`;
+      return `the version is of grove ${refusal.found}, this one is ${refusal.expected}`;
     case 'malformed':
-      return `the payload's ${refusal.field} ${refusal.problem}`;
+      return `the version's ${refusal.field} ${refusal.problem}`;
   }
 }
 

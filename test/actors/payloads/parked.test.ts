@@ -166,7 +166,7 @@ describe('a payload that waits and was damaged on the disk', () => {
     expect([member.param('greeting'), member.context.restarts, member.warnings]).toEqual([
       'kia ora',
       0,
-      ['payloads that wait could not be read'],
+      ['parked versions could not be read'],
     ]);
     const { system, clock, fingerprint: ownFingerprint } = member;
     const parts = {

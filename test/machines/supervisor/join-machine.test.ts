@@ -78,7 +78,7 @@ it.each([
     'verdict',
     { kind: 'parked', version: { seq: 1, hash: '' }, why: 'created_in_future' },
     'requirements_invalid',
-    'the payload is dated in the future: check the clocks of this node and of the leader',
+    'the version is dated in the future: check the clocks of this node and of the leader',
   ],
   [
     'a number below the floor',
@@ -143,14 +143,14 @@ it.each([
     'verdict',
     { kind: 'parked', version: { seq: 9, hash: '' }, why: 'seq_jump' },
     'requirements_invalid',
-    reachedBut('the number of its payload is more than a million ahead of the one this node held'),
+    reachedBut('its version is more than a million ahead of the last one that this node had'),
   ],
   [
     'a payload that was refused before',
     'verdict',
     { kind: 'ignored' },
     'requirements_invalid',
-    reachedBut('it offers a payload that this node refused or set aside before'),
+    reachedBut('it offers a version that this node refused or set aside before'),
   ],
 ] as const)('a join that fails says why: %s (%s)', (_title, end, what, code, message) => {
   expect(failsAt(end, what)).toEqual({ code, message, details: { failures: expect.any(Array) } });

@@ -1,0 +1,70 @@
+/**
+ * One word for one thing in the sentences that operators read: help, messages, problems, log lines and the manual.
+ * JSON fields, codes, events and commands keep their released names, and the specification its technical terms.
+ */
+import { codeFiles, type Finding, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
+
+/** A word that is part of a name, as in `grove.payload-applied` or `--seq`, does not count. */
+const word = (pattern: string) => new RegExp(`(?<![-_./\\w])(?:${pattern})(?![-_/=\\w]|\\.\\w)`, 'gi');
+
+const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
+  [word('(?<!grove )payloads?'), 'version'],
+  [word('seq(?= [0-9X])'), 'version'],
+  [word('invitations?'), 'invite'],
+  [word('(?:bound|unbound) (?:app )?params?|params? (?:is|are) bound'), 'follows, or mapped'],
+  [word('(?:grove|app) parameters?'), 'param'],
+  [word('seedling(?= [0-9X])'), 'Grove'],
+  [word('told of|its own way'), 'what happens: runs, applies, fails, stops following'],
+  [word('(?:node|user) may not'), 'permission denied'],
+];
+
+/** The page has its own tests, and the simulation speaks to developers. */
+const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
+const manual =
+  /^docs\/(?:apps|install|system-apps|templates|operating|recipes|reference|monitoring)\b.*\.md$/;
+
+export function checkWords(tree: Tree): readonly Finding[] {
+  const inCode = codeFiles(tree)
+    .filter(([path]) => codeForOperators.test(path))
+    .flatMap(([path, text]) =>
+      sentencesOf(parse(path, text)).flatMap(({ start, sentence }) =>
+        findingsIn(sentence, () => `${path}:${lineAt(text, start)}`),
+      ),
+    );
+  const inManual = [...tree]
+    .filter(([path]) => manual.test(path))
+    .flatMap(([path, text]) =>
+      text.split('\n').flatMap((line, index) => findingsIn(line, () => `${path}:${index + 1}`)),
+    );
+  return [...inCode, ...inManual];
+}
+
+function findingsIn(text: string, place: () => string): readonly Finding[] {
+  const prose = text.replace(/`[^`]*`/g, '…');
+  return banned.flatMap(([pattern, instead]) =>
+    [...prose.matchAll(pattern)].map(([found]) => `${place()} says "${found}" to operators: say ${instead}`),
+  );
+}
+
+/** The texts with several words, with `X` for what is filled in. Assertions speak to developers, and SQL to the database. */
+function sentencesOf(program: SyntaxNode): readonly { readonly start: number; readonly sentence: string }[] {
+  const sentences: { start: number; sentence: string }[] = [];
+  let assertionEnd = 0;
+  walk(program, (node) => {
+    const { type, start, end, callee, value, quasis } = node;
+    if (type === 'CallExpression' && /^assert/.test(String((callee as SyntaxNode).name)))
+      assertionEnd = Math.max(assertionEnd, end);
+    const parts = type === 'TemplateLiteral' ? (quasis as readonly { value: { cooked: string } }[]) : [];
+    const sentence =
+      type === 'Literal' && typeof value === 'string'
+        ? value
+        : parts.map((part) => part.value.cooked).join('X');
+    if (
+      start >= assertionEnd &&
+      /[a-z] \w/.test(sentence) &&
+      !/^\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b/.test(sentence)
+    )
+      sentences.push({ start, sentence });
+  });
+  return sentences;
+}
