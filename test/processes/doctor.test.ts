@@ -110,7 +110,7 @@ describe('seedling-ctl doctor', () => {
     ]);
     chmodSync(dataDir, 0o500);
     expect(await rights()).toEqual([
-      [`the owner of ${dataDir} may not write there`, `run chmod 700 ${dataDir}`],
+      [`the owner of ${dataDir} has no permission to write there`, `run chmod 700 ${dataDir}`],
     ]);
     chmodSync(dataDir, 0o700);
     if (process.getuid?.() !== 0) return;

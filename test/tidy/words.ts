@@ -46,13 +46,13 @@ function findingsIn(text: string, place: () => string): readonly Finding[] {
   );
 }
 
-/** The texts with several words, with `X` for what is filled in. Assertions speak to developers, and SQL to the database. */
+/** The texts with several words, with `X` for what is filled in. Assertions and plain errors speak to developers, and SQL to the database. */
 function sentencesOf(program: SyntaxNode): readonly { readonly start: number; readonly sentence: string }[] {
   const sentences: { start: number; sentence: string }[] = [];
   let assertionEnd = 0;
   walk(program, (node) => {
     const { type, start, end, callee, value, quasis } = node;
-    if (type === 'CallExpression' && /^assert/.test(String((callee as SyntaxNode).name)))
+    if (/^(?:assert|Error$)/.test(String((callee as SyntaxNode | undefined)?.name)))
       assertionEnd = Math.max(assertionEnd, end);
     const parts = type === 'TemplateLiteral' ? (quasis as readonly { value: { cooked: string } }[]) : [];
     const sentence =

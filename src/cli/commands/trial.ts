@@ -79,11 +79,12 @@ async function takeStep(context: CommandContext, step: keyof typeof steps): Prom
     ...changeParams(options),
   });
   const { seq, changes } = read(publishedAnswer, answer);
-  const id = changes.find((change) => change.trial !== undefined)?.trial;
+  const { trial } = read(trialAnswer, await context.request('/grove/trial'));
+  const id = changes.find((change) => change.trial !== undefined)?.trial ?? trial?.id ?? null;
   context.output.line(
-    id === undefined
-      ? `the trial is ${steps[step].done} already: nothing published`
+    changes.length === 0
+      ? `trial ${id} is ${trial?.state}: nothing published`
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
-  await finishPublish(context, answer, seq, options, [], step === 'resume' ? (id ?? null) : null);
+  await finishPublish(context, answer, seq, options, [], step === 'resume' ? id : null);
 }

@@ -135,7 +135,7 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
     case 'set-aside': {
       const setAside = readSetAside(value);
       return setAside === null
-        ? badField('set-aside', 'payload or signature')
+        ? badField('set-aside', '`payload` or `signature`')
         : { ok: true, value: setAside };
     }
     default:

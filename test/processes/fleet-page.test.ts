@@ -1,0 +1,139 @@
+/** docs/operating/fleet.md from top to bottom, with the commands read from the page and run by a shell on four real nodes. */
+import { execFile } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type CtlRun, createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
+
+const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.url), 'utf8');
+const blocks = [...page.matchAll(/^```\w+\n([\s\S]*?)^```$/gm)].map(([, block = '']) =>
+  block.replaceAll('--bake 10m', '--bake 1s').replace('within: 2m', 'within: 2s'),
+);
+const [levels = '', app = '', promoted = '', byHand = '', makeKey = '', job = ''] = blocks;
+
+let place: Place;
+let leader: Daemon;
+let clinics: Daemon[];
+let work: string;
+
+beforeAll(async () => {
+  place = createPlace();
+  work = place.directory('work');
+  mkdirSync(work);
+  symlinkSync(ctlProgram, join(work, 'seedling-ctl'));
+  writeFileSync(join(work, '3.key'), 'the key of clinic-3');
+  const script = (name: string, line: string) =>
+    writeFileSync(join(work, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  script('shop-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
+  script('shop-health', '[ "$PARAM_RELEASE" != broken ]');
+  writeFileSync(join(work, 'shop.yaml'), app.replaceAll('/usr/local/bin', work));
+  writeFileSync(join(work, 'job.sh'), job);
+  [leader, ...clinics] = await Promise.all([
+    place.start('head-office'),
+    ...[1, 2, 3].map((number) => place.start(`clinic-${number}`)),
+  ]);
+  await leader.ask('grove', 'init', '--label', 'head-office');
+  await leader.ask('set', 'release', '1.5.0');
+  for (const [index, clinic] of clinics.entries()) {
+    const { invite } = (await leader.ask('grove', 'invite', clinic.fingerprint, `clinic-${index + 1}`)) as {
+      invite: string;
+    };
+    await clinic.ask('grove', 'join', invite);
+    await clinic.ask('apps', 'apply', join(work, 'shop.yaml'));
+  }
+  await leader.ask('rollout', '--wait', '--all');
+});
+afterAll(() => place.clear());
+
+/** Runs a script on the leader's machine, or with other variables elsewhere. */
+function shell(
+  script: string,
+  variables: { readonly [name: string]: string } = { SEEDLING_DATA_DIR: leader.dataDir },
+): Promise<CtlRun> {
+  const env = {
+    PATH: [work, dirname(process.execPath), process.env.PATH].join(':'),
+    HOME: work,
+    ...variables,
+  };
+  return new Promise((resolve) => {
+    execFile('sh', ['-ec', script], { cwd: work, env }, (error, stdout, stderr) =>
+      resolve({ exitCode: error === null ? 0 : Number(error.code), stdout, stderr }),
+    );
+  });
+}
+
+async function succeeds(running: Promise<CtlRun>): Promise<CtlRun> {
+  const run = await running;
+  expect(run.exitCode, run.stdout + run.stderr).toBe(0);
+  return run;
+}
+
+/** For each clinic, every release that its app has run with. */
+function deployed(): readonly (readonly string[])[] {
+  return clinics.map(({ dataDir }) => readFileSync(join(dataDir, 'deployed'), 'utf8').trim().split('\n'));
+}
+
+describe('the page on changing a fleet safely', () => {
+  // i[verify ctl.groups] i[verify ctl.levels] i[verify ctl.change-lines]
+  it('gives a group and a member their own values', async () => {
+    expect(blocks).toHaveLength(6);
+    const { stdout, stderr } = await succeeds(shell(levels));
+    expect(stdout).toContain('+ in the group north: clinic-1, clinic-2\n');
+    expect(stdout).toMatch(/^192\.0\.2\.9$/m);
+    expect(stderr).toContain('from the group north\n');
+    expect(stdout).toMatch(/^ntp-server +text +member clinic-2 +1 +192\.0\.2\.7$/m);
+    expect((await leader.ctl('members')).stdout).toMatch(/clinic-1 +north /);
+    expect((await leader.ctl('history')).stdout).toContain(
+      '+ ntp-server (for the group north) = 192.0.2.9\n',
+    );
+  });
+
+  // i[verify ctl.trial-wait] i[verify ctl.try-on]
+  it('promotes a good release after its bake time', async () => {
+    const { stderr } = await succeeds(shell(promoted));
+    expect(stderr).toMatch(/bak/i);
+    expect(deployed()).toEqual(clinics.map(() => ['1.5.0', '1.6.0']));
+  });
+
+  // i[verify ctl.trial]
+  it('leaves the promotion to a person without --promote', async () => {
+    const { stdout } = await succeeds(shell(byHand));
+    expect(stdout).toContain('~ release (on trial): 1.6.0 → 1.7.0\n');
+    expect(stdout).toMatch(/^promoted trial \d+, version \d+$/m);
+    expect(deployed().map((releases) => releases.at(-1))).toEqual(['1.7.0', '1.7.0', '1.7.0']);
+  });
+
+  // i[verify ctl.trial-wait] i[verify roles.refusal]
+  it('lets a CI job preview a change, fail on a bad release and promote a good one, but not change groups', async () => {
+    await succeeds(shell(makeKey));
+    const exported = readFileSync(join(work, 'settings.yaml'), 'utf8');
+    const variables = {
+      GROVE_KEY: readFileSync(join(work, 'grove-key.txt'), 'utf8'),
+      GROVE_HOST: leader.listening[0],
+      GROVE_FINGERPRINT: leader.fingerprint,
+    };
+    const commit = (old: string, text: string, step: string) => {
+      writeFileSync(join(work, 'settings.yaml'), exported.replace(old, text));
+      const git = `git init -q . && git -c user.name=Ana -c user.email=ana@example.org commit -q --allow-empty -m "Use ${text}"`;
+      return shell(`${git} && sh job.sh ${step}`, variables);
+    };
+    expect((await succeeds(commit('1.7.0', 'broken', ''))).stdout).toContain('1.7.0 → broken');
+    expect(deployed().flat()).not.toContain('broken');
+
+    expect(await commit('1.7.0', 'broken', 'publish')).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringMatching(/error: trial \d+ was aborted: .*shop/),
+    });
+    await leader.ask('rollout', '--wait');
+    expect(deployed().filter((releases) => !releases.includes('broken'))).not.toEqual([]);
+
+    await succeeds(commit('1.7.0', '1.8.0', 'publish'));
+    expect(deployed().map((releases) => releases.at(-1))).toEqual(['1.8.0', '1.8.0', '1.8.0']);
+    expect((await leader.ctl('history')).stdout).toMatch(/ by ci\n {2}"Use 1\.8\.0"\n/);
+
+    expect(await commit('clinic-2', 'clinic-3', 'publish')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('needs the role admin'),
+    });
+  });
+});
