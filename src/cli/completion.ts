@@ -6,12 +6,13 @@
 import type { Command } from 'commander';
 import * as z from 'zod';
 import { type OperatorClient, OperatorError } from '../operator/index.ts';
+import { naturalOrder } from '../text/index.ts';
 import { addCommands } from './command-groups.ts';
 import { type Position, positionAfter } from './command-line.ts';
 import { connect } from './connect.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError } from './exit.ts';
-import { naturalOrder, safe } from './output.ts';
+import { safe } from './output.ts';
 
 /** A person waits at the keyboard. */
 const timeouts = { connectTimeoutMs: 600, answerTimeoutMs: 2_000 };
@@ -34,7 +35,7 @@ export async function printCompletions(program: Command, words: readonly string[
   await addCommands(program, () => async () => {}, words);
   const position = positionAfter(program, words);
   const names = position.open?.argChoices ?? (await askNode(position, io));
-  for (const name of [...new Set(names)].sort(naturalOrder())) io.stdout.write(`${safe(name)}\n`);
+  for (const name of [...new Set(names)].sort(naturalOrder)) io.stdout.write(`${safe(name)}\n`);
 }
 
 async function askNode(position: Position, io: CtlIo): Promise<readonly string[]> {

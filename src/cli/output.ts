@@ -1,7 +1,7 @@
 /** Prints results: aligned and printable text for a terminal, or JSON. */
 import { printable } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
-import { fingerprintProblem, plainFingerprint } from '../text/index.ts';
+import { fingerprintProblem, naturalOrder, plainFingerprint } from '../text/index.ts';
 import type { CtlError } from './exit.ts';
 
 /** Where text goes. */
@@ -119,15 +119,10 @@ export function named(text: string): string {
   return fingerprintProblem(text) === null ? short(text) : safe(text);
 }
 
-/** `clinic-2` comes before `clinic-10`, in every language. */
-export function naturalOrder(): (left: string, right: string) => number {
-  return new Intl.Collator('en', { numeric: true }).compare;
-}
-
 /** Labels in natural order, made safe: `a, b and 3 more`. */
 export function labelList(labels: readonly string[], shownMax = 20): string {
   const shown = labels
-    .toSorted(naturalOrder())
+    .toSorted(naturalOrder)
     .slice(0, shownMax)
     .map((label) => safe(label));
   return `${shown.join(', ')}${labels.length > shownMax ? ` and ${labels.length - shownMax} more` : ''}`;

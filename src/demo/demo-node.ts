@@ -110,8 +110,8 @@ export class DemoNode {
     return this.#inTime(this.#watched().ask(method), `has not answered ${method}`);
   }
 
-  /** Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. */
-  async run(words: readonly string[]): Promise<Json> {
+  /** Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. Another exit code than `expected` throws. */
+  async run(words: readonly string[], expected = 0): Promise<Json> {
     let answer = '';
     let refusal = '';
     const { signal } = this.#options;
@@ -123,7 +123,7 @@ export class DemoNode {
       signal,
     });
     const exitCode = await this.#inTime(running, `has not done ${words.slice(0, 3).join(' ')}`);
-    if (exitCode === 0) return JSON.parse(answer);
+    if (exitCode === expected) return JSON.parse(answer);
     throw new DemoError(`seedling-ctl ${words.join(' ')} failed on ${this.name}: ${refusal.trim()}`);
   }
 

@@ -15,6 +15,8 @@ export interface Report {
   command(node: DemoNode, words: readonly string[], outcome: Outcome): void;
   /** A command that a node ran and the line that its app wrote; either may be empty. */
   told(node: DemoNode, command: string, line: string): void;
+  /** Why the leader aborted a trial. */
+  aborted(reason: string): void;
   publishes(latencies: readonly number[]): void;
   agreed(members: readonly Member[]): void;
   /** How to send commands to the nodes, and how to end the demo. */
@@ -34,7 +36,7 @@ const wordCharactersMax = 16;
 
 export function createReport({ write, colours }: ReportOptions): Report {
   const style = (code: number) => (text: string) => (colours ? `\u001b[${code}m${text}\u001b[0m` : text);
-  const [strong, dim, good] = [style(1), style(2), style(32)];
+  const [strong, dim, good, bad] = [style(1), style(2), style(32), style(31)];
   const line = (text = '') => write(`${text}\n`);
   return {
     cast: (nodes) => {
@@ -51,7 +53,7 @@ export function createReport({ write, colours }: ReportOptions): Report {
     },
     command: ({ name }, words, { seq, reached, ms }) => {
       const prompt = `${name}$`;
-      const text = words.map(shownWord).join(' ');
+      const text = commandLine(words);
       const gap = ' '.repeat(Math.max(2, commandColumns - prompt.length - text.length));
       const nodes = reached === 1 ? '1 node ' : `${reached} nodes`;
       const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
@@ -61,6 +63,7 @@ export function createReport({ write, colours }: ReportOptions): Report {
       if (command !== '') line(`  ${dim(`${name}$`)} ${strong(command)}`);
       if (wrote !== '') line(`  ${dim(`${name}  sign.txt`)}  ${good(wrote)}`);
     },
+    aborted: (reason) => line(`  ${bad('exit code 4:')} ${reason}`),
     publishes: (latencies) => {
       const spread = spreadOf(latencies);
       if (spread === null) return;
@@ -95,6 +98,7 @@ export const silentReport: Report = {
   why: () => {},
   command: () => {},
   told: () => {},
+  aborted: () => {},
   publishes: () => {},
   agreed: () => {},
   invitation: () => {},
@@ -108,6 +112,10 @@ function spreadText({ min, p50, max }: Spread): string {
 
 function milliseconds(value: number): string {
   return `${value.toFixed(0).padStart(4)} ms`;
+}
+
+export function commandLine(words: readonly string[]): string {
+  return words.map(shownWord).join(' ');
 }
 
 /** A word of a command line as a shell would take it; fingerprints and invites cut short. */

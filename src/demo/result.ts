@@ -19,6 +19,8 @@ export interface StoryResult {
   /** Milliseconds from each timed change's command to the last node that applied it. */
   readonly latencies: readonly number[];
   readonly members: readonly Member[];
+  /** How the trial of a bad change ended. */
+  readonly trial: { readonly state: string; readonly reason: string };
 }
 
 const statusAnswer = z.object({ current_seq: z.number(), payload_hash: z.string() });
@@ -65,7 +67,7 @@ export function spreadOf(values: readonly number[]): Spread | null {
 export const nodeCount = 3;
 
 /** The JSON object of a successful demo. */
-export function successJson({ publishes, latencies, members }: StoryResult): string {
+export function successJson({ publishes, latencies, members, trial }: StoryResult): string {
   const spread = spreadOf(latencies);
   return JSON.stringify({
     nodes: nodeCount,
@@ -80,6 +82,7 @@ export function successJson({ publishes, latencies, members }: StoryResult): str
       payload_hash: payloadHash,
       app_runs: appRuns,
     })),
+    trial,
   });
 }
 

@@ -1,9 +1,13 @@
 /**
- * The steps of the demo: founding, joining and changing a grove, and a member that catches up after it was offline.
+ * The steps of the demo: founding, joining and changing a grove, a trial that fails, and a member that catches up after it was off.
  */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { exitCodes } from '../cli/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
-import type { Report } from './report.ts';
+import { commandLine, type Report } from './report.ts';
 import { readMember, type StoryResult } from './result.ts';
 
 export interface Cast {
@@ -20,9 +24,10 @@ export async function tellStory(cast: Cast, report: Report, publishes: number): 
   await gather(cast, report);
   const latencies = await change(cast, report, publishes);
   await follow(cast, report);
+  const trial = await tryABadChange(cast, report);
   await missAChange(cast, report);
   const members = await Promise.all(nodes.map(readMember));
-  return { publishes, latencies, members };
+  return { publishes, latencies, members, trial };
 }
 
 async function gather({ leader, second, third }: Cast, report: Report): Promise<void> {
@@ -64,21 +69,55 @@ async function change(
   return latencies;
 }
 
-/** The app's command writes the value and the reason of its run to a file. */
+/** The app's command writes the value and the reason of its run to a file, and fails for a text that does not fit the sign. */
 // biome-ignore lint/suspicious/noTemplateCurlyInString: the shell fills it in
-const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"';
+const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"; [ ${#NEW_VALUE} -le 20 ]';
 
-/** On each member an app follows the setting. */
+/** On each member an app follows the param. */
 async function follow({ second, third }: Cast, report: Report): Promise<void> {
   report.why('On each member an app follows the param: its command runs now and after every change.');
   for (const node of [second, third]) {
-    const command = JSON.stringify(['/bin/sh', '-c', signScript, node.signFile]);
-    await node.run(['apps', 'create', 'sign', '--param', 'text', '--on-change', command]);
-    if (node === second) report.told(node, 'seedling-ctl apps create sign --param text --on-change …', '');
+    const file = join(node.dataDir, 'sign.json');
+    const command = ['/bin/sh', '-c', signScript, node.signFile];
+    writeFileSync(
+      file,
+      JSON.stringify({ app: 'sign', params: { text: {} }, on_change: command, confirm: true }),
+    );
+    await node.run(['apps', 'apply', file]);
+    if (node === second) report.told(node, 'seedling-ctl apps apply sign.json', '');
     const map = ['grove', 'map', 'sign', 'text', 'greeting'];
     const line = await node.told(seqOf(await node.run(map)));
     report.told(node, ['seedling-ctl', ...map].join(' '), line);
   }
+}
+
+/** The second node's app fails with a tried value and undoes it. The third node's app never runs with it. */
+async function tryABadChange({ leader, second, third }: Cast, report: Report): Promise<StoryResult['trial']> {
+  report.why(
+    `A change can be tried first. This text is too long for the sign, and only ${second.name} gets it.`,
+  );
+  const words = [
+    ...setGreeting('tēnā koutou, tēnā koutou katoa'),
+    '--try-on',
+    second.name,
+    '--promote',
+    '--wait',
+  ];
+  const [ofSecond, ofThird] = [second.signLines.length, third.signLines.length];
+  const status = field(await leader.run(words, exitCodes.unfollowed), 'trial_status') ?? null;
+  const trial = { state: String(field(status, 'state')), reason: String(field(status, 'reason')) };
+  await Promise.all([second, third].map((node) => node.applied(Number(field(status, 'ended_seq')))));
+  if (trial.state !== 'aborted' || third.signLines.length !== ofThird)
+    throw new DemoError(
+      `the trial is ${trial.state}, and the app of ${third.name} wrote ${third.signLines.at(-1)}`,
+    );
+  report.told(leader, commandLine(['seedling-ctl', ...words]), '');
+  for (const line of second.signLines.slice(ofSecond)) report.told(second, '', line);
+  report.aborted(trial.reason);
+  report.why(
+    `${second.name} undid the change, the leader aborted the trial, and the app of ${third.name} never ran with it.`,
+  );
+  return trial;
 }
 
 /** The third node misses a change and gets it from the second, while the only node that can sign is off. */

@@ -122,11 +122,12 @@ describe('the demo, run by a script', () => {
     expect(min).toBeGreaterThan(0);
     expect([min, p50, max].toSorted((left, right) => left - right)).toEqual([min, p50, max]);
     expect(result.members.map((member: { name: string }) => member.name)).toEqual(nodeNames);
-    // Founding, two invites, the first change, three timed ones, and the one that a node missed.
+    // Founding, two invites, the first change, three timed ones, a trial and its abort, and the one that a node missed.
     for (const member of result.members)
-      expect(member).toMatchObject({ seq: 8, params: { greeting: 'mōrena' } });
-    // Bound, and changed once.
-    expect(result.members.map((member: { app_runs: number }) => member.app_runs)).toEqual([0, 2, 2]);
+      expect(member).toMatchObject({ seq: 10, params: { greeting: 'mōrena' } });
+    expect(result.trial).toEqual({ state: 'aborted', reason: expect.stringContaining('clinic-2') });
+    // Mapped, and changed once. clinic-2 also ran with the tried value, and undid it.
+    expect(result.members.map((member: { app_runs: number }) => member.app_runs)).toEqual([0, 4, 2]);
     expect(readdirSync(temporary)).toEqual([]);
   });
 
@@ -183,7 +184,7 @@ describe('the demo, run by a person', () => {
     const commands = told.split('\n').filter((line) => line.startsWith('  node '));
     const [set = '', params = '', sign = '', peers = ''] = commands;
     for (const [command, shown] of [
-      [set, 'set greeting, version 8'],
+      [set, 'set greeting, version 10'],
       [params, 'ata mārie'],
       [sign, 'follows greeting'],
       [peers, 'clinic-3'],
@@ -191,7 +192,7 @@ describe('the demo, run by a person', () => {
       const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
       expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
     }
-    await demo.shows(/version 8 {2}greeting {2}all nodes have it/);
+    await demo.shows(/version 10 {2}greeting {2}all nodes have it/);
 
     const pids = demo.pids();
     expect(pids.map(isRunning)).toEqual([true, true, true]);

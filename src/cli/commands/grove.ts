@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type * as z from 'zod';
 import { decodeInvite, encodeInvite, peerAddressProblem } from '../../protocol/index.ts';
-import { plainLabel } from '../../text/index.ts';
+import { naturalOrder, plainLabel } from '../../text/index.ts';
 import {
   countedAnswer,
   groveStatusAnswer,
@@ -20,7 +20,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, fields, named, naturalOrder, safe, short, table } from '../output.ts';
+import { count, fields, named, safe, short, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
@@ -216,8 +216,7 @@ async function members({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/members');
   output.result(answer);
   if (output.json) return;
-  const order = naturalOrder();
-  const all = read(membersAnswer, answer).toSorted((left, right) => order(left.label, right.label));
+  const all = read(membersAnswer, answer).toSorted((left, right) => naturalOrder(left.label, right.label));
   const ifGrouped = (cell: string) => (all.some(({ groups }) => groups !== undefined) ? [cell] : []);
   const rows = all.map(({ fingerprint, label, groups, last_seq, text, program, is_older }) => [
     fingerprint,

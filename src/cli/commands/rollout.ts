@@ -2,20 +2,13 @@
 import { type Command, Option } from 'commander';
 import { holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
+import { naturalOrder } from '../../text/index.ts';
 import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import {
-  labelList,
-  naturalOrder,
-  type Output,
-  safe,
-  sentenceCharactersMax,
-  table,
-  withWarnings,
-} from '../output.ts';
+import { labelList, type Output, safe, sentenceCharactersMax, table, withWarnings } from '../output.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 export interface WaitOptions {
@@ -78,10 +71,9 @@ export function showSentences(output: Output, { sentences }: Pick<RolloutAnswer,
 // i[impl ctl.rollout-order]
 /** By label, and removed members last. */
 function inTable(members: readonly RolloutMember[]): readonly RolloutMember[] {
-  const order = naturalOrder();
   const isRevoked = ({ state }: RolloutMember) => Number(state === 'revoked');
   return members.toSorted(
-    (left, right) => isRevoked(left) - isRevoked(right) || order(left.label, right.label),
+    (left, right) => isRevoked(left) - isRevoked(right) || naturalOrder(left.label, right.label),
   );
 }
 
