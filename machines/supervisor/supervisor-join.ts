@@ -105,7 +105,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
 export function failJoin(context: SupervisorContext, refusal: Refusal): SupervisorStep {
   const { degraded } = context;
   if (degraded === null) return giveUpJoin(context, refusal);
-  const message = `the payload of the grove could not be stored: ${degraded}`;
+  const message = `the grove could not be stored: ${degraded}`;
   return giveUpJoin(context, { code: 'internal', message });
 }
 

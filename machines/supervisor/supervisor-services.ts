@@ -292,13 +292,13 @@ const lost: Refusal = {
 const lostJump: Refusal = {
   code: 'internal',
   message:
-    'accepting failed inside the node: read `grove status` to see whether the payload is in, then try again',
+    'accepting failed inside the node: read `grove status` to see whether the version is stored, then try again',
 };
 
 const lostApp: Refusal = {
   code: 'internal',
   message:
-    'what looks after apps failed inside the node: read `apps show` to see whether the change is in, then try again',
+    'the actor for apps failed inside the node: read `apps show` to see whether the change is in, then try again',
 };
 
 export function forgiveRestart({ restarts }: SupervisorContext): SupervisorStep {

@@ -81,7 +81,7 @@ async function follow({ second, third }: Cast, report: Report): Promise<void> {
     const command = ['/bin/sh', '-c', signScript, node.signFile];
     writeFileSync(
       file,
-      JSON.stringify({ app: 'sign', params: { text: {} }, on_change: command, confirm: true }),
+      JSON.stringify({ app: 'sign', params: [{ name: 'text' }], on_change: command, confirm: true }),
     );
     await node.run(['apps', 'apply', file]);
     if (node === second) report.told(node, 'seedling-ctl apps apply sign.json', '');

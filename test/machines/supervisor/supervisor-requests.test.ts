@@ -189,7 +189,7 @@ describe('a join that fails', () => {
   it('names the disk error when a full disk prevents the join', () => {
     const degraded = walk(supervisorMachine, reached, { type: 'store.degraded', detail: 'the disk is full' });
     expect(settled(step(supervisorMachine, degraded, ended).rows)).toEqual([
-      refusedWith('j', 'internal', 'the payload of the grove could not be stored: the disk is full'),
+      refusedWith('j', 'internal', 'the grove could not be stored: the disk is full'),
     ]);
   });
 });
