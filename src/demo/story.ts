@@ -106,7 +106,7 @@ async function tryABadChange({ leader, second, third }: Cast, report: Report): P
   const [ofSecond, ofThird] = [second.signLines.length, third.signLines.length];
   const status = field(await leader.run(words, exitCodes.unfollowed), 'trial_status') ?? null;
   const trial = { state: String(field(status, 'state')), reason: String(field(status, 'reason')) };
-  await Promise.all([second, third].map((node) => node.applied(Number(field(status, 'ended_seq')))));
+  await leader.run(['rollout', '--wait']);
   if (trial.state !== 'aborted' || third.signLines.length !== ofThird)
     throw new DemoError(
       `the trial is ${trial.state}, and the app of ${third.name} wrote ${third.signLines.at(-1)}`,
