@@ -11,7 +11,7 @@ const nullableText = z.string().nullable();
 const namedMember = () => z.object({ fingerprint: z.string(), label: z.string() });
 
 /** The level of a value. Without `group` and `member` it is the grove. */
-const sourceAnswer = () =>
+export const sourceAnswer = () =>
   z.object({
     source: z.string().optional(),
     group: z.string().optional(),
@@ -214,6 +214,7 @@ export const changesAnswer = () =>
       fingerprint: z.string().optional(),
       label: z.string().optional(),
       name: z.string().optional(),
+      kind: z.string().optional(),
       old_value: nullableText.optional(),
       new_value: nullableText.optional(),
       trial: z.number().optional(),
@@ -305,6 +306,7 @@ export const mappingsAnswer = () =>
       app: z.string(),
       app_param: z.string(),
       grove_param: z.string(),
+      ...sourceAnswer().shape,
       state: z.string(),
       applied_seq: z.number().nullable(),
       last_error: nullableText,
@@ -337,6 +339,7 @@ export const appAnswer = () =>
         value: nullableText,
         is_set: z.boolean(),
         grove_param: nullableText,
+        ...sourceAnswer().shape,
       }),
     ),
     difference: nullableText.default(null),

@@ -18,6 +18,16 @@ export function levelText({ group, member }: Pick<SourceAnswer, 'group' | 'membe
   return group === undefined ? 'the grove' : `the group ${safe(group)}`;
 }
 
+/** The level of a value, and whether it is on trial. */
+export function sourceText(source: SourceAnswer): string {
+  return `${levelText(source)}${source.tried === true ? ', on trial' : ''}`;
+}
+
+/** Whether the value is the grove's, and in force. Its source then goes without saying. */
+export function isOfGrove({ group, member, tried }: SourceAnswer): boolean {
+  return group === undefined && member === undefined && tried !== true;
+}
+
 /** The node lists a new label as the removal and the addition of one member. */
 function withRenames(changes: readonly ChangeAnswer[]): readonly Change[] {
   const oldLabels = new Map(

@@ -87,6 +87,11 @@ export function showWarnings({ note, style }: Output, warnings: readonly string[
   for (const warning of warnings) note(`${style.bad('warning:')} ${safe(warning, messageCharactersMax)}`);
 }
 
+/** Prints the sentences that the node adds to its answer to a change. */
+export function showNotes({ note }: Output, notes: readonly string[]): void {
+  for (const text of notes) note(`note: ${safe(text, messageCharactersMax)}`);
+}
+
 /** Adds the warnings to the node's answer for `--json`, if there are any. */
 export function withWarnings(answer: Json, warnings: readonly string[]): Json {
   const isObject = typeof answer === 'object' && answer !== null && !Array.isArray(answer);

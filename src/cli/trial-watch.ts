@@ -1,6 +1,7 @@
 /** Shows how a trial stands, and follows it until its verdict for `--wait`. */
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { naturalOrder } from '../text/index.ts';
 import { read, rolloutAnswer, type TrialAnswer, trialAnswer } from './answers.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
@@ -11,6 +12,8 @@ const lookEveryMs = 250;
 const stepSecondsDefault = 180;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
 const reconnectMs = 45_000;
+/** The last request before the time-out still gets this long. */
+const answerMsMin = 2_000;
 /** A log without a terminal gets a line this often, since CI services end silent jobs. */
 const repeatEveryMs = 60_000;
 
@@ -80,14 +83,26 @@ async function askUntil(
 ): Promise<Json | OperatorError> {
   for (let isFirst = true; ; isFirst = false) {
     try {
-      if (!isFirst) await reconnect();
-      return await request('/grove/trial');
+      const connected = isFirst ? Promise.resolve() : reconnect();
+      return await inTime(
+        connected.then(() => request('/grove/trial')),
+        deadline,
+      );
     } catch (error) {
       if (!(error instanceof OperatorError) || error.failure === 'unauthorized') throw error;
       if (io.signal?.aborted === true || performance.now() >= deadline) return error;
       await pause();
     }
   }
+}
+
+/** A connection to a machine that vanished ends only after its idle time-out, which can be later than `--timeout`. */
+function inTime(answer: Promise<Json>, deadline: number): Promise<Json> {
+  return new Promise((resolve, reject) => {
+    const waitMs = Math.max(answerMsMin, deadline - performance.now());
+    const timer = setTimeout(() => reject(new OperatorError('timeout', 'no answer in time')), waitMs);
+    answer.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 function hasEnded({ state, promotes }: TrialAnswer): boolean {
@@ -113,7 +128,7 @@ function failureOf({ id, state, reason, text, members }: TrialAnswer): CtlError 
 /** One line for each step. On a terminal the bake time also counts down in place. */
 class Progress {
   readonly #context: CommandContext;
-  #shown = { step: '', at: 0 };
+  #shown = { step: '', text: '', at: 0 };
   #countdown = '';
 
   constructor(context: CommandContext) {
@@ -124,10 +139,12 @@ class Progress {
     const { output, io } = this.#context;
     const isLive = io.stderr.isTTY === true && io.env.TERM !== 'dumb' && !output.json;
     const step = [state, ...members.map((member) => member.state)].join();
-    if (step !== this.#shown.step || (!isLive && performance.now() - this.#shown.at >= repeatEveryMs)) {
+    // The sentence names the time left, so it changes more often than the trial does.
+    const isNew = step !== this.#shown.step && text !== this.#shown.text;
+    if (isNew || (!isLive && performance.now() - this.#shown.at >= repeatEveryMs)) {
       this.clear();
       output.note(safe(text, sentenceCharactersMax));
-      this.#shown = { step, at: performance.now() };
+      this.#shown = { step, text, at: performance.now() };
     }
     const countdown = isLive && left !== null ? `baking: ${duration(Math.ceil(left))} left` : '';
     if (countdown !== this.#countdown) this.#replaceCountdown(countdown);
@@ -153,6 +170,8 @@ export function showTrial(output: Output, { state, text, next, members }: TrialA
       : strong;
   output.line(paint(safe(text, sentenceCharactersMax)));
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
-  const rows = members.map((member) => [member.label, member.state, member.text]);
+  const rows = members
+    .toSorted((left, right) => naturalOrder(left.label, right.label))
+    .map((member) => [member.label, member.state, member.text]);
   if (rows.length > 0) output.line(table(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ctl } from '../cli/ctl.ts';
 import { type CtlRun, createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
 
 const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.url), 'utf8');
@@ -122,7 +123,7 @@ describe('the page on changing a fleet safely', () => {
 
     expect(await commit('1.7.0', 'broken', 'publish')).toMatchObject({
       exitCode: 4,
-      stderr: expect.stringMatching(/error: trial \d+ was aborted: .*shop/),
+      stderr: expect.stringMatching(/error: trial \d+ was aborted: .*the health check failed/),
     });
     await leader.ask('rollout', '--wait');
     expect(deployed().filter((releases) => !releases.includes('broken'))).not.toEqual([]);
@@ -135,5 +136,68 @@ describe('the page on changing a fleet safely', () => {
       exitCode: 1,
       stderr: expect.stringContaining('needs the role admin'),
     });
+  });
+});
+
+describe('in the grove of that page', () => {
+  // i[verify ctl.try-on]
+  it.each([
+    [['--try-on', '']],
+    [['--on', '']],
+    [['--on', 'north', '--on', 'clinic-3']],
+    [['--bake', '10m']],
+    [['--promote']],
+    [['--try-on', '2', '--bake', '10 minutes']],
+  ])('a change with %j is wrong usage, and not one for everybody', async (options) => {
+    expect((await leader.ctl('set', 'release', 'by mistake', ...options)).exitCode).toBe(2);
+    expect((await leader.ctl('get', 'release')).stdout).not.toContain('by mistake');
+  });
+
+  // i[verify ctl.levels] i[verify ctl.revert-secrets]
+  it('a new value of a secret that only a member has stays a secret, and a revert names it', async () => {
+    const { seq } = (await leader.ask('set', 'tls-key', 'the next key', '--on', 'clinic-3')) as {
+      seq: number;
+    };
+    expect((await leader.ctl('grove', 'payload')).stdout).not.toContain('the next key');
+    const revert = (...options: string[]) => leader.ctl('grove', 'revert', String(seq - 1), ...options);
+    expect((await revert()).stderr).toContain('the secret tls-key of the member clinic-3 changed since');
+    expect(await revert('--secrets')).toMatchObject({
+      stdout: expect.stringContaining('published 1 change'),
+      stderr: '',
+    });
+  });
+
+  // i[verify ctl.levels]
+  it('a value of an earlier version is the one that the member had then', async () => {
+    const { seq } = (await leader.ask('unset', 'ntp-server', '--on', 'north')) as { seq: number };
+    const then = await leader.ask('get', 'ntp-server', '--on', 'clinic-1', '--seq', String(seq - 1));
+    expect(then).toMatchObject({ value: '192.0.2.9', source: 'group', group: 'north' });
+  });
+
+  // i[verify ctl.trial-wait]
+  it('a wait ends with 4 when its time is over, when a member goes off, and when the leader does', async () => {
+    const failure = async (...argv: string[]) => {
+      const { exitCode, stderr } = await leader.ctl('--json', ...argv);
+      return [exitCode, JSON.parse(stderr).error.code];
+    };
+    const begin = ['set', 'release', '2.0.0', '--try-on', 'clinic-1', '--bake', '1h', '--promote'];
+    expect(await failure(...begin, '--timeout', '0')).toEqual([4, 'trial_unfinished']);
+    const paused = failure('grove', 'trial', '--wait');
+    await clinics[0]?.stop();
+    expect(await paused).toEqual([4, 'trial_paused']);
+    await leader.ask('grove', 'trial', 'abort');
+
+    const argv = ['--data-dir', leader.dataDir, ...begin.with(4, 'clinic-2'), '--timeout', '2'];
+    const orphaned = await ctl(argv, { onStderr: () => void leader.stop('SIGKILL') });
+    expect(orphaned).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('the leader stopped answering'),
+    });
+  });
+
+  // i[verify ctl.levels]
+  it('a grove that is founded again names the level of each secret to set anew', async () => {
+    const { stdout } = await (clinics[1] as Daemon).ctl('grove', 'found-again', '--force');
+    expect(stdout).toContain('set tls-key --kind password --file FILE --on clinic-3\n');
   });
 });

@@ -3,7 +3,9 @@ import type { Command } from 'commander';
 import { isName, isParamKind, isSecretKind, nameRule, paramKinds } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
+import type { SourceAnswer } from '../answers.ts';
 import { appAnswer, appsAnswer, generationAnswer, read, scheduleAnswer } from '../answers.ts';
+import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
@@ -239,7 +241,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   showOperation(output, printed);
 }
 
-interface ShownParam {
+interface ShownParam extends SourceAnswer {
   readonly value: string | null;
   readonly is_set: boolean;
   readonly secret: boolean;
@@ -252,8 +254,9 @@ function shownValue({ value, secret, is_set }: ShownParam): string {
   return value ?? '-';
 }
 
-function remark({ grove_param, is_set, value, required }: ShownParam): string {
-  if (grove_param !== null) return `follows ${grove_param}`;
+function remark({ grove_param, is_set, value, required, ...source }: ShownParam): string {
+  if (grove_param !== null)
+    return `follows ${grove_param}${isOfGrove(source) ? '' : `, from ${sourceText(source)}`}`;
   if (is_set) return '';
   if (value !== null) return 'default';
   return required ? 'required' : '';

@@ -13,6 +13,7 @@ import {
   membersAnswer,
   peerAddressAnswer,
   peersAnswer,
+  publishedAnswer,
   read,
   seqAnswer,
 } from '../answers.ts';
@@ -20,7 +21,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, fields, named, safe, short, table } from '../output.ts';
+import { count, fields, named, safe, short, showNotes, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
@@ -300,6 +301,7 @@ async function inviteMember(
       ? `${named(member)} is a member already: nothing published`
       : `invited ${label === undefined ? `${named(member)} again` : `${safe(label)} (${short(member)})`}: ${count(members_count, 'member')}, version ${seq}`,
   );
+  showNotes(output, read(publishedAnswer, answer).notes);
   if (invite === null)
     return output.note('the node could not make an invite: join with ADDR INVITER_FP LEADER_FP');
   const invitedAgain = 'it comes back by itself; if it left the grove meanwhile, run on it:';

@@ -14,9 +14,10 @@ export function addHistoryCommand(parent: Command, run: Run): void {
   const command = parent
     .command('history')
     .description('the published versions, newest first, and what each changed')
+    .argument('[param]', 'of these versions, only the changes of this param')
     .addOption(new Option('--limit <n>', 'at most this many').argParser(wholeNumber))
     .addOption(new Option('--before <seq>', 'only versions before this one').argParser(wholeNumber));
-  withExamples(command, '--limit 5').action(run(history));
+  withExamples(command, '--limit 5', 'ntp-server').action(run(history));
 }
 
 export function addHistoryCommands(grove: Command, run: Run): void {
@@ -36,9 +37,10 @@ export function addHistoryCommands(grove: Command, run: Run): void {
 
 async function history(
   { request, output }: CommandContext,
+  name: string | undefined,
   { limit, before }: { readonly limit?: number; readonly before?: number },
 ): Promise<void> {
-  const answer = await request('/grove/history', { limit, before_seq: before });
+  const answer = await request('/grove/history', { name, limit, before_seq: before });
   output.result(answer);
   if (!output.json) for (const version of read(historyAnswer, answer)) showVersion(output, version);
 }

@@ -1,6 +1,7 @@
 /** `grove map`, `grove unmap`, `grove mappings`: which params of apps follow the grove. */
 import type { Command } from 'commander';
 import { mapAnswer, mappingsAnswer, read } from '../answers.ts';
+import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { safe, table } from '../output.ts';
@@ -57,7 +58,7 @@ async function mappings({ request, output }: CommandContext): Promise<void> {
   const rows = read(mappingsAnswer, answer).map((mapping) => [
     mapping.app,
     mapping.app_param,
-    mapping.grove_param,
+    isOfGrove(mapping) ? mapping.grove_param : `${mapping.grove_param} (from ${sourceText(mapping)})`,
     mapping.state,
     mapping.applied_seq === null ? '-' : String(mapping.applied_seq),
     mapping.last_error ?? '',

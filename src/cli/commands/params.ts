@@ -27,13 +27,14 @@ import {
   type ValueAnswer,
   valuesAnswer,
 } from '../answers.ts';
-import { levelText, showChanges } from '../change-lines.ts';
+import { isOfGrove, showChanges, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
   count,
+  labelList,
   named,
   type Output,
   safe,
@@ -230,7 +231,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
 }
 
 /** The values of all levels. Null from a released node, which has the grove's level only. */
-async function allValues(
+export async function allValues(
   request: CommandContext['request'],
   name?: string,
 ): Promise<readonly ValueAnswer[] | null> {
@@ -244,12 +245,8 @@ async function allValues(
   }
 }
 
-function isOfGrove({ group, member, tried }: SourceAnswer): boolean {
-  return group === undefined && member === undefined && tried !== true;
-}
-
 function sourceCell(source: SourceAnswer): string {
-  return `${levelText(source).replace(/^the /, '')}${source.tried === true ? ', on trial' : ''}`;
+  return sourceText(source).replace(/^the /, '');
 }
 
 function valueCell(param: ValueAnswer): string {
@@ -261,7 +258,7 @@ function valueCell(param: ValueAnswer): string {
 
 function readersEnding({ for_all, reader_labels }: ValueAnswer): string {
   if (for_all === true) return ', open to all';
-  return reader_labels === undefined ? '' : `: ${reader_labels.join(', ')}`;
+  return reader_labels === undefined ? '' : `: ${labelList(reader_labels)}`;
 }
 
 // i[impl ctl.param-get]
@@ -292,8 +289,7 @@ async function getParam(
   const end = value.endsWith('\n') || (kind === 'multiline' && io.stdout.isTTY !== true) ? '' : '\n';
   io.stdout.write(io.stdout.isTTY === true ? `${terminalText(value)}${end}` : `${value}${end}`);
   // Standard output is the value alone, for scripts.
-  if (on !== undefined || !isOfGrove(param))
-    output.note(`from ${levelText(param)}${param.tried === true ? ', on trial' : ''}`);
+  if (on !== undefined || !isOfGrove(param)) output.note(`from ${sourceText(param)}`);
 }
 
 /** The values of a member or a group, by default of this node. */
@@ -371,9 +367,8 @@ async function setParam(
   const publishing = await publishParams(context, options);
   const value = await readValue(io, given, options.file);
   // The kind of any level counts: a new value of another member's secret must not be published as text.
-  const known =
-    (await allValues(request, name)) ??
-    read(paramsAnswer, await request('/grove/params')).filter((param) => param.name === name);
+  const own = read(paramsAnswer, await request('/grove/params')).filter((param) => param.name === name);
+  const known = [...own, ...((await allValues(request, name)) ?? [])];
   const kind = options.kind ?? known[0]?.kind ?? kindOfValue(value);
   const isSecret = isParamKind(kind) && isSecretKind(kind);
   const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
@@ -437,7 +432,9 @@ function readersText({
 }: Pick<ParamAnswer, 'readers' | 'for_all' | 'reader_labels'>): string | null {
   if (readers === undefined) return null;
   if (for_all === true) return 'every member';
-  return reader_labels?.join(', ') ?? count(readers.length, 'member');
+  return reader_labels === undefined
+    ? count(readers.length, 'member')
+    : labelList(reader_labels, reader_labels.length);
 }
 
 /** An empty secret usually comes from a file that was never written. No command shows the value later. */

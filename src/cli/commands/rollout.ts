@@ -8,7 +8,7 @@ import type { CommandContext } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { labelList, type Output, safe, sentenceCharactersMax, table, withWarnings } from '../output.ts';
+import { labelList, type Output, safe, showNotes, table, withWarnings } from '../output.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 export interface WaitOptions {
@@ -215,8 +215,7 @@ export async function finishPublish(
   trial: number | null = read(publishedAnswer, answer).trial ?? null,
 ): Promise<void> {
   const { output } = context;
-  for (const note of read(publishedAnswer, answer).notes)
-    output.note(`note: ${safe(note, sentenceCharactersMax)}`);
+  showNotes(output, read(publishedAnswer, answer).notes);
   if (trial !== null && options.wait === true) {
     return finishTrial(context, trial, options, (status, rollout) =>
       withWarnings({ ...(answer as object), trial_status: status, ...rollout }, warnings),

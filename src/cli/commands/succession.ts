@@ -18,6 +18,7 @@ import { example, type Run } from '../help.ts';
 import { count, safe, short } from '../output.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
+import { allValues } from './params.ts';
 import { addRecoveryKeyCommands, type RecoveryOption, recoveryFor } from './recovery-key.ts';
 import { addNextLeaderCommands } from './standbys.ts';
 
@@ -27,6 +28,8 @@ const secretsToSet = () =>
     z.object({
       name: z.string(),
       kind: z.string(),
+      group: z.string().optional(),
+      member: z.object({ fingerprint: z.string(), label: nullableText }).optional(),
       for: z.array(z.object({ fingerprint: z.string(), label: nullableText })).nullable(),
       is_carried: z.boolean(),
     }),
@@ -183,17 +186,21 @@ async function foundAgain(
     output.line('on each of the others run:');
     output.line(`  seedling-ctl grove join --instead ${safe(invite, 16_384)}`);
   }
-  const secrets = read(paramsAnswer, await request('/grove/params')).filter(
+  const secrets = ((await allValues(request)) ?? read(paramsAnswer, await request('/grove/params'))).filter(
     ({ readers }) => readers !== undefined,
   );
   showCommands(
     output,
     'the lost leader could read these secrets. Unless its disk is safe, give each a new value once all have joined:',
-    secrets.map(({ name, kind }) =>
-      commandToSet(
-        secrets_to_set.find((secret) => secret.name === name) ?? { name, kind, for: null, is_carried: true },
-      ),
-    ),
+    secrets.map(({ name, kind, group, member }) => {
+      const listed = secrets_to_set.find(
+        (secret) =>
+          secret.name === name &&
+          secret.group === group &&
+          secret.member?.fingerprint === member?.fingerprint,
+      );
+      return commandToSet(listed ?? { name, kind, group, member, for: null, is_carried: true });
+    }),
   );
   const [missing, partial] = [false, true].map((isCarried) =>
     secrets_to_set.filter(({ is_carried }) => is_carried === isCarried).map(commandToSet),
@@ -219,11 +226,17 @@ function showCommands(output: CommandContext['output'], title: string, commands:
 function commandToSet({
   name,
   kind,
+  group,
+  member,
   for: readers,
 }: z.infer<ReturnType<typeof secretsToSet>>[number]): string {
   // A label with blanks or signs of the shell would need quotes.
   const nameOf = (label: string | null, fingerprint: string) =>
     label !== null && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);
   const options = readers?.map(({ label, fingerprint }) => ` --for ${nameOf(label, fingerprint)}`) ?? [];
-  return `seedling-ctl grove param set ${safe(name)} --kind ${safe(kind)} --file FILE${options.join('')}`;
+  const level = member === undefined ? group : nameOf(member.label, member.fingerprint);
+  const quoted = (text: string) =>
+    /^\w[\w.-]*$/.test(text) ? text : `'${safe(text).replaceAll("'", "'\\''")}'`;
+  const on = level === undefined ? options.join('') : ` --on ${quoted(level)}`;
+  return `seedling-ctl grove param set ${safe(name)} --kind ${safe(kind)} --file FILE${on}`;
 }

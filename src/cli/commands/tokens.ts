@@ -5,7 +5,7 @@ import { expiresSecondsMax, isService, serviceDirectory } from '../../operator/i
 import { read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, short, table } from '../output.ts';
+import { count, safe, short, showNotes, table } from '../output.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 const tokenAnswer = () =>
@@ -19,10 +19,17 @@ const tokenAnswer = () =>
     groups: z.array(z.string()).default([]),
     withdrawn_because: z.string().nullish(),
     members: z.array(
-      z.object({ fingerprint: z.string(), label: z.string(), host: z.string(), enrolled_at: z.string() }),
+      z.object({
+        fingerprint: z.string(),
+        label: z.string(),
+        host: z.string(),
+        enrolled_at: z.string(),
+        groups_left_out: z.array(z.string()).default([]),
+      }),
     ),
   });
-const createdAnswer = () => tokenAnswer().extend({ token: z.string() });
+const createdAnswer = () =>
+  tokenAnswer().extend({ token: z.string(), notes: z.array(z.string()).default([]) });
 const tokensAnswer = () => z.array(tokenAnswer());
 const withdrawnAnswer = () => z.object({ id: z.string() });
 
@@ -102,6 +109,7 @@ async function create(
       ? 'on each new machine: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd, and run systemctl restart seedlingd'
       : 'on each new machine: seedlingd --listen [::]:7891 --join TOKEN',
   );
+  showNotes(output, created.notes);
   await warnIfUnreachable(context);
 }
 
@@ -137,6 +145,14 @@ async function list({ request, output }: CommandContext): Promise<void> {
   if (members.length === 0) return;
   output.line();
   output.line(table(output.style, ['TOKEN', 'LABEL', 'FINGERPRINT', 'MACHINE', 'CAME'], members));
+  const notes = tokens
+    .flatMap((token) => token.members)
+    .filter(({ groups_left_out }) => groups_left_out.length > 0)
+    .map(
+      ({ label, groups_left_out }) =>
+        `${label} joined without the groups ${groups_left_out.join(', ')}: \`grove group add\` says why`,
+    );
+  showNotes(output, notes);
 }
 
 async function withdraw({ request, output }: CommandContext, token: string): Promise<void> {

@@ -11,15 +11,22 @@ import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from 
 import { addWaitOptions, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
 
 const steps = {
-  promote: { description: 'give the tried change to every member', done: 'promoted', shown: '--wait' },
+  promote: {
+    description: 'give the tried change to every member',
+    done: 'promoted',
+    needless: 'is promoted already',
+    shown: '--wait',
+  },
   abort: {
     description: 'drop the tried change: its members go back to their earlier values',
     done: 'aborted',
+    needless: 'is aborted already',
     shown: '--message "too slow"',
   },
   resume: {
     description: 'go on with a paused trial, with a new bake time',
     done: 'resumed',
+    needless: 'is not paused',
     shown: '--bake 10m --wait',
   },
 } as const;
@@ -78,12 +85,10 @@ async function takeStep(context: CommandContext, step: keyof typeof steps): Prom
     bake_secs: options.bake,
     ...changeParams(options),
   });
-  const { seq, changes } = read(publishedAnswer, answer);
-  const { trial } = read(trialAnswer, await context.request('/grove/trial'));
-  const id = changes.find((change) => change.trial !== undefined)?.trial ?? trial?.id ?? null;
+  const { seq, changes, trial: id = null } = read(publishedAnswer, answer);
   context.output.line(
     changes.length === 0
-      ? `trial ${id} is ${trial?.state}: nothing published`
+      ? `trial ${id} ${steps[step].needless}: nothing published`
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
   await finishPublish(context, answer, seq, options, [], step === 'resume' ? id : null);

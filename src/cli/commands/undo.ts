@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import * as z from 'zod';
 import { paramsAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
-import { showDifference } from '../apply/show-applied.ts';
-import { levelText, showChanges } from '../change-lines.ts';
+import { showApplied, showDifference } from '../apply/show-applied.ts';
+import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, type Output, safe, showWarnings } from '../output.ts';
@@ -71,7 +71,7 @@ async function revertParams(
   const { seq, set, unset, changes } = reverted;
   // A released node answers without `changes`.
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
-  else showChanges(output, changes);
+  else showApplied(output, changes, current);
   showSecretsLeft(output, reverted, version);
   if (options.dryRun === true) return output.result(answer);
   const published =
