@@ -100,7 +100,7 @@ async function askUntil(
 function inTime(answer: Promise<Json>, deadline: number): Promise<Json> {
   return new Promise((resolve, reject) => {
     const waitMs = Math.max(answerMsMin, deadline - performance.now());
-    const timer = setTimeout(() => reject(new OperatorError('timeout', 'no answer in time')), waitMs);
+    const timer = setTimeout(() => reject(new OperatorError('lost', 'no answer in time')), waitMs);
     answer.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

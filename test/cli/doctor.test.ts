@@ -97,7 +97,7 @@ it('looks up each advertised host name in DNS', async () => {
       check: 'names',
       state: 'bad',
       message:
-        'others are told to dial mistyped.example.org, and this machine finds no address of that name (ENOTFOUND)',
+        'this node advertises mistyped.example.org, and this machine finds no address of that name (ENOTFOUND)',
       next: 'correct the name in DNS, or the setting advertise, and restart the node',
     },
   ]);

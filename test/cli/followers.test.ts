@@ -38,5 +38,5 @@ it('the readers of a secret are named again for a node that would open it to all
   const readers = [node.identity.fingerprint];
   listWith({ kind: 'password', value: '', readers, for_all: false });
   await run('grove param set ntp-server hunter2');
-  expect(node.control.executed.at(-1)?.command).toMatchObject({ change: { for: readers } });
+  expect(node.control.executed.at(-1)?.command).toMatchObject({ change: { secrets: [{ for: readers }] } });
 });
