@@ -332,7 +332,7 @@ describe('leaving a grove', () => {
       reason: {
         code: 'requirements_invalid',
         message:
-          'this node held number 3 of this grove before and is offered 2: join with --accept-rollback if the grove was restored',
+          'this node had version 3 of this grove before and is offered 2: join with --accept-rollback if the grove was restored',
       },
     });
     expect(await member.join(restored, { acceptRollback: true })).toMatchObject({

@@ -72,7 +72,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   );
   const { stdout } = await run(standby, 'revoke', founder.fingerprint);
   expect(stdout).toMatch(/can still take the grove as a former leader.*--recovery-key/);
-  expect(stdout).toMatch(/older program may still send it new settings/);
+  expect(stdout).toMatch(/older program may still send it new versions/);
   expect(await codesOf(standby)).toContain('removed-key-can-lead');
   await untilSo<Status>(founder, '/grove/status', ({ state }) => state === 'revoked');
   expect((await run(founder, 'take-over', '--force')).stderr).toContain('--although-removed');
