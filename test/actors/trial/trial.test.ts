@@ -149,8 +149,9 @@ describe('a change that is good', () => {
   // g[verify trial.report]
   it('mends an app that failed before, and is not aborted by another app that fails', async () => {
     await leader.set('release', 'breaks on_change');
-    const { confirm: _confirm, ...unguarded } = shop({ rest_ms: 20_000 });
-    await install(unguarded);
+    const { confirm: _confirm, ...unguarded } = shop();
+    await install(unguarded, [one]);
+    await install({ ...unguarded, rest_ms: 20_000 }, [two]);
     await leader.set('motto', 'breaks on_change');
     await install({ ...unguarded, name: 'till', follow: { release: 'motto' } }, [one]);
     const before = one.hooks.manner;
@@ -241,8 +242,10 @@ describe('a change that is bad', () => {
     await tryRelease('1.6');
     grove.advance(afterMs);
     expect(await status()).toMatchObject({ state: 'baking' });
-    two.hooks.manner = ({ environment }) => ({ exitCode: environment.PARAM_RELEASE === '1.6' ? 7 : 0 });
-    grove.advance(30_000);
+    // The check fails slowly, so the member answers the question before it knows.
+    two.hooks.manner = ({ environment }) =>
+      environment.PARAM_RELEASE === '1.6' ? { ms: 4_000, exitCode: 7 } : {};
+    grove.advance(40_000);
     expect(await status()).toMatchObject({
       state: 'aborted',
       reason: 'node-3: the health check of shop has failed 3 times in a row',
