@@ -78,6 +78,12 @@ export const long = {
     publishGapMs: 30,
     warmUps: 50,
     pages: [1, 10],
+    large: {
+      members: 2_000,
+      settleMs: 15_000,
+      idleMs: 60_000,
+      views: ['overview', 'members', 'params', 'history', 'node'],
+    },
   },
 };
 
@@ -92,7 +98,13 @@ export const usual = {
     publishes: 20,
     restarts: 0,
   },
-  inspector: { ...long.inspector, idleRounds: 0, publishes: 200, pages: [] },
+  inspector: {
+    ...long.inspector,
+    idleRounds: 0,
+    publishes: 200,
+    pages: [],
+    large: { ...long.inspector.large, idleMs: 40_000, views: ['overview', 'members'] },
+  },
 };
 
 export const quick = {
@@ -140,6 +152,7 @@ export const quick = {
     idleGroups: 2,
     settleMs: 10_000,
     idleMs: 20_000,
+    large: { ...long.inspector.large, idleMs: 20_000, views: ['members'] },
     publishes: 40,
     publishGapMs: 30,
   },

@@ -77,6 +77,12 @@ const steps = [
     env: { LONG_RUN: '1', TREE_SEEDS: '20' },
   },
   {
+    title: 'the page with ten machines, 2,000 members and a slow line, and all its dialogs',
+    script: vitest,
+    options: ['run', 'test/browser/journey', 'test/browser/accessibility', 'test/browser/leaders'],
+    env: { LONG_RUN: '1' },
+  },
+  {
     title: 'scenarios of simulated groves',
     script: simulation,
     options: ['--scenario', 'all', '--seeds', '20', '--nodes', '6'],

@@ -8,15 +8,17 @@ import { figure, table, verdict } from '../lib/report.mjs';
 import { mean, median, standardError, summarise } from '../lib/statistics.mjs';
 import { milliseconds, nowNs, sleep } from '../lib/time.mjs';
 import { openPages, startDaemons } from './daemons.mjs';
+import { largeGroveNote, largeGroveTable, measureLargeGrove } from './large-grove.mjs';
 import { measureProcessor, processorTable } from './processor.mjs';
 
 /** Returns a section of the report. */
 export async function benchInspector(settings, log) {
   const processor = await measureProcessor(settings, log);
+  const large = await measureLargeGrove(settings.large, log);
   const idle = await idleSides(settings, log);
   const watching = [];
   for (const pages of settings.pages) watching.push(await publishSides(settings, pages, log));
-  return section({ processor, idle, watching }, settings);
+  return section({ processor, large, idle, watching }, settings);
 }
 
 /** As many groups with `--inspect` as without, idle at the same time and started in turn. */
@@ -93,7 +95,7 @@ async function publishSides(settings, pages, log) {
   }
 }
 
-function section({ processor, idle, watching }, settings) {
+function section({ processor, large, idle, watching }, settings) {
   const more = (without, having) => (having / without - 1) * 100;
   const idleFields = [
     ['idle: share of one core (%)', 'cpuPercent'],
@@ -129,10 +131,12 @@ function section({ processor, idle, watching }, settings) {
     title: 'The inspector',
     tables: [
       processorTable(processor),
+      largeGroveTable(large),
       ...(rows.length > 0 ? [table(['', 'without', 'with', 'more', ''], rows)] : []),
     ],
     notes: [
       `Processor time: all threads, the mean of a leader and two members over ${settings.publishes} publishes after ${settings.warmUps} others.`,
+      largeGroveNote(large),
       settings.idleRounds > 0 &&
         `Idle: ${settings.idleRounds} rounds of ${settings.idleGroups} pairs of linked nodes a side, ${settings.idleMs / 1_000} s each after ${settings.settleMs / 1_000} s to settle; means over nodes and rounds, ± one standard error. CPU is the main thread's.`,
       watching.length > 0 &&
@@ -140,6 +144,7 @@ function section({ processor, idle, watching }, settings) {
     ].filter(Boolean),
     data: {
       processor,
+      large,
       idle,
       publish: watching.map(({ pages, closed, watched, framesRead }) => ({
         pages,

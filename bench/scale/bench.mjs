@@ -1,4 +1,4 @@
-/** What it costs to look at a large node: each request of an operator, the page and Prometheus, at two sizes ten times apart. */
+/** What it costs to look at a large node: each request of an operator and of Prometheus, at two sizes ten times apart. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,14 +10,6 @@ const method = (name, params) => [
   (leader) => leader.ask(name, params),
 ];
 const path = (name) => [`\`GET ${name}\``, (leader) => leader.http(name)];
-
-/** What an open page asks for every five seconds. */
-const pageRequests = [
-  ...['/server/status', '/grove/members', '/grove/peers', '/grove/params'].map((name) => ({ method: name })),
-  ...['/grove/mappings', '/apps/list', '/grove/standby/list'].map((name) => ({ method: name })),
-  { method: '/grove/history', params: { limit: 100 } },
-  { method: '/grove/rollout', params: { time_zone: 'Pacific/Auckland' } },
-];
 
 let published = 0;
 async function publish(leader, place = { name: 'greeting' }) {
@@ -46,10 +38,6 @@ const everywhere = [
   ),
   method('/server/debug', { seconds: 0 }),
 ];
-const page = [
-  'one refresh of the page',
-  (leader) => Promise.all(pageRequests.map((request) => leader.http('/api/request', request))),
-];
 
 /** The publish comes last: afterwards the stored reports are of an earlier version. */
 const subjects = {
@@ -60,7 +48,6 @@ const subjects = {
       ...['/grove/members', '/grove/peers', '/grove/history', '/grove/payload'].map((name) => method(name)),
       ...['/grove/standby/list', '/grove/token/list', '/keys/list'].map((name) => method(name)),
       method('/grove/members', { limit: 50 }),
-      page,
       [onGrove, publish],
     ],
   },
@@ -92,7 +79,6 @@ const subjects = {
       ...everywhere,
       ...['/apps/list', '/grove/mappings'].map((name) => method(name)),
       ...['/apps/show', '/apps/diff'].map((name) => method(name, { app: 'app-7' })),
-      page,
       ['a publish, until every file is written', publish, { repeats: 1 }],
     ],
   },

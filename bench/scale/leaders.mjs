@@ -21,7 +21,6 @@ import { sleep } from '../lib/time.mjs';
 const program = new URL('../../dist/src/daemon/seedlingd.js', import.meta.url);
 const probe = fileURLToPath(new URL('./probe.mjs', import.meta.url));
 const actor = { kind: 'program', id: 'bench', display: 'bench' };
-/** As many as the page asks for. */
 const versions = 100;
 const revoked = 8;
 const waitMsMax = 120_000;
@@ -154,6 +153,8 @@ async function startLeader(dataDir) {
   const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(dataDir) });
   return {
     probe: child,
+    pid: child.pid,
+    page: url.href,
     ask: async (method, params = {}) => {
       const answer = await client.request(method, params);
       if (!answer.ok) throw new Error(`${method}: ${answer.reason.message}`);

@@ -1,5 +1,6 @@
 /** Starts the inspector and the server for metrics after the operator interface, if they are switched on. Their code is loaded only then. */
 import { hostname } from 'node:os';
+import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { InspectionEvent } from 'xstate';
 import type { GroveSystem } from '../../actors/index.ts';

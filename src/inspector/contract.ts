@@ -18,6 +18,7 @@
  * Host or Origin gets 403, a body over 1 MiB 413. HTTP errors below /api have the shape of an operator's error.
  */
 import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
+import type { TrialStatus } from '../operator/trial-control.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
 export type {
@@ -310,7 +311,13 @@ export interface ReachedMark {
 
 // ── Queries that only the page has. They say about thousands of members what fits on a screen. ─────────────────────────────
 
-export type PageQuery = '/page/standing' | '/page/members' | '/page/names' | '/page/tokens' | '/page/links';
+export type PageQuery =
+  | '/page/standing'
+  | '/page/members'
+  | '/page/names'
+  | '/page/tokens'
+  | '/page/links'
+  | '/page/former';
 
 /** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` applying. */
 export const stands = [
@@ -346,7 +353,7 @@ export const standWords: { readonly [stand in Stand]: readonly [one: string, man
   revoked: ['revoked', 'revoked'],
 };
 
-/** An entry of `/page/names`, which lists all members. */
+/** An entry of `/page/names`, which lists all members, and of `/page/former`, which lists those that were revoked. */
 export interface MemberName {
   readonly fingerprint: string;
   readonly label: string;
@@ -374,6 +381,8 @@ export interface GroveStanding {
   }[];
   /** The newest version that changed params; null when none of the last few did. */
   readonly change: number | null;
+  /** On the leader: the trial that runs, or that the newest version ended. */
+  readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;
 }
 
 export interface SharedTrouble {
@@ -422,6 +431,7 @@ export interface MemberRow
   /** The version of its program; null when the member has not reported. */
   readonly program: string | null;
   readonly groups: readonly string[];
+  readonly is_in_trial: boolean;
   /** Only in `/page/members`, and not for this node. */
   readonly peer?: Pick<PeerStatus, 'connected' | 'addresses' | 'last_error' | 'carrier'>;
 }

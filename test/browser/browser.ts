@@ -17,8 +17,8 @@ export interface PageOptions {
   readonly height?: number;
   readonly dark?: boolean;
   readonly touch?: boolean;
-  /** Which view to open. */
-  readonly view?: 'grove' | 'machines' | 'convergence';
+  /** The address after `#/`, such as `members?state=off`. Default: the overview. */
+  readonly view?: string;
 }
 
 export interface Browser {
@@ -107,8 +107,7 @@ export function browserOf(process: Chromium): Browser {
     openAt,
     open: async (daemon, options = {}) => {
       const page = await openAt(pageAddress(daemon), options);
-      const { view = 'grove' } = options;
-      if (view !== 'grove') await page.goto(`${new URL(page.url()).origin}/#/${view}`);
+      if (options.view !== undefined) await goTo(page, options.view);
       await page.locator('.feed.live').waitFor();
       return page;
     },
@@ -120,4 +119,9 @@ export function browserOf(process: Chromium): Browser {
 /** With the token. The node writes it before its ready line. */
 export function pageAddress(daemon: Daemon): string {
   return readFileSync(join(daemon.dataDir, 'inspector.url'), 'utf8').trim();
+}
+
+/** Opens an address of the page, without loading it again. */
+export async function goTo(page: Page, view: string): Promise<void> {
+  await page.goto(`${new URL(page.url()).origin}/#/${view}`);
 }

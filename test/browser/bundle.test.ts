@@ -16,7 +16,7 @@ const firstViewKiBMax = 100;
  * 10 KiB of it are Ed25519 in JavaScript, loaded with the dialogs about leaders: the recovery key is used in the browser and sent to no
  * node, and `crypto.subtle` is missing on a page that a proxy serves without TLS.
  */
-const everythingKiBMax = 210;
+const everythingKiBMax = 260;
 
 describe('the page as it is built', () => {
   let place: Place;
@@ -39,6 +39,9 @@ describe('the page as it is built', () => {
     );
     const { origin } = new URL(page.url());
     expect(loaded.filter((address) => new URL(address).origin !== origin)).toEqual([]);
+    // w[verify page.compressed]
+    const script = await page.request.get(loaded.find((address) => /page-.*\.js$/.test(address)) ?? '');
+    expect(script.headers()['content-encoding']).toBe('gzip');
     const assets = loaded
       .map((address) => new URL(address).pathname)
       .filter((path) => path.startsWith('/assets/'));

@@ -1,151 +1,199 @@
-/**
- * The work of an operator on the page from an empty node to a removed one, with two real nodes and a real browser.
- */
+/** A day's work on the leader's page, with real nodes and a real browser. `npm test` plays the short form. */
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { describe, expect } from 'vitest';
-import { growGrove, startInspected } from './nodes.ts';
+import { expect } from 'vitest';
+import { openSlowLine } from '../../bench/inspector/slow-line.mjs';
+import { variations } from '../long-run.ts';
+import type { Daemon, Place } from '../processes/support.ts';
+import { seriousFindings } from './axe.ts';
+import { pageAddress } from './browser.ts';
+import { type Hands, keyboard, mouse } from './hands.ts';
+import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
+import { growLargeGrove } from './reported-members.ts';
 
-describe("the grove view of two nodes' pages", () => {
-  // w[verify view.actions]
-  it('takes an operator from founding over an invitation to a parameter that applies on the other node', async ({
-    place,
-    browser,
-  }) => {
-    const first = await startInspected(place, 'a');
-    const second = await startInspected(place, 'b');
-    const leading = await browser.open(first);
-    const following = await browser.open(second);
+const ways = { 'the keyboard': keyboard, 'the mouse': mouse };
+const plain = { machines: 10, reported: 0, isSlow: false };
 
-    await leading.getByRole('button', { name: 'Found a new grove…' }).click();
-    await leading.getByLabel('Label of this node').fill('clinic-1');
-    await leading.getByRole('button', { name: 'Found the grove' }).click();
-    await leading.locator('.top .chip', { hasText: 'leading' }).waitFor();
+const forms = variations<typeof plain & { readonly way: keyof typeof ways; readonly where: string }>(
+  { ...plain, machines: 3, way: 'the keyboard', where: 'three machines' },
+  { ...plain, way: 'the mouse', where: 'ten machines' },
+  { ...plain, way: 'the keyboard', where: 'ten machines' },
+  { ...plain, reported: 1_989, way: 'the keyboard', where: '2,000 members' },
+  { ...plain, reported: 1_989, isSlow: true, way: 'the mouse', where: '2,000 members at 400 kbit/s' },
+);
 
-    const fingerprint = await following.locator('.own-fingerprint code').textContent();
-    expect(fingerprint).toBe(second.fingerprint);
-    const invite = await inviteOn(leading, String(fingerprint), 'clinic-2');
+// w[verify view.actions] w[verify view.access] w[verify view.add-machines] w[verify view.groups] w[verify view.strip]
+it.for(forms)(
+  'an operator adds machines, tries two releases, finds the member that is off and reverts: $way, $where',
+  { timeout: 600_000 },
+  async ({ machines, reported, isSlow, way }, { place, browser, onTestFinished }) => {
+    const large = reported === 0 ? null : await growLargeGrove(place, reported);
+    const leader = large?.leader ?? (await growGrove(place, ['office']))[0];
+    const line = isSlow ? await openSlowLine(pageAddress(leader), { kbits: 400, roundTripMs: 100 }) : null;
+    onTestFinished(() => line?.close());
+    await leader.ask('grove', 'param', 'set', 'release', 'first', '--force');
+    const page = await browser.openAt(line?.address ?? pageAddress(leader));
+    const operator = new Operator(page, ways[way](page));
+    const all = reported + machines + 1;
+    const follow = (count: number) => `${count.toLocaleString('en')} follow`;
 
-    await following.getByRole('button', { name: 'Join with an invitation…' }).click();
-    await following.getByLabel('Invitation', { exact: true }).fill(invite);
-    await following.getByRole('button', { name: 'Join', exact: true }).click();
-    await following.locator('.top .chip', { hasText: 'following' }).waitFor();
-    await leading.locator('[data-member="clinic-2"] .link.up').waitFor();
-
-    await leading.getByRole('button', { name: 'Set a parameter…' }).click();
-    await leading.getByLabel('Name', { exact: true }).fill('greeting');
-    await leading.getByLabel('Value', { exact: true }).fill('mōrena');
-    await leading.getByRole('button', { name: 'Publish' }).click();
-    await following.locator('[data-param="greeting"] .value', { hasText: 'mōrena' }).waitFor();
-
-    await leading.getByRole('button', { name: 'Change greeting' }).click();
-    await leading.getByLabel('Value', { exact: true }).fill('kia ora');
-    await leading.getByRole('button', { name: 'Publish' }).click();
-    await following.locator('[data-param="greeting"] .value', { hasText: 'kia ora' }).waitFor();
-    await following.getByLabel('History of greeting').click();
-    const changes = await following
-      .locator('.history[aria-label="History of greeting"] .change')
-      .allTextContents();
-    expect(changes.map((text) => text.replace(/\s+/g, ' '))).toEqual([
-      'mōrena →became kia ora',
-      'unset →became mōrena',
-    ]);
-    expect(await second.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'kia ora' }]);
-  });
-
-  // w[verify view.dangerous] w[verify view.revoked]
-  it('asks for a confirmation before it removes a member, whose page then explains the removal', async ({
-    place,
-    browser,
-  }) => {
-    const [first, second] = await growGrove(place, ['clinic-1', 'clinic-2']);
-    const leading = await browser.open(first);
-    const following = await browser.open(second);
-    await leading.getByRole('button', { name: 'More about clinic-2' }).click();
-    await leading.getByRole('button', { name: 'Remove clinic-2' }).click();
-    const dialog = leading.getByRole('dialog', { name: 'Remove clinic-2' });
-    await dialog.getByRole('button', { name: 'Cancel' }).click();
-    expect(await first.ask('grove', 'status')).toMatchObject({ members_count: 2 });
-
-    await leading.getByRole('button', { name: 'Remove clinic-2' }).click();
-    await dialog.getByRole('button', { name: 'Remove clinic-2' }).click();
-    const problem = following.locator('[data-problem="revoked"]');
-    await problem.waitFor();
-    expect(await problem.textContent()).toMatch(/removed from the grove.*invited again/);
-    await following.locator('.top .chip', { hasText: 'removed' }).waitFor();
-    await following.getByText('0 of 1 others').waitFor();
-  });
-
-  // w[verify view.actions]
-  it('says on a follower who changes the grove, and offers nothing that would be refused', async ({
-    place,
-    browser,
-  }) => {
-    const [, second] = await growGrove(place, ['clinic-1', 'clinic-2']);
-    const page = await browser.open(second);
-    const note = page.locator('#params .note');
-    await note.waitFor();
-    expect(await note.textContent()).toContain('clinic-1');
-    for (const name of ['Set a parameter…', 'Invite…', 'Remove clinic-1']) {
-      expect(await page.getByRole('button', { name }).count()).toBe(0);
+    const token = await operator.makeToken(machines);
+    const clinics: Clinic[] = [];
+    for (let number = 1; number <= machines; number += 1) {
+      clinics.push(await startClinic(place, number, token));
+      await page.getByText(`${number} of ${machines} arrived`).waitFor();
     }
-  });
+    await operator.checkAccess();
+    await operator.press('Done');
+    await operator.strip(follow(all));
 
-  // w[verify view.expects]
-  it('does not publish over a change that came between looking and deciding', async ({ place, browser }) => {
-    const [first] = await growGrove(place, ['clinic-1']);
-    const page = await browser.open(first);
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
-    await page.getByLabel('Name', { exact: true }).fill('greeting');
-    await page.getByLabel('Value', { exact: true }).fill('from the page');
-    await first.ask('grove', 'param', 'set', 'greeting', 'from elsewhere');
-    await page.getByRole('button', { name: 'Publish' }).click();
-    const refusal = page.getByRole('alert');
-    await refusal.waitFor();
-    expect(await refusal.textContent()).toMatch(
-      /Another change came first: greeting is “from elsewhere” now, by \S+\. What you typed is still here/,
+    await operator.group(['clinic-1', 'clinic-2'], 'canary');
+    await operator.checkAccess();
+
+    await operator.tryRelease('broken', 'canary');
+    await operator.strip(/aborted.*the health check failed/);
+    await page.locator('[data-trial=aborted]').waitFor();
+    await operator.checkAccess();
+    await expect
+      .poll(() => clinics.map(({ ranWith }) => ranWith().at(-1)))
+      .toEqual(clinics.map(() => 'first'));
+    expect(clinics.slice(2).flatMap(({ ranWith }) => ranWith())).not.toContain('broken');
+
+    await operator.tryRelease('second', 'canary');
+    await page.locator('[data-trial=passed]').waitFor();
+    expect(clinics.map(({ ranWith }) => ranWith().includes('second'))).toEqual(
+      clinics.map((_, index) => index < 2),
     );
-    expect(await first.ask('grove', 'params')).toMatchObject([{ value: 'from elsewhere' }]);
-  });
+    const { current_seq: before } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
+    await operator.press('Promote…');
+    await operator.confirm('Promote');
+    await operator.strip(`Version ${before + 1}: ${follow(all)}`);
+    expect(clinics.map(({ ranWith }) => ranWith().at(-1))).toEqual(clinics.map(() => 'second'));
 
-  it('shows a page that only reads without any action', async ({ place, browser }) => {
-    const node = await startInspected(place, 'a', ['--inspect-read-only']);
-    await node.ask('grove', 'init', '--label', 'clinic-1');
-    const page = await browser.open(node);
-    await page.getByText('read only').waitFor();
-    await page.locator('#params .note').waitFor();
-    for (const name of ['Invite…', 'Set a parameter…', 'Leave the grove…']) {
-      expect(await page.getByRole('button', { name }).count()).toBe(0);
-    }
-  });
+    await clinics.pop()?.daemon.stop();
+    await expect.poll(() => page.title()).toContain('1 off');
+    await operator.find('off since');
+    await expect.poll(() => page.locator('.member-name').allTextContents()).toEqual([`clinic-${machines}`]);
 
-  it('reports a lost connection when the node stops, and continues after its restart', async ({
-    place,
-    browser,
-  }) => {
-    const [first] = await growGrove(place, ['clinic-1']);
-    const page = await browser.open(first);
-    const { host } = new URL(page.url());
-    await first.stop();
-    await page.locator('.feed.lost').waitFor();
-    expect(await page.locator('.feed').textContent()).toBe('connection lost');
-    const again = await place.start('clinic-1', { argv: ['--inspect', host] });
-    await page.locator('.feed.live').waitFor();
-    await again.ask('grove', 'param', 'set', '--force', 'greeting', 'back');
-    await page.locator('[data-param="greeting"]').waitFor();
-    browser.forget(/net::ERR_|WebSocket connection/);
-  });
-});
+    await operator.revertTo(before);
+    await operator.strip(`Version ${before + 2}: ${follow(all - 1)}, 1 off`);
+    expect(clinics.map(({ ranWith }) => ranWith().at(-1))).toEqual(clinics.map(() => 'first'));
+    await operator.checkAccess();
+    await large?.close();
+  },
+);
 
-/** Resolves with the invitation the page shows. */
-async function inviteOn(page: Page, fingerprint: string, label: string): Promise<string> {
-  await page.getByRole('button', { name: 'Invite…' }).click();
-  await page.getByLabel('Fingerprint of the new node').fill(fingerprint);
-  await page.getByLabel('Label', { exact: true }).fill(label);
-  await page.getByRole('button', { name: 'Invite', exact: true }).click();
-  const shown = page.getByRole('dialog', { name: `${label} is invited` });
-  const invite = await shown.getByLabel('Invitation', { exact: true }).inputValue();
-  await shown.getByRole('img', { name: 'The invitation as a QR code' }).waitFor();
-  await shown.getByRole('button', { name: 'Close' }).click();
-  return invite;
+interface Clinic {
+  readonly daemon: Daemon;
+  /** The releases that its app was run with, in order. */
+  ranWith(): readonly string[];
+}
+
+/** A machine with the token, and with an app whose health check fails for the release `broken`. */
+async function startClinic(place: Place, number: number, token: string): Promise<Clinic> {
+  const apps = join(place.path, `apps-${number}`);
+  const log = join(place.path, `ran-${number}`);
+  const app = {
+    app: 'till',
+    params: [{ name: 'release' }],
+    follow: { release: 'release' },
+    on_change: { command: ['/bin/sh', '-c', `echo "$PARAM_RELEASE" >> ${log}`] },
+    confirm: { command: ['/bin/sh', '-c', 'test "$PARAM_RELEASE" != broken'], within: '2s' },
+  };
+  mkdirSync(apps);
+  appendFileSync(log, '');
+  writeFileSync(join(apps, 'till.yaml'), JSON.stringify(app));
+  const daemon = await place.start(`machine-${number}`, { argv: ['--join', token, '--apps-dir', apps] });
+  return { daemon, ranWith: () => readFileSync(log, 'utf8').trim().split('\n') };
+}
+
+class Operator {
+  readonly #page: Page;
+  readonly #hands: Hands;
+
+  constructor(page: Page, hands: Hands) {
+    this.#page = page;
+    this.#hands = hands;
+  }
+
+  press(name: string): Promise<void> {
+    return this.#hands.press(this.#page.getByRole('button', { name, exact: true }).first());
+  }
+
+  /** Sends the open dialog, and waits until the node has taken it. */
+  async confirm(name: string): Promise<void> {
+    const dialog = this.#page.getByRole('dialog');
+    await this.#hands.press(dialog.getByRole('button', { name, exact: true, disabled: false }));
+    await dialog.waitFor({ state: 'detached' });
+  }
+
+  async strip(text: string | RegExp): Promise<void> {
+    const strip = this.#page.getByRole('region', { name: 'The newest version' });
+    await expect.poll(() => strip.textContent(), { timeout: 90_000 }).toMatch(text);
+  }
+
+  async checkAccess(): Promise<void> {
+    expect(await seriousFindings(this.#page)).toEqual([]);
+  }
+
+  async makeToken(machines: number): Promise<string> {
+    await this.press('Add machines…');
+    await this.#type('How many machines', String(machines));
+    await this.#type('Label prefix', 'clinic-');
+    await this.press('Create the token');
+    const line = await this.#page.getByLabel('Paste this line on each new machine').inputValue();
+    return /--join (\S+)$/.exec(line)?.[1] ?? '';
+  }
+
+  async find(text: string): Promise<void> {
+    await this.#open('Members');
+    await this.#hands.type(this.#page.getByRole('searchbox', { name: 'Find' }), text);
+  }
+
+  async group(labels: readonly string[], group: string): Promise<void> {
+    await this.find('clinic');
+    await this.#page.locator('[data-member=office]').waitFor({ state: 'detached' });
+    for (const label of labels)
+      await this.#hands.tick(this.#page.getByLabel(`Select ${label}`, { exact: true }));
+    await this.press('Change groups…');
+    await this.#type('Group', group);
+    await this.confirm('Add to the group');
+    await expect
+      .poll(() => this.#page.locator('.member-groups .chip').allTextContents())
+      .toEqual(labels.map(() => group));
+  }
+
+  async tryRelease(release: string, group: string): Promise<void> {
+    const dialog = this.#page.getByRole('dialog');
+    await this.#open('Params');
+    await this.press('Change release');
+    await this.#type('Value', release);
+    await this.#hands.tick(dialog.getByLabel('Try first on…'));
+    await this.#hands.tick(dialog.getByLabel('Members or groups that I choose'));
+    await this.#hands.tick(dialog.getByRole('checkbox', { name: group }));
+    await this.#type('Bake time', '1');
+    await this.#hands.choose(dialog.getByLabel('Unit'), 'seconds');
+    await this.confirm('Start the trial');
+  }
+
+  async revertTo(seq: number): Promise<void> {
+    await this.#open('History');
+    await this.#hands.press(
+      this.#page.locator(`[data-version="${seq}"]`).getByRole('button', { name: /^Revert to here/ }),
+    );
+    await this.confirm('Revert');
+  }
+
+  async #open(view: string): Promise<void> {
+    await this.#hands.press(
+      this.#page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: view }),
+    );
+    await this.#page.getByRole('heading', { name: view, level: 1 }).waitFor();
+  }
+
+  #type(label: string, text: string): Promise<void> {
+    return this.#hands.type(this.#page.getByRole('dialog').getByLabel(label, { exact: true }), text);
+  }
 }

@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
+import { isLongRun } from '../long-run.ts';
 import type { Daemon } from '../processes/support.ts';
+import { goTo } from './browser.ts';
 import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -12,11 +14,24 @@ const statusOf = async (daemon: Daemon) =>
 
 /** Presses an action in the row of a member, which is unfolded for it. */
 async function act(page: Page, label: string, action: string): Promise<void> {
+  await goTo(page, 'members');
   const row = page.locator(`[data-member="${label}"]`);
   const unfold = row.getByRole('button', { name: `More about ${label}` });
   if ((await unfold.getAttribute('aria-expanded')) !== 'true') await unfold.click();
   await row.getByRole('button', { name: action, exact: true }).click();
 }
+
+/** Presses a button about the leader and the standbys in the view "This node". */
+async function lead(page: Page, name: string): Promise<void> {
+  await goTo(page, 'node');
+  await page
+    .getByRole('region', { name: 'Leader and standbys' })
+    .getByRole('button', { name })
+    .press('Enter');
+}
+
+const becomes = (page: Page, role: 'leader' | 'member') =>
+  page.locator('.top .number', { hasText: role }).waitFor();
 
 const press = (page: Page, name: string) =>
   page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
@@ -32,25 +47,25 @@ describe('the page of a grove whose leader changes', () => {
     const advice = page.locator('[data-advice="no-standby"]');
     await advice.waitFor();
     expect(await page.locator('.problems').getByText('nobody can publish').count()).toBe(0);
-    await act(page, 'clinic-2', 'Make clinic-2 a standby');
+    await advice.getByRole('button', { name: 'Choose a standby…' }).click();
+    await press(page, 'clinic-2');
     await press(page, 'Add the standby');
     await advice.waitFor({ state: 'detached' });
-    await page.locator('[data-member="clinic-2"] .tag', { hasText: 'standby' }).waitFor();
     await page.close();
 
-    const next = await browser.open(standby);
+    const next = await browser.open(standby, { view: 'members' });
     await next.locator('[data-member="clinic-2"] .tag', { hasText: 'standby' }).waitFor();
     await leader.stop('SIGKILL');
     const watch = await member.follow();
-    await next.getByRole('button', { name: 'Take over…' }).press('Enter');
+    await lead(next, 'Take over…');
     await next.getByRole('button', { name: 'Take over', exact: true }).press('Enter');
     const replaced = await watch.event(({ type }) => type === 'grove.leader-replaced', 'the new leader');
     expect(replaced).toMatchObject({ leader_fp: standby.fingerprint, old_leader_fp: leader.fingerprint });
-    await next.locator('.top .chip', { hasText: 'leading' }).waitFor();
+    await becomes(next, 'leader');
   });
 
   // w[verify view.actions] w[verify view.dangerous]
-  it('removes a standby, keeps none at all, hands the grove over, and warns before the former leader is removed', async ({
+  it('removes a standby, keeps none at all, hands the grove over, and warns before the former leader is revoked', async ({
     place,
     browser,
   }) => {
@@ -59,26 +74,51 @@ describe('the page of a grove whose leader changes', () => {
     const page = await browser.open(leader);
     await act(page, 'clinic-2', 'Remove the standby clinic-2');
     await press(page, 'Remove the standby');
-    await page.locator('[data-advice="no-standby"]').waitFor({ state: 'attached' });
-    await page.getByLabel('This node').getByRole('button', { name: 'Leader and standbys…' }).click();
-    await press(page, 'Nobody is to take over…');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await goTo(page, 'overview');
+    await page.getByRole('button', { name: 'Have no standby…' }).click();
     await press(page, 'Have no standby');
     await page.locator('[data-advice="no-standby"]').waitFor({ state: 'detached' });
     await act(page, 'clinic-2', 'Hand over to clinic-2');
     await press(page, 'Hand over to clinic-2');
-    await page.locator('.top .chip', { hasText: 'following' }).waitFor();
+    await becomes(page, 'member');
     expect(await statusOf(member)).toMatchObject({ role: 'leader', leader_fp: member.fingerprint });
     await page.close();
 
     const next = await browser.open(member);
-    await act(next, 'clinic-1', 'Remove clinic-1');
+    await act(next, 'clinic-1', 'Revoke clinic-1');
     await next.getByText('Its key can still take the grove as a former leader').waitFor();
     await next.getByRole('checkbox', { name: 'Its machine is destroyed' }).check();
-    await press(next, 'Remove clinic-1');
+    await press(next, 'Revoke clinic-1');
     await next.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await member.ask('grove', 'standby', 'list')).toMatchObject({
       can_still_lead: [{ is_member: false, is_destroyed: true }],
     });
+  });
+
+  // w[verify view.take-back]
+  it('takes back a hand-over to a member that never leads', async ({ place, browser }) => {
+    const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
+    member.process.kill('SIGSTOP');
+    const page = await browser.open(leader);
+    await act(page, 'clinic-2', 'Hand over to clinic-2');
+    await press(page, 'Hand over to clinic-2');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await member.stop('SIGKILL');
+    await goTo(page, 'overview');
+    await page.getByRole('button', { name: 'Take back the hand-over…' }).click();
+    await press(page, 'Keep the grove here');
+    await page.getByRole('alert').getByText('clinic-2 is just taking over').waitFor();
+    // The node waits a minute for the other member.
+    if (!isLongRun) return;
+    const isTakenBack = async () => {
+      if (await page.getByRole('button', { name: 'Keep the grove here', disabled: false }).isVisible())
+        await page.keyboard.press('Control+Enter');
+      return (await page.locator('[data-advice="handed-over"]').count()) === 0;
+    };
+    await page.getByRole('button', { name: 'Cancel' }).focus();
+    await expect.poll(isTakenBack, { timeout: 90_000, interval: 2_000 }).toBe(true);
+    expect(await leader.ask('grove', 'param', 'set', 'greeting', 'here', '--force')).toHaveProperty('seq');
   });
 
   // w[verify view.recovery-key]
@@ -88,8 +128,7 @@ describe('the page of a grove whose leader changes', () => {
   }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     const page = await browser.open(leader);
-    await page.getByLabel('This node').getByRole('button', { name: 'Leader and standbys…' }).click();
-    await press(page, 'Create a recovery key…');
+    await lead(page, 'Create a recovery key…');
     const create = page.getByRole('button', { name: 'Create the recovery key' });
     await page.getByRole('checkbox', { name: 'The key is kept on no machine of the grove' }).check();
     expect(await create.isDisabled()).toBe(true);
@@ -109,12 +148,12 @@ describe('the page of a grove whose leader changes', () => {
     await leader.stop();
 
     const next = await browser.open(member);
-    await act(next, 'clinic-2', 'Take over');
+    await lead(next, 'Take over…');
     await next.getByLabel('Or the key itself').fill('grove-recovery:0');
     await next.getByRole('alert').filter({ hasText: 'There is no recovery key' }).waitFor();
     await next.getByLabel('File of the recovery key').setInputFiles(file);
     await press(next, 'Take over');
-    await next.locator('.top .chip', { hasText: 'leading' }).waitFor();
+    await becomes(next, 'leader');
   });
 
   // w[verify view.actions]
@@ -125,14 +164,12 @@ describe('the page of a grove whose leader changes', () => {
     const [leader, first, second] = await growGrove(place, ['clinic-1', 'clinic-2', 'clinic-3']);
     await leader.stop();
     const page = await browser.open(first);
-    await page.getByLabel('This node').getByRole('button', { name: 'Leader and standbys…' }).click();
-    await press(page, 'Found the grove again…');
+    await lead(page, 'Found the grove again…');
     await press(page, 'Found the grove again');
     const command = await page.getByLabel('Command for the others').inputValue();
     const other = await browser.open(second);
-    await other.getByLabel('This node').getByRole('button', { name: 'Leader and standbys…' }).click();
-    await press(other, 'Join another grove instead…');
-    await other.getByLabel('Invitation', { exact: true }).fill(command);
+    await lead(other, 'Join another grove instead…');
+    await other.getByLabel('Invite', { exact: true }).fill(command);
     await press(other, 'Leave the grove, and join');
     await other.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await statusOf(second)).toMatchObject({ leader_fp: first.fingerprint, current_seq: 1 });

@@ -1,7 +1,8 @@
-/**
- * Rare tasks on the page: joining without an invite, several changes in one publish, and accepting a version far
- * ahead.
- */
+/** Rare tasks on the page: signing in again, joining without an invite, accepting a version far ahead, and a bug report. */
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { gunzipSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
 import { createEphemeralIdentity, loadIdentity } from '../../src/transport/index.ts';
@@ -13,7 +14,7 @@ import { pageTest as it } from './page-test.ts';
 
 const ahead = 2_000_000;
 
-describe('the grove view', () => {
+describe('the page', () => {
   // w[verify access.token]
   it('opens again when the whole address from `seedling-ctl inspect` is pasted where it asks for the token', async ({
     place,
@@ -21,18 +22,19 @@ describe('the grove view', () => {
   }) => {
     const [node] = await growGrove(place, ['clinic-1']);
     const page = await browser.open(node);
-    await page.context().clearCookies();
-    await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+    await page.evaluate(() => fetch('/session', { method: 'DELETE' }));
+    await page.getByRole('button', { name: 'Add machines…' }).click();
+    await page.getByRole('button', { name: 'Create the token' }).click();
     await page.getByRole('heading', { name: 'This page has no session' }).waitFor();
     await page.getByLabel('Token').fill(`The page: ${pageAddress(node)}`);
     await page.getByRole('button', { name: 'Open' }).click();
-    await page.locator('[data-param="greeting"]').waitFor();
-    // Of several requests under way each was answered so.
+    await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+    await page.locator('.top .number', { hasText: 'version 2' }).waitFor();
     browser.forget(/401/);
   });
 
   // w[verify view.actions]
-  it('joins a node with an address and fingerprints, where there is no invitation', async ({
+  it('joins a node with an address and fingerprints, where there is no invite', async ({
     place,
     browser,
   }) => {
@@ -40,36 +42,39 @@ describe('the grove view', () => {
     const node = await startInspected(place, 'b');
     await leader.ask('grove', 'invite', node.fingerprint, 'clinic-2');
     const page = await browser.open(node);
-    await page.getByRole('button', { name: 'Join with an invitation…' }).click();
-    await page.getByText('There is no invitation').click();
+    await page.getByRole('button', { name: 'Join with an invite…' }).click();
+    await page.getByText('There is no invite').click();
     await page.getByLabel('Address of a member').fill(leader.listening[0]);
     await page.getByLabel('Fingerprint of that member').fill(leader.fingerprint);
     await page.getByRole('button', { name: 'Join', exact: true }).click();
     await page.getByRole('alert').waitFor();
     await page.getByLabel('Fingerprint of the leader').fill(leader.fingerprint);
     await page.getByRole('button', { name: 'Join', exact: true }).click();
-    await page.locator('.top .chip', { hasText: 'following' }).waitFor();
+    await page.locator('.top .number', { hasText: 'member' }).waitFor();
   });
 
-  // w[verify view.actions]
-  it('publishes several changes under one number', async ({ place, browser }) => {
-    const [leader] = await growGrove(place, ['clinic-1']);
-    await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Change several…' }).click();
-    await page.getByLabel('Name 1').fill('dns-server');
-    await page.getByLabel('Value 1').fill('10.20.0.53');
-    await page.getByLabel('Name 2').fill('greeting');
-    await page.getByRole('checkbox', { name: 'Unset greeting' }).check();
-    await page.getByRole('button', { name: 'Another' }).click();
-    await page.getByLabel('Name 3').fill('sync-window');
-    await page.getByLabel('Value 3').fill('22:00 to 05:00');
-    await page.getByRole('button', { name: 'Publish' }).click();
-    await page.locator('[data-param="sync-window"]').waitFor();
-    expect(await leader.ask('grove', 'params')).toMatchObject([
-      { name: 'dns-server', value: '10.20.0.53', version_seq: 3 },
-      { name: 'sync-window', value: '22:00 to 05:00', version_seq: 3 },
+  it('lists changes of settings apart from link events', async ({ clinics, browser }) => {
+    const page = await browser.open(clinics.leader, { view: 'node' });
+    await page.locator('[data-event="grove.payload-applied"]').first().waitFor();
+    expect(await page.locator('[data-event="grove.peer-connected"]').count()).toBe(0);
+    await page.getByLabel('Links and routine too').check();
+    await page.locator('[data-event="grove.peer-connected"]').first().waitFor();
+  });
+
+  // w[verify page.debug-bundle]
+  it('saves a debug bundle, without a value', async ({ clinics, browser }) => {
+    const { leader } = clinics;
+    await leader.ask('grove', 'param', 'set', 'greeting', 'a value that stays here');
+    const page = await browser.open(leader, { view: 'node' });
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('link', { name: 'Save a debug bundle' }).click(),
     ]);
+    expect(download.suggestedFilename()).toMatch(/^seedling-debug-.*\.tar\.gz$/);
+    const archive = gunzipSync(readFileSync(await download.path())).toString();
+    for (const name of ['state.json', 'actors.json', 'events.ndjson', 'greeting'])
+      expect(archive).toContain(name);
+    expect(archive).not.toContain('a value that stays here');
   });
 
   // w[verify view.actions]
@@ -81,16 +86,39 @@ describe('the grove view', () => {
     const seq = await sendFarAhead(leader, member);
     const page = await browser.open(member);
     const problem = page.locator('[data-problem="seq-jump"]');
-    await problem.locator('h2', { hasText: 'A payload is far ahead' }).waitFor();
-    await problem.getByRole('button', { name: 'Take that payload…' }).click();
-    await page.getByLabel('Version').fill(String(seq + 1));
+    await problem.locator('h2', { hasText: 'A version is far ahead' }).waitFor();
+    await problem.getByRole('button', { name: 'Take that version…' }).click();
+    await page.getByLabel('Version', { exact: true }).fill(String(seq + 1));
     await page.getByRole('button', { name: 'Take it' }).click();
     await page.getByRole('alert').waitFor();
     expect(await member.ask('grove', 'status')).toMatchObject({ current_seq: seq - ahead });
-    await page.getByLabel('Version').fill(String(seq));
+    await page.getByLabel('Version', { exact: true }).fill(String(seq));
     await page.getByRole('button', { name: 'Take it' }).click();
     await page.locator('.top .number', { hasText: `version ${seq}` }).waitFor();
     await problem.waitFor({ state: 'detached' });
+  });
+});
+
+describe('the address with the token', () => {
+  // w[verify access.session]
+  it('opens the page also when it is clicked on the page of another site', async ({ place, browser }) => {
+    const node = await startInspected(place, 'a');
+    const site = createServer((_request, response) => {
+      response.setHeader('content-type', 'text/html');
+      response.end(
+        `<!doctype html><title>A ticket</title><a href="${pageAddress(node)}">the page of clinic-1</a>`,
+      );
+    });
+    await new Promise<void>((resolve) => site.listen(0, '127.0.0.1', resolve));
+    try {
+      // To a browser, localhost is another site than 127.0.0.1.
+      const page = await browser.openAt(`http://localhost:${(site.address() as AddressInfo).port}/`);
+      await page.getByRole('link').click();
+      await page.locator('.feed.live').waitFor();
+      browser.forget(/favicon|404/);
+    } finally {
+      site.close();
+    }
   });
 });
 

@@ -8,7 +8,7 @@ import type {
   ReachedMark,
   TransitionTaken,
 } from '../../src/inspector/contract.ts';
-import { call, type Feed, openFeed, openSocket, type Page } from '../inspector/http.ts';
+import { ask, call, type Feed, openFeed, openSocket, type Page, signIn } from '../inspector/http.ts';
 import { startInspectedPair } from './inspected-pair.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
@@ -313,6 +313,43 @@ describe("the ecosystem's own reader", () => {
     await until('@xstate.event');
     await until('@xstate.snapshot');
     subscription.unsubscribe();
+  });
+});
+
+describe('a query', () => {
+  // w[verify feed.queries]
+  it('is answered whole once, then with its changes, and only for methods that read', async () => {
+    await call(page, session, '/grove/params/set', {
+      name: 'long',
+      kind: 'text',
+      value: 'unchanged '.repeat(500),
+    });
+    const feed = await open();
+    feed.say({ type: 'query', id: 1, method: '/grove/params' });
+    feed.say({ type: 'query', id: 2, method: '/grove/params/unset', params: { name: 'long' } });
+    feed.say({ type: 'query', id: 3, method: '/page/members', params: { limit: -1 } });
+    const first = await feed.frame(isFrame('answer', ({ id }) => id === 1));
+    expect(JSON.stringify(first)).toContain('unchanged');
+    for (const refused of [2, 3]) {
+      const { patch } = await feed.frame(isFrame('answer', ({ id }) => id === refused));
+      expect(patch).toMatchObject({ is: { error: { code: 'invalid_request' } } });
+    }
+    await publish();
+    const change = await feed.frame((frame) => frame.type === 'answer' && frame.id === 1 && frame !== first);
+    expect(JSON.stringify(change)).toMatch(/"greeting"/);
+    expect(JSON.stringify(change)).not.toContain('unchanged');
+    feed.close();
+  });
+
+  // w[verify access.session]
+  it('is not answered after the end of its session', async () => {
+    const own = await signIn(page);
+    const headers = { ...own, origin: page.origin };
+    const feed = await openFeed(page, headers);
+    await ask(page, '/session', { method: 'DELETE', headers });
+    feed.say({ type: 'query', id: 1, method: '/grove/params' });
+    expect(await feed.closed).toBe(4401);
+    expect(feed.frames.map(({ type }) => type)).toEqual(['hello']);
   });
 });
 

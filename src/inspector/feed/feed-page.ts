@@ -43,11 +43,14 @@ export class FeedPage implements FeedReader {
   /** Null without the channel. */
   #marks: ReachedMark[] | null = null;
 
-  constructor(socket: WebSocket, hub: FeedHub) {
+  /** `isOver`: whether the page's session has ended. */
+  constructor(socket: WebSocket, hub: FeedHub, isOver: () => boolean) {
     this.#socket = socket;
     this.#hub = hub;
     this.#queries = new PageQueries(hub.rounds, {
-      send: (frame) => this.#send(frame),
+      // Answers hold values of params, so they stop with the session and not only at the next heartbeat.
+      send: (frame) =>
+        isOver() ? socket.close(feedCloseCodes.sessionOver, 'the session is over') : this.#send(frame),
       isFull: () => socket.bufferedAmount > waitingBytesMax,
       fail: () => this.fail(),
     });

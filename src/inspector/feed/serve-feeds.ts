@@ -73,7 +73,10 @@ export function serveFeeds(parts: FeedParts): Feeds {
       return;
     }
     open.add(one);
-    const detach = kind === 'page' ? attachPage(socket, hub, clock) : attachTool(socket, hub);
+    const detach =
+      kind === 'page'
+        ? attachPage(socket, hub, clock, () => access.isOver(session))
+        : attachTool(socket, hub);
     const heard = () => {
       one.alive = true;
     };
@@ -131,8 +134,8 @@ function refuseUpgrade(socket: Duplex, status: number): void {
   socket.end(`HTTP/1.1 ${status} ${reasons[status] ?? ''}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
 }
 
-function attachPage(socket: WebSocket, hub: FeedHub, clock: Clock): () => void {
-  const page = new FeedPage(socket, hub);
+function attachPage(socket: WebSocket, hub: FeedHub, clock: Clock, isOver: () => boolean): () => void {
+  const page = new FeedPage(socket, hub, isOver);
   hub.add(page);
   let second = 0;
   let said = 0;

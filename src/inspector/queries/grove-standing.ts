@@ -10,22 +10,36 @@ const troublesMax = 5;
 const troubled: ReadonlySet<Stand> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
 
 export function createStanding(control: NodeControl): (rollout: Rollout) => Promise<GroveStanding> {
-  // Reading the history is slow, and it changes only with the version.
-  let known: { readonly version: string; readonly recent: Recent } | null = null;
-  return async ({ seq, published_at, is_complete, sentences, members }) => {
+  // Reading the history is slow, and it changes only with the version. So does a trial that has ended.
+  let known: {
+    readonly version: string;
+    readonly recent: Recent;
+    readonly trial: GroveStanding['trial'];
+  } | null = null;
+  return async ({ seq, published_at, is_complete, sentences, members, trial: running }) => {
     const version = `${seq} ${published_at} ${is_complete}`;
-    if (known?.version !== version) known = { version, recent: await recentVersions(control) };
+    const readTrial = async () => (is_complete ? trialAt(control, seq) : null);
+    if (known?.version !== version)
+      known = { version, recent: await recentVersions(control), trial: await readTrial() };
+    const trial = running === undefined ? known.trial : await readTrial();
     const told = new Set(sentences.map(({ fingerprint }) => fingerprint));
     const named = members.filter(
       (member) => member.is_self || member.is_leader || told.has(member.fingerprint),
     );
     return {
-      ...{ seq, published_at, is_complete, sentences, ...known.recent },
+      ...{ seq, published_at, is_complete, sentences, trial, ...known.recent },
       counts: countStands(members),
       named: named.map(rowOf),
       troubles: sharedTroubles(members),
     };
   };
+}
+
+async function trialAt(control: NodeControl, seq: number | null): Promise<GroveStanding['trial']> {
+  const answer = await control.trial();
+  if (!answer.ok || answer.value === null) return null;
+  const { id, state, verdict, text, ended_seq } = answer.value;
+  return (ended_seq ?? seq) === seq ? { id, state, verdict, text } : null;
 }
 
 function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrouble[] {

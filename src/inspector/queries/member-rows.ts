@@ -2,26 +2,37 @@
 import type { MemberStanding } from '../../operator/index.ts';
 import { type MemberRow, olderProgram, type Stand, type StandCounts } from '../contract.ts';
 
-export function standOf({ state, lost, troubles = [] }: MemberStanding): Stand {
-  const has = (code: string) => troubles.some((trouble) => trouble.code === code);
+export function standOf({ state, lost, has_undone, is_on_probation }: MemberStanding): Stand {
   if (lost === true) return 'lost';
-  if (state === 'failing' && has('app-rolled-back')) return 'undid';
-  if (state === 'applying' && has('on-probation')) return 'probation';
+  if (state === 'failing' && has_undone === true) return 'undid';
+  if (state === 'applying' && is_on_probation === true) return 'probation';
   return state === 'up-to-date' ? 'follows' : state;
 }
 
 export function rowOf(member: MemberStanding): MemberRow {
   const { fingerprint, label, text, reason, next, seq, heard_at } = member;
   const [stand, program, groups] = [standOf(member), programOf(member), groupsOf(member)];
-  return { fingerprint, label, stand, text, reason, next, seq, heard_at, program, groups };
+  return {
+    fingerprint,
+    label,
+    stand,
+    text,
+    reason,
+    next,
+    seq,
+    heard_at,
+    program,
+    groups,
+    is_in_trial: member.is_in_trial === true,
+  };
 }
 
 export function programOf({ program = null, is_older }: MemberStanding): string | null {
   return program ?? (is_older === true ? olderProgram : null);
 }
 
-export function groupsOf(_member: MemberStanding): readonly string[] {
-  return [];
+export function groupsOf({ groups = [] }: MemberStanding): readonly string[] {
+  return groups;
 }
 
 export function countStands(members: readonly MemberStanding[]): StandCounts {

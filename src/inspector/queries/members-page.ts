@@ -1,9 +1,25 @@
 /** `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows that it shows. */
+import * as z from 'zod';
 import type { MemberStanding, NodeControl, Rollout } from '../../operator/index.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
-import { type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
+import { findCharactersMax, type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
 import { countEach, countStands, groupsOf, programOf, rowOf, standOf } from './member-rows.ts';
-import type { Wanted } from './read-query.ts';
+
+/** More than a grove has members. */
+const rowsMax = 10_000;
+
+/** The params of every query of the page's own. */
+export const wantedSchema = z.strictObject({
+  // A browser may know a zone that the node does not: times are then in the node's own.
+  time_zone: z.string().max(64).default(''),
+  find: z.string().max(findCharactersMax).default(''),
+  state: z.enum(stands).nullable().default(null),
+  group: z.string().max(256).default(''),
+  program: z.string().max(256).default(''),
+  offset: z.int().min(0).default(0),
+  limit: z.int().min(0).max(rowsMax).default(50),
+});
+export type Wanted = z.infer<typeof wantedSchema>;
 
 // w[impl view.members]
 export function createMembersPage(control: NodeControl): (rollout: Rollout, wanted: Wanted) => MembersPage {
@@ -67,7 +83,7 @@ function matcherOf({ find, group, program }: Wanted): (member: MemberStanding) =
 function searchedText(member: MemberStanding): string {
   const { label, text, state, is_leader } = member;
   const alike = state === 'failing' || state === 'off' ? standWords[state] : [];
-  const role = is_leader ? 'leader' : '';
+  const role = `${is_leader ? 'leader' : ''} ${member.is_in_trial === true ? 'in the trial' : ''}`;
   const parts = [
     label,
     text,

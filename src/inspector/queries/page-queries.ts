@@ -1,7 +1,8 @@
 /** The queries of one page, with the answer that it was sent last for each. */
 import { type FeedFrame, type Json, type OperatorRequest, queriesMax } from '../contract.ts';
 import { makePatch } from './make-patch.ts';
-import type { ReadQuery, Rounds, RoundTaker } from './rounds.ts';
+import type { ReadQuery } from './read-query.ts';
+import type { Rounds, RoundTaker } from './rounds.ts';
 
 export interface PageSocket {
   send(frame: FeedFrame): void;

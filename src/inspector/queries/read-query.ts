@@ -3,19 +3,16 @@ import * as z from 'zod';
 import type { PeerStatus, Rollout } from '../../operator/index.ts';
 import { printable, termsVersion } from '../../protocol/index.ts';
 import { isTimeZone } from '../../text/index.ts';
-import {
-  findCharactersMax,
-  type OperatorAnswer,
-  type OperatorRequest,
-  type PageQuery,
-  type RequestActor,
-  stands,
-} from '../contract.ts';
+import type { OperatorAnswer, OperatorRequest, PageQuery, RequestActor } from '../contract.ts';
+import type { InspectedNode } from '../inspected-node.ts';
 import { methodsHere } from '../read-only.ts';
 import { createStanding } from './grove-standing.ts';
-import { createMembersPage } from './members-page.ts';
-import type { ReadQuery, RoundsOptions } from './rounds.ts';
+import { createMembersPage, type Wanted, wantedSchema } from './members-page.ts';
+import { createFormerNames } from './recent-versions.ts';
 import { type ListedToken, tokenRowsOf } from './token-rows.ts';
+
+export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
+export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'>;
 
 /** Reads are not recorded, and all pages share them. */
 const reader: RequestActor = { kind: 'web', id: 'web', display: 'web page' };
@@ -23,26 +20,12 @@ const reader: RequestActor = { kind: 'web', id: 'web', display: 'web page' };
 /** It collects for seconds, which would hold up the round. */
 const notQueried = '/server/debug';
 
-/** More than a grove has members. */
-const rowsMax = 10_000;
-
-const wantedSchema = z.strictObject({
-  // A browser may know a zone that the node does not: times are then in the node's own.
-  time_zone: z.string().max(64).default(''),
-  find: z.string().max(findCharactersMax).default(''),
-  state: z.enum(stands).nullable().default(null),
-  group: z.string().max(256).default(''),
-  program: z.string().max(256).default(''),
-  offset: z.int().min(0).default(0),
-  limit: z.int().min(0).max(rowsMax).default(50),
-});
-export type Wanted = z.infer<typeof wantedSchema>;
-
 /** Gives a function that begins a round. Within a round, each query is read and the members are judged once. */
-export function createReader(node: RoundsOptions['node']): () => ReadQuery {
+export function createReader(node: QueriedNode): () => ReadQuery {
   const { control } = node;
   const standingOf = createStanding(control);
   const membersPageOf = createMembersPage(control);
+  const formerNamesOf = createFormerNames(control);
   const queried = new Set(methodsHere(true).filter((method) => method !== notQueried));
 
   async function readMethod(query: OperatorRequest): Promise<OperatorAnswer> {
@@ -70,6 +53,7 @@ export function createReader(node: RoundsOptions['node']): () => ReadQuery {
           (status.is_member && fingerprint === status.leader_fp) || (version ?? termsVersion) < termsVersion;
         return { result: peers.ok ? peers.value.filter(matters) : [] };
       },
+      '/page/former': async (wanted) => ({ result: await formerNamesOf(rolloutFor(wanted)) }),
       '/page/names': () => {
         const members = control.members();
         return { result: members.ok ? members.value : [] };

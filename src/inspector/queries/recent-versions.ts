@@ -1,6 +1,6 @@
-/** The newest versions in one line each, without their values, and the version that Undo takes back. */
-import type { HistoryEntry, NodeControl } from '../../operator/index.ts';
-import type { GroveStanding, HistoryChange } from '../contract.ts';
+/** What the page needs of the history outside its own view: the newest versions in one line each, the one that Undo takes back, and former labels. */
+import type { HistoryEntry, NodeControl, Rollout } from '../../operator/index.ts';
+import type { GroveStanding, HistoryChange, MemberName } from '../contract.ts';
 
 const shownMax = 6;
 /** Versions that are searched for a change of params. Invites and keys are published in between. */
@@ -14,13 +14,33 @@ export async function recentVersions(control: NodeControl): Promise<Recent> {
   const entries = (history.ok ? history.value : []).filter(({ set_aside_by }) => set_aside_by === undefined);
   return {
     recent: entries.slice(0, shownMax).map((entry) => {
-      const { seq, created_at, actor } = entry;
-      return { seq, created_at, text: summaryOf(entry), author: actor?.user ?? actor?.display ?? null };
+      const { seq, created_at, actor, message } = entry;
+      const text = message === undefined ? summaryOf(entry) : `${summaryOf(entry)}: ${message}`;
+      return { seq, created_at, text, author: actor?.user ?? actor?.display ?? null };
     }),
-    change:
-      entries.find(({ seq, changes }) => seq > 1 && changes.some((change) => 'name' in change))?.seq ?? null,
+    change: undoable(entries),
   };
 }
+
+/** A trial that runs or was aborted has changed nothing that Undo could take back, and what came before it is not its cause. */
+function undoable(entries: readonly HistoryEntry[]): number | null {
+  for (const { seq, changes } of entries) {
+    const kinds = changes.map(({ change }) => change);
+    if (kinds.some((kind) => kind.startsWith('trial-') && kind !== 'trial-promoted')) return null;
+    const regroups =
+      kinds.some((kind) => kind.startsWith('group-')) && !kinds.some((kind) => kind.startsWith('member-'));
+    if (regroups || kinds.some((kind) => kind.startsWith('param-'))) return seq > 1 ? seq : null;
+  }
+  return null;
+}
+
+const trialSteps: { readonly [change in HistoryChange['change']]?: string } = {
+  'trial-started': 'Trial started',
+  'trial-asked': 'The members of the trial were asked again',
+  'trial-resumed': 'Trial resumed',
+  'trial-promoted': 'Trial promoted',
+  'trial-aborted': 'Trial aborted',
+};
 
 function summaryOf({
   seq,
@@ -38,11 +58,20 @@ function summaryOf({
   const keys = (kind: HistoryChange['change']) =>
     changes.flatMap((one) => (one.change === kind && 'fingerprint' in one ? [one.fingerprint] : []));
   const isRename = keys('member-added').some((fingerprint) => keys('member-removed').includes(fingerprint));
+  const groups = [
+    ...new Set(
+      changes.flatMap((change) =>
+        change.change.startsWith('group-') && 'group' in change ? (change.group ?? []) : [],
+      ),
+    ),
+  ];
   const parts = [
+    ...changes.map(({ change }) => trialSteps[change] ?? ''),
     listed(named('param-set'), 'set'),
     listed(named('param-unset'), 'unset'),
     listed(named('member-added'), isRename ? 'is a new label' : 'invited'),
     isRename ? '' : listed(named('member-removed'), 'revoked'),
+    groups.length === 0 ? '' : `${groups.length === 1 ? 'group' : 'groups'} ${listed(groups, 'changed')}`,
     leader === undefined ? '' : `${leader.label} leads`,
     next_leader === undefined ? '' : `Handed over to ${next_leader.label}`,
     standbys === undefined ? '' : `Standbys: ${standbys.map(({ label }) => label).join(', ') || 'none'}`,
@@ -62,4 +91,25 @@ function listed(names: readonly string[], what: string): string {
   if (names.length === 0) return '';
   const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
   return `${names.slice(0, namedMax).join(', ')}${more} ${what}`;
+}
+
+/** All the versions that a node keeps. */
+const keptMax = 200;
+
+/** `/page/former`: the labels of revoked members, for the events that name them. They change only with the version. */
+export function createFormerNames(
+  control: NodeControl,
+): (rollout: Rollout) => Promise<readonly MemberName[]> {
+  let known: { readonly version: string; readonly names: readonly MemberName[] } | null = null;
+  return async ({ seq, published_at }) => {
+    const version = `${seq} ${published_at}`;
+    if (known?.version === version) return known.names;
+    const history = await control.history({ limit: keptMax });
+    const changes = (history.ok ? history.value : []).flatMap((entry) => entry.changes);
+    const names = changes.flatMap((one) =>
+      one.change === 'member-removed' ? [{ fingerprint: one.fingerprint, label: one.label }] : [],
+    );
+    known = { version, names };
+    return names;
+  };
 }

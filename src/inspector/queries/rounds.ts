@@ -3,8 +3,7 @@
  * time and with reports that cause no event, so rounds go on while nothing happens. The pause between them grows with their cost.
  */
 import type { Clock } from '../../ports/index.ts';
-import { type OperatorAnswer, type OperatorRequest, routineEventTypes } from '../contract.ts';
-import type { InspectedNode } from '../inspected-node.ts';
+import { routineEventTypes } from '../contract.ts';
 import {
   busyMs,
   busyPauseFactor,
@@ -13,9 +12,7 @@ import {
   idleRoundMsMin,
   roundMsMax,
 } from '../limits.ts';
-import { createReader } from './read-query.ts';
-
-export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
+import { createReader, type QueriedNode, type ReadQuery } from './read-query.ts';
 
 /** A page with at least one query. */
 export interface RoundTaker {
@@ -25,7 +22,7 @@ export interface RoundTaker {
 }
 
 export interface RoundsOptions {
-  readonly node: Pick<InspectedNode, 'control' | 'answer' | 'fingerprint'>;
+  readonly node: QueriedNode;
   readonly clock: Clock;
   readonly failed: (error: unknown) => void;
 }

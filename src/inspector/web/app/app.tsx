@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { feedState } from '../data/feed.ts';
 import { about, aboutRefusal, ownName, status } from '../data/node.ts';
 import { silentSince } from '../data/query.ts';
-import { Dialogs } from '../grove/dialogs.tsx';
+import { openDialog } from '../grove/dialog-state.ts';
 import { OverviewView } from '../overview/overview-view.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Lazy } from '../parts/lazy.tsx';
@@ -24,6 +24,8 @@ const loaders: { readonly [view in Exclude<View, 'overview'>]: () => Promise<Com
   machines: async () => (await import('../machines/machines-view.tsx')).MachinesView,
   convergence: async () => (await import('../convergence/convergence-view.tsx')).ConvergenceView,
 };
+
+const loadDialogs = async () => (await import('../grove/dialogs.tsx')).Dialogs;
 
 const sessionOver = { code: 'unauthorized', message: 'the session of this page is over' };
 
@@ -45,7 +47,7 @@ export function App() {
       </div>
       <Main view={view} />
       {!isTrace && <Strip />}
-      {!isTrace && status.value !== null && <Dialogs />}
+      {openDialog.value !== null && <Lazy load={loadDialogs} />}
       <Notices />
     </div>
   );

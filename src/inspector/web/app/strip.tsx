@@ -3,12 +3,12 @@ import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
-import { standTones, worstStand } from '../data/verdict.ts';
+import { leaderVerdict } from '../data/verdict.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { Counts, StandBar } from '../parts/counts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { now } from '../parts/time.tsx';
-import { addressOf } from './route.ts';
+import { addressOf, route } from './route.ts';
 
 /** A version that gives no trouble is shown for this long. */
 const recentMs = 15 * 60_000;
@@ -20,10 +20,11 @@ const dismissed = signal('');
 export function Strip() {
   const { value: standing, staleSince } = standingQuery.value;
   if (standing === null || !standing.is_complete || standing.seq === 1) return null;
-  const { seq, published_at, troubles } = standing;
+  const { seq, published_at, troubles, trial } = standing;
+  const isTrying = trial !== null && trial.state !== 'promoted' && trial.state !== 'aborted';
   const isRecent = now.value - Date.parse(published_at ?? '') < recentMs;
-  const news = [seq, ...troubles.map(({ stand, app }) => `${stand} ${app}`)].join();
-  if ((!isRecent && troubles.length === 0) || dismissed.value === news) return null;
+  const news = [seq, trial?.state, ...troubles.map(({ stand, app }) => `${stand} ${app}`)].join();
+  if ((!isRecent && !isTrying && troubles.length === 0) || dismissed.value === news) return null;
   const dismiss = () => {
     dismissed.value = news;
     document.getElementById('main')?.focus({ preventScroll: true });
@@ -38,12 +39,12 @@ interface LandingProps {
 }
 
 function Landing({ standing, isStale, dismiss }: LandingProps) {
-  const { seq, counts, troubles, change } = standing;
+  const { seq, counts, troubles, change, trial } = standing;
   const [trouble] = troubles;
   return (
     <section
       ref={useHeight()}
-      class={`strip ${isStale ? 'stale' : standTones[worstStand(counts)]}`}
+      class={`strip ${isStale ? 'stale' : leaderVerdict(standing).tone}`}
       aria-label="The newest version"
     >
       <StandBar counts={counts} />
@@ -51,15 +52,22 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
         <p class="strip-counts">
           <strong>Version {seq}:</strong> <Counts counts={counts} />
         </p>
-        <p class="strip-reason">
-          {trouble !== undefined ? (
+        {trial !== null && <p class="strip-reason">{trial.text}</p>}
+        {trouble !== undefined && (
+          <p class="strip-reason">
             <Trouble trouble={trouble} others={troubles.length - 1} />
-          ) : (
-            standing.recent[0]?.text
-          )}
-        </p>
+          </p>
+        )}
+        {trial === null && trouble === undefined && (
+          <p class="strip-reason single">{standing.recent[0]?.text}</p>
+        )}
       </div>
       <div class="strip-actions">
+        {trial !== null && trial.state !== 'promoted' && route.value.view !== 'params' && (
+          <a class="button" href={addressOf('params')}>
+            Open the trial
+          </a>
+        )}
         {change !== null && (change === seq || trouble !== undefined) && <Undo standing={standing} />}
         <button type="button" class="plain square" aria-label="Hide this version" onClick={dismiss}>
           <Icon name="close" />

@@ -61,14 +61,13 @@ export const aboutRefusal = signal<OperatorRefusal | null>(null);
 
 /** Times in the node's sentences are this browser's. */
 export const timeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-const historyMax = 200;
 
 export const serverQuery = query<ServerStatus>('/server/status');
 export const standingQuery = query<GroveStanding>('/page/standing', { time_zone: timeZone });
 export const successionQuery = query<Succession>('/grove/standby/list');
 /** Every member: large in a large grove, so the first view does without it. */
 export const membersQuery = query<readonly Member[]>('/page/names');
-export const historyQuery = query<readonly History[]>('/grove/history', { limit: historyMax });
+const formerQuery = query<readonly Member[]>('/page/former', { time_zone: timeZone });
 export const mappingsQuery = query<readonly Mapping[]>('/grove/mappings');
 export const appsQuery = query<readonly App[]>('/apps/list');
 
@@ -82,9 +81,8 @@ export const status = computed(() => server.value?.grove ?? null);
 export const standing = computed(() => standingQuery.value.value);
 export const succession = computed(() => successionQuery.value.value);
 
-/** Empty until they are loaded: show them only inside `Loaded`. */
+/** Empty until it is loaded: show it only inside `Loaded`. */
 export const members = computed(() => membersQuery.value.value ?? []);
-export const history = computed(() => historyQuery.value.value ?? []);
 
 export function can(method: string): boolean {
   return about.value?.methods.includes(method) ?? false;
@@ -117,7 +115,8 @@ export function labelOf(fingerprint: string): string | null {
   const named = standing.value.named.find((member) => member.fingerprint === fingerprint);
   if (named !== undefined) return named.label;
   if (membersQuery.value.value === null) return null;
-  return labels.value.get(fingerprint) ?? formerLabels.value.get(fingerprint) ?? null;
+  const isFormer = (member: Member) => member.fingerprint === fingerprint;
+  return labels.value.get(fingerprint) ?? formerQuery.value.value?.find(isFormer)?.label ?? null;
 }
 
 const labels = computed(() => new Map(members.value.map(({ fingerprint, label }) => [fingerprint, label])));
@@ -126,17 +125,6 @@ const labels = computed(() => new Map(members.value.map(({ fingerprint, label })
 export function nameOf(fingerprint: string): string {
   return labelOf(fingerprint) ?? fingerprint.slice(0, 8);
 }
-
-const formerLabels = computed(
-  () =>
-    new Map(
-      history.value.flatMap(({ changes }) =>
-        changes.flatMap((change) =>
-          'fingerprint' in change ? [[change.fingerprint, change.label] as const] : [],
-        ),
-      ),
-    ),
-);
 
 /** Whether this member may take over when the leader is lost. */
 export function isStandby(fingerprint: string): boolean {

@@ -55,6 +55,13 @@ export function eventWords({ type, data }: EventRecord): string {
       return 'Writing works again';
     case 'grove.store-repaired':
       return `The disk had damaged the stored grove; this node has version ${text('seq')}`;
+    case 'grove.trial-started':
+    case 'grove.trial-passed':
+    case 'grove.trial-paused':
+    case 'grove.trial-resumed':
+    case 'grove.trial-promoted':
+    case 'grove.trial-aborted':
+      return `Trial ${text('trial')} ${type.replace('grove.trial-', '')}${typeof data.reason === 'string' ? `: ${data.reason}` : ''}`;
     case 'grove.param-applied':
       return `${text('app')}: ${text('app_param')} follows ${text('grove_param')} (version ${text('seq')})`;
     case 'grove.param-deferred':

@@ -54,7 +54,7 @@ export function countsInOrder(counts: StandCounts): readonly (readonly [Stand, n
   return told.flatMap((stand) => (counts[stand] === undefined ? [] : [[stand, counts[stand]] as const]));
 }
 
-export function worstStand(counts: StandCounts): Stand {
+function worstStand(counts: StandCounts): Stand {
   return stands.find((stand) => counts[stand] !== undefined) ?? 'follows';
 }
 
@@ -69,10 +69,20 @@ export function groveVerdict(
   if (status === null || standing === null) return { word: 'loading', tone: 'quiet' };
   const own = stateWords(status);
   if (own.tone !== 'good') return own;
-  const verdict = standing.is_complete ? membersVerdict(standing.counts) : ownVerdict(standing);
+  const verdict = standing.is_complete ? leaderVerdict(standing) : ownVerdict(standing);
   const { length } = status.problems;
   if (length === 0 || verdict.tone === 'bad' || verdict.tone === 'warn') return verdict;
   return { word: length === 1 ? '1 problem' : `${length} problems`, tone: 'warn' };
+}
+
+/** Members that fail come first, then a trial, then the other members. */
+export function leaderVerdict({ counts, trial }: GroveStanding): Verdict {
+  const members = membersVerdict(counts);
+  if (members.tone === 'bad' || trial === null) return members;
+  if (trial.state === 'promoted' || (trial.state === 'aborted' && trial.verdict !== 'failed')) return members;
+  if (trial.state === 'aborted') return { word: 'trial failed', tone: 'warn' };
+  if (trial.state === 'paused') return { word: 'trial paused', tone: 'warn' };
+  return { word: trial.state === 'passed' ? 'trial passed' : 'trial runs', tone: 'busy' };
 }
 
 function membersVerdict(counts: StandCounts): Verdict {

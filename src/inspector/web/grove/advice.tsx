@@ -5,7 +5,7 @@
 import type { JSX } from 'preact';
 import type { Json, MemberName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
-import { can, isHandedOver } from '../data/node.ts';
+import { can, isHandedOver, standing } from '../data/node.ts';
 import { sentence, splitCommands } from '../parts/sentence.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 
@@ -32,6 +32,12 @@ function confirm(
   effect: string,
 ): Action {
   return open(text, method, { kind: 'confirm', title: text, method, params, effect });
+}
+
+/** A step of the trial that is shown, and of no later one. */
+function step(text: string, name: string, effect: string): Action {
+  const id = standing.value?.trial?.id;
+  return confirm(`${text} the trial`, `/grove/trial/${name}`, id === undefined ? {} : { id }, effect);
 }
 
 /** The node names a member by the beginning of its fingerprint. */
@@ -107,6 +113,15 @@ const actions: readonly (readonly [RegExp, (name: string, about: About) => Actio
   ],
   [/^(?:grove )?(?:history|revert|undone)/, () => link('the history', 'history')],
   [/^(?:grove )?(?:members|peers|rollout|group|token)/, () => link('the members', 'members')],
+  [
+    /^grove trial promote/,
+    () => step('Promote', 'promote', 'Every member gets the tried values, in a new version.'),
+  ],
+  [
+    /^grove trial abort/,
+    () => step('Abort', 'abort', 'The members of the trial get their earlier values back, in a new version.'),
+  ],
+  [/^grove trial resume/, () => step('Resume', 'resume', 'The trial goes on with a new bake time.')],
   [/^(?:grove )?trial/, () => link('Open the trial', 'params')],
   [
     /^(?:grove param )?set(?: ([a-z0-9][\w.-]*))?/,
@@ -130,7 +145,7 @@ const actions: readonly (readonly [RegExp, (name: string, about: About) => Actio
     (app) => confirm(`Install ${app}`, '/apps/install/invoke', { app }, 'Its install command runs.'),
   ],
   [/^grove unmap (\S+)/, (app) => link(`Stop following in ${app}`, 'node', app)],
-  [/^apps (?:show|diff) (\S+)$/, (app) => link(`the app ${app}`, 'node', app)],
+  [/^apps show (\S+)$/, (app) => link(`the app ${app}`, 'node', app)],
   [/^(?:apps (?:list|apply)|grove mappings)/, () => link('the apps', 'node')],
   [/^events/, () => link('the events', 'node')],
   [/^(?:grove )?status/, () => link('this node', 'node')],
@@ -159,7 +174,7 @@ export function isForElsewhere(text: string): boolean {
 
 // w[impl view.advice]
 export function Advice({ text, member }: { readonly text: string; readonly member?: About }) {
-  const parts = [...splitCommands(sentence(text.replace(/^run on it what (`.*`) prints$/, '$1')))];
+  const parts = [...splitCommands(sentence(withoutTerminal(text)))];
   const shown: (string | JSX.Element)[] = [...parts];
   let isElsewhere = false;
   for (let index = 1; index < parts.length; index += 2) {
@@ -176,6 +191,13 @@ export function Advice({ text, member }: { readonly text: string; readonly membe
     if (action !== null && after === '.' && 'dialog' in action) shown[index + 1] = '';
   }
   return <>{shown}</>;
+}
+
+/** A dialog shows the invite in place of printing it, and has its own button in place of `--force`. */
+function withoutTerminal(text: string): string {
+  return text
+    .replace(/^run on it what (`.*`) prints$/, '$1')
+    .replace(/,? or use --force|; `--force` publishes at once/, '');
 }
 
 function Act({ action }: { readonly action: Action }) {

@@ -23,7 +23,7 @@ export type OpenDialog =
   | { readonly kind: 'add-machines' }
   | { readonly kind: 'undo'; readonly seq: number }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
-  /** One request that publishes nothing, after a question. */
+  /** One request, after a question. */
   | {
       readonly kind: 'confirm';
       readonly title: string;

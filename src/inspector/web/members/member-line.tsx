@@ -50,6 +50,7 @@ export function MemberLine({ member, status, chosen, choose }: MemberLineProps) 
             <bdi class="member-name">{label}</bdi>
           </button>
           {fingerprint === status.leader_fp && <span class="tag">leader</span>}
+          {member.is_in_trial && <span class="tag plain-tag">in the trial</span>}
           {isStandby(fingerprint) && <span class="tag plain-tag">standby</span>}
           {fingerprint === status.own_fp && <span class="tag plain-tag">this node</span>}
         </span>

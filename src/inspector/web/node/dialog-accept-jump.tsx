@@ -7,7 +7,7 @@ export function AcceptJumpDialog() {
   const [number, setNumber] = useState('');
   return (
     <ChangeDialog
-      title="Take a payload that is far ahead"
+      title="Take a version that is far ahead"
       method="/grove/accept-jump"
       params={() => ({ seq: Number(number) })}
       submit="Take it"
@@ -17,7 +17,7 @@ export function AcceptJumpDialog() {
     >
       <p>
         It bears the leader's signature, and its version is more than a million ahead: a mistake, or a stolen
-        key. Once it is in force, this node takes no lower version any more.
+        key. Once this node has it, it takes no lower version any more.
       </p>
       <Field
         label="Version"

@@ -24,7 +24,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   const [rollback, setRollback] = useState(false);
   const hasParts = Object.values(parts).some((part) => part !== '');
   return (
-    <Dialog title={instead ? 'Join another grove instead' : 'Join with an invitation'} close={closeDialog}>
+    <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'} close={closeDialog}>
       <ActionForm<{ seq: number }>
         method="/grove/join"
         params={() => ({
@@ -40,7 +40,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
         }}
         done={({ seq }) => {
           draft.forget();
-          notify(`Joined. Version ${seq} is in force here.`);
+          notify(`Joined. This node has version ${seq}.`);
           closeDialog();
         }}
       >
@@ -60,7 +60,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
           required={!hasParts}
           monospaced
         />
-        <WithoutInvitation parts={parts} change={(changed) => draft.change({ invite, parts: changed })} />
+        <WithoutInvite parts={parts} change={(changed) => draft.change({ invite, parts: changed })} />
         <details>
           <summary>The leader was restored from a backup</summary>
           <Tick
@@ -74,13 +74,13 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   );
 }
 
-interface WithoutInvitationProps {
+interface WithoutInviteProps {
   readonly parts: Parts;
   readonly change: (parts: Parts) => void;
 }
 
 /** The form without an invite, for a leader behind a router that does not know its own public address. */
-function WithoutInvitation({ parts, change }: WithoutInvitationProps) {
+function WithoutInvite({ parts, change }: WithoutInviteProps) {
   return (
     <details>
       <summary>There is no invite, only an address and fingerprints</summary>

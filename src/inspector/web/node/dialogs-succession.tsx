@@ -172,8 +172,9 @@ function TakeBackDialog() {
       said={(seq) => `This node leads the grove again, as of version ${seq}.`}
     >
       <p>
-        This node leads again and can publish. If the other member has begun to lead meanwhile, without a link
-        to this node, it follows this node when it is back, and what only it had published is set aside.
+        A minute after the hand-over, this node can lead and publish again. If the other member has begun to
+        lead meanwhile, without a link to this node, it follows this node when it is back, and what only it
+        had published is set aside.
       </p>
     </LeaderChangeDialog>
   );

@@ -40,7 +40,7 @@ interface OverviewProps {
 
 function Overview({ status, standing }: OverviewProps) {
   return (
-    <div class="overview">
+    <div class="grove-overview">
       <div class="overview-main">
         {/* A revoked node has its problem first, which says what to do. */}
         {status.state !== 'revoked' && <Standing standing={standing} />}

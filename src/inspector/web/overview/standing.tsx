@@ -2,7 +2,7 @@
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { Undo } from '../app/strip.tsx';
-import { standTones, worstStand } from '../data/verdict.ts';
+import { leaderVerdict, standTones } from '../data/verdict.ts';
 import { Advice, isForElsewhere } from '../grove/advice.tsx';
 import { Counts, StandBar } from '../parts/counts.tsx';
 
@@ -13,7 +13,7 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
   const { sentences, counts, named, is_complete } = standing;
   const [first, ...rest] = sentences;
   if (first === undefined) return null;
-  const tone = is_complete ? standTones[worstStand(counts)] : moodTones[first.mood];
+  const tone = is_complete ? leaderVerdict(standing).tone : moodTones[first.mood];
   return (
     <section class={`card standing ${tone}`} aria-label="How the grove stands">
       <p class="standing-first" role="status">

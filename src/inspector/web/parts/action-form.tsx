@@ -7,7 +7,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Json, OperatorRefusal } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
-import { refresh } from '../data/node.ts';
+import { loadAbout, refresh } from '../data/node.ts';
 import { Advice } from '../grove/advice.tsx';
 import { Icon } from './icon.tsx';
 import { sentence } from './sentence.tsx';
@@ -56,10 +56,12 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
     underWay.current = null;
     setWaiting(null);
     void refresh();
+    // If the session is over, the page asks for the token.
+    if (!answer.ok && answer.refusal.code === 'unauthorized') void loadAbout();
     if (answer.ok) props.done(answer.value);
     else if (isGone.current) notify(endOf(answer.refusal), isWithdrawn(answer.refusal) ? 'done' : 'bad');
     else if (!isWithdrawn(answer.refusal)) setRefusal(answer.refusal);
-    if (answer.ok) showSecretAdvice(answer.value);
+    if (answer.ok) showAdvice(answer.value);
     if (!answer.ok && answer.refusal.details?.came_first !== undefined) props.cameFirst?.();
   }
 
@@ -104,10 +106,14 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
   );
 }
 
-/** The answer to any change has advice when a reader of secrets lost its membership or its role. */
-function showSecretAdvice(answer: unknown): void {
-  const { secret_advice = [] } = (answer ?? {}) as { secret_advice?: readonly { message: string }[] };
-  for (const { message } of secret_advice) notify(`${message}.`, 'bad');
+/** The answer to any change may have notes, and has advice when a reader of secrets lost its membership or its role. */
+function showAdvice(answer: unknown): void {
+  const { secret_advice = [], notes = [] } = (answer ?? {}) as {
+    secret_advice?: readonly { message: string }[];
+    notes?: readonly string[];
+  };
+  for (const text of new Set([...secret_advice.map(({ message }) => message), ...notes]))
+    notify(sentence(text), 'bad');
 }
 
 function isWithdrawn({ details }: OperatorRefusal): boolean {

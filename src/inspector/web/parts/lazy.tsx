@@ -7,12 +7,20 @@ interface LazyProps<Props> {
   readonly props?: Props;
 }
 
+/** What was loaded once is shown at once the next time. */
+const loaded = new WeakMap<object, unknown>();
+
 export function Lazy<Props extends object>({ load, props }: LazyProps<Props>) {
-  const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(null);
+  const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(
+    () => (loaded.get(load) as ComponentType<Props> | undefined) ?? null,
+  );
   const [failed, setFailed] = useState(false);
   useEffect(() => {
     load().then(
-      (component) => setLoaded(() => component),
+      (component) => {
+        loaded.set(load, component);
+        setLoaded(() => component);
+      },
       () => setFailed(true),
     );
   }, [load]);

@@ -6,7 +6,7 @@ const openers = new RegExp(
     'a|an|the|this|that|these|it|its|no|not|nobody|nothing|none|only|one|two|too|some|several|every|all|another|other|there',
     'if|when|while|without|with|in|on|for|is|has|must|cannot|could|permission denied',
     'run|see|set|give|name|say|ask|wait|free|stop|let|use|open|publish|upgrade|update|compare|choose|apps on|version \\d+',
-  ].join('|')})[ ,:]`,
+  ].join('|')})[ ,]`,
 );
 
 /** A label that is one of those words gives itself away by what follows it. */

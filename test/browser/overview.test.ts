@@ -1,0 +1,174 @@
+/** The first view, the header and the strip: what they say of a grove, and what they say when they do not know. */
+import type { Page } from 'playwright-core';
+import { describe, expect } from 'vitest';
+import type { FeedFrame } from '../../src/inspector/contract.ts';
+import { goTo } from './browser.ts';
+import { keyboard } from './hands.ts';
+import { growGrove, startInspected } from './nodes.ts';
+import { pageTest as it } from './page-test.ts';
+
+describe('the overview', () => {
+  // w[verify view.actions] w[verify view.access] w[verify view.advice] w[verify view.names]
+  it('leads from founding over an invite to a second member, with the keyboard alone', async ({
+    place,
+    browser,
+  }) => {
+    const [first, second] = [await startInspected(place, 'a'), await startInspected(place, 'b')];
+    const page = await browser.open(first);
+    const keys = keyboard(page);
+    await keys.press(page.getByRole('button', { name: 'Found a new grove…' }));
+    await keys.type(page.getByLabel('Label of this node'), 'office');
+    await page.keyboard.press('Enter');
+    await page.getByText('This node is the only member').waitFor();
+
+    await keys.press(page.getByRole('link', { name: 'Members', exact: true }));
+    await keys.press(page.getByRole('button', { name: 'Invite…' }));
+    await keys.type(page.getByLabel('Fingerprint of the new node'), second.fingerprint);
+    await keys.type(page.getByLabel('Label', { exact: true }), 'st Mary`s');
+    await page.keyboard.press('Enter');
+    await page.getByRole('img', { name: 'The invite as a QR code' }).waitFor();
+    await page.keyboard.press('Escape');
+    await page.locator('button:focus', { hasText: 'Invite…' }).waitFor();
+
+    await keys.press(page.getByRole('link', { name: 'Overview' }));
+    expect(await page.locator('.standing li').textContent()).toMatch(/^st Mary`s: invited/);
+    expect(await page.locator('main').textContent()).not.toContain('seedling-ctl');
+    await keys.press(page.getByRole('button', { name: 'Show its invite…' }));
+    const invite = await page.getByLabel('Invite', { exact: true }).inputValue();
+
+    const joining = await browser.open(second);
+    await keyboard(joining).press(joining.getByRole('button', { name: 'Join with an invite…' }));
+    await keyboard(joining).type(joining.getByLabel('Invite', { exact: true }), invite);
+    await joining.keyboard.press('ControlOrMeta+Enter');
+    await joining.getByText('Changes are made on the leader, office.').waitFor();
+    await page.getByText('All 2 members are up to date.').waitFor();
+  });
+
+  // w[verify view.strip] w[verify view.header] w[verify view.standing]
+  it('keeps a change that breaks a member in sight in every view, until it is undone', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, member] = await growGrove(place, ['office', 'shop']);
+    await leader.ask('grove', 'param', 'set', 'release', 'good');
+    await member.ask(
+      'apps',
+      'create',
+      'till',
+      '--param',
+      'release=good',
+      '--on-change',
+      "/bin/sh -c 'test $PARAM_RELEASE = good'",
+    );
+    await member.ask('grove', 'map', 'till', 'release', 'release');
+    const page = await browser.open(leader);
+    await leader.ask('grove', 'param', 'set', 'release', 'bad');
+    await page.locator('.standing li', { hasText: 'shop: till failed' }).waitFor();
+    await goTo(page, 'history');
+    const strip = page.getByRole('region', { name: 'The newest version' });
+    expect(await strip.textContent()).toMatch(
+      /Version 4: 1 follows, 1 fails\s*shop: till failed .*on_change exited with 1/,
+    );
+    expect(await page.locator('.top .chip.bad').textContent()).toBe('1 fails');
+    await expect.poll(() => page.title()).toMatch(/1 fails · office · History/);
+    await strip.getByRole('button', { name: 'Undo' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Revert', exact: true }).click();
+    await strip.getByText('Version 5: 2 follow').waitFor();
+    expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'good' }]);
+    await strip.getByRole('button', { name: 'Hide this version' }).click();
+    await strip.waitFor({ state: 'detached' });
+  });
+
+  // w[verify view.actions]
+  it('offers no change on a member or on a page that only reads', async ({ place, browser, clinics }) => {
+    const reading = await startInspected(place, 'a', ['--inspect-read-only']);
+    await reading.ask('grove', 'init', '--label', 'clinic-1');
+    for (const [node, note] of [
+      [clinics.member, /on the leader, clinic-1/],
+      [reading, /This page only reads/],
+    ] as const) {
+      const page = await browser.open(node, { view: 'members' });
+      await page.getByText(note).waitFor();
+      await page.getByRole('button', { name: 'More about clinic-1' }).click();
+      expect(
+        await page.getByRole('button', { name: /Invite|Add machines|Re(name|voke)|Groups/ }).count(),
+      ).toBe(0);
+    }
+  });
+});
+
+describe('a page that does not know', () => {
+  // w[verify view.silent] w[verify view.header]
+  it.for(['SIGKILL', 'SIGSTOP'] as const)(
+    'gives the age of its data and shows nothing green after %s of its node',
+    async (signal, { place, browser }) => {
+      const [node] = await growGrove(place, ['clinic-1']);
+      const page = await browser.open(node);
+      await page.locator('.standing.good').waitFor();
+      expect(await greenThings(page)).not.toEqual([]);
+      node.process.kill(signal);
+      const silence = page
+        .getByRole('alert')
+        .filter({ hasText: /clinic-1 does not answer. This is the state at \d\d:\d\d:\d\d, \d+ s ago/ });
+      await silence.waitFor();
+      expect(await greenThings(page)).toEqual([]);
+      await expect.poll(() => page.title()).toContain('no answer');
+      if (signal === 'SIGSTOP') node.process.kill('SIGCONT');
+      else await place.start('clinic-1', { argv: ['--inspect', new URL(page.url()).host] });
+      await silence.waitFor({ state: 'detached' });
+      await node.ask('grove', 'param', 'set', '--force', 'greeting', 'back');
+      await page.locator('.top .number', { hasText: 'version 2' }).waitFor();
+      browser.forget(/net::ERR_|WebSocket connection/);
+    },
+  );
+
+  // w[verify view.loaded]
+  it('says that it loads the members, and not that there are none', async ({ clinics, browser }) => {
+    const page = await browser.open(clinics.leader, { view: 'members' });
+    const release = await holdAnswers(page, ['/page/members', '/page/standing']);
+    await page.reload();
+    await page.getByText('Loading the members…').waitFor();
+    expect(await page.locator('.top .chip').textContent()).toBe('loading');
+    expect(await page.getByText('No member matches').count()).toBe(0);
+    release();
+    await page.locator('[data-member="clinic-2"]').waitFor();
+  });
+});
+
+/** Marks of a state whose colour is green. */
+function greenThings(page: Page): Promise<readonly string[]> {
+  return page.evaluate(() =>
+    [...document.querySelectorAll('.good')]
+      .filter((element) => {
+        const { color, fill, borderTopColor } = getComputedStyle(element);
+        return [color, fill, borderTopColor].some((colour) => {
+          const [red = 0, green = 0] = colour.match(/\d+/g)?.map(Number) ?? [];
+          return green > red + 40;
+        });
+      })
+      .map(({ outerHTML }) => outerHTML.slice(0, 80)),
+  );
+}
+
+/** Keeps the answers to these queries from the page, until the returned function is called. */
+async function holdAnswers(page: Page, methods: readonly string[]): Promise<() => void> {
+  const ids = new Set<number>();
+  let held: (() => void)[] | null = [];
+  await page.routeWebSocket('**/api/feed', (socket) => {
+    const node = socket.connectToServer();
+    socket.onMessage((text) => {
+      const { id, method } = JSON.parse(String(text));
+      if (methods.includes(method)) ids.add(id);
+      node.send(text);
+    });
+    node.onMessage((text) => {
+      const frame = JSON.parse(String(text)) as FeedFrame;
+      if (held !== null && frame.type === 'answer' && ids.has(frame.id)) held.push(() => socket.send(text));
+      else socket.send(text);
+    });
+  });
+  return () => {
+    for (const send of held ?? []) send();
+    held = null;
+  };
+}

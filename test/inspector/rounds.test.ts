@@ -1,0 +1,58 @@
+/** The pace of the pages' queries, on a clock that the test moves. */
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { FeedFrame } from '../../src/inspector/contract.ts';
+import { PageQueries } from '../../src/inspector/queries/page-queries.ts';
+import { Rounds, type RoundsOptions } from '../../src/inspector/queries/rounds.ts';
+import type { Clock, EventDelivery } from '../../src/ports/index.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** A node whose answers take `costMs` each. */
+function createNode(costMs: number) {
+  const state = { reads: 0, publish: () => {} };
+  const subscribe = (_: null, deliver: (delivery: EventDelivery) => boolean) => {
+    state.publish = () =>
+      deliver({ kind: 'event', event: { type: 'grove.payload-applied' } } as EventDelivery);
+    return { close: () => {} };
+  };
+  const answer = async () => {
+    state.reads += 1;
+    await new Promise((resolve) => setTimeout(resolve, costMs));
+    return { ok: true, value: {} };
+  };
+  const node = { control: { subscribe }, answer } as unknown as RoundsOptions['node'];
+  const clock = { now: Date.now, monotonicMs: Date.now, setTimeout, clearTimeout } as unknown as Clock;
+  const rounds = new Rounds({ node, clock, failed: expect.unreachable as () => void });
+  const open = (isFull = false) => {
+    const frames: FeedFrame[] = [];
+    const page = new PageQueries(rounds, {
+      send: (frame) => frames.push(frame),
+      isFull: () => isFull,
+      fail: () => {},
+    });
+    page.add(1, { method: '/grove/status' });
+    return { page, frames };
+  };
+  return { state, open };
+}
+
+// w[verify feed.paced]
+it('reads a query once for all pages, seldom while nothing happens, and soon after a change', async () => {
+  const { state, open } = createNode(30);
+  const pages = [open(), open()];
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(state.reads).toBe(7);
+  state.publish();
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(state.reads).toBeGreaterThan(9);
+  for (const { page } of pages) page.close();
+  await vi.advanceTimersByTimeAsync(30);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+it('confirms nothing to a page that has not read what it was sent', async () => {
+  const { frames } = createNode(1).open(true);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(frames).toEqual([]);
+});
