@@ -47,10 +47,16 @@ export function App() {
       </div>
       <Main view={view} />
       {!isTrace && <Strip />}
-      {openDialog.value !== null && <Lazy load={loadDialogs} />}
+      <OpenDialog />
       <Notices />
     </div>
   );
+}
+
+function OpenDialog() {
+  const open = openDialog.value;
+  if (open === null) return null;
+  return open.kind === 'given' ? open.dialog : <Lazy load={loadDialogs} />;
 }
 
 function Main({ view }: { readonly view: View }) {

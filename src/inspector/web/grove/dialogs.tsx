@@ -1,4 +1,4 @@
-/** Shows the open dialog. */
+/** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
@@ -8,7 +8,6 @@ import { Lazy } from '../parts/lazy.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 
-// Seldom opened, and so no part of the first view.
 const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
 const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
 const loadRevert = async () => (await import('../history/revert-dialog.tsx')).RevertDialog;
@@ -17,13 +16,11 @@ const loadSuccession = async () => (await import('../node/dialogs-succession.tsx
 // w[impl view.dangerous]
 export function Dialogs() {
   const open = openDialog.value;
-  return open === null ? null : dialogOf(open);
+  return open === null || open.kind === 'given' ? null : dialogOf(open);
 }
 
 function dialogOf(open: OpenDialog) {
   switch (open.kind) {
-    case 'given':
-      return open.dialog;
     case 'add-machines':
       return <Lazy key={open.kind} load={loadAddMachines} />;
     case 'groups':

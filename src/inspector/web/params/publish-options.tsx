@@ -59,14 +59,12 @@ export interface Published {
   readonly seq: number;
   readonly changes: readonly HistoryChange[];
   readonly trial?: number;
-  readonly notes?: readonly string[];
 }
 
 /** Says no more than that it was published: the strip tells whether the change works. */
-export function announce({ seq, changes, trial, notes = [] }: Published, more = ''): void {
+export function announce({ seq, changes, trial }: Published, more = ''): void {
   if (changes.length === 0) notify('Nothing differs, so nothing was published.');
   else notify(`${trial === undefined ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
-  for (const note of notes) notify(note);
 }
 
 interface OptionsProps {
