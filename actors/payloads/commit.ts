@@ -14,7 +14,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
-import { changedRows, ownRows } from './own-values.ts';
+import { nextRows } from './own-values.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
@@ -70,6 +70,7 @@ function prepare(
   const standing = standingOf(shelved, signer.fingerprint);
   const shared =
     before === null ? undefined : sharedUpTo(needs.ports.store, before, payload, standing.version);
+  const own = nextRows(needs.ports, before?.payload ?? null, payload);
   const commit: Writable<PayloadCommit> = {
     role: standing.role,
     groveId: payload.grove_id,
@@ -79,7 +80,7 @@ function prepare(
     canonical: shelved.canonical,
     signature: shelved.signed.signature,
     members: payload.members,
-    ...ownRows(payload, signer.fingerprint),
+    ...own.rows,
     removedFingerprints: membersRemoved,
     receivedAt: formatTimestamp(clock.now()),
     revokesUs,
@@ -102,12 +103,12 @@ function prepare(
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),
     membersRemoved,
-    paramsChanged: changedRows(before?.payload ?? null, payload, signer.fingerprint),
+    paramsChanged: own.changed,
   };
   if (shared !== undefined && before !== null) {
     commit.sharedUpTo = shared;
     committed.setAside = before.payload.seq - shared;
-  }
+  } else if (replaced?.state === 'left-out') committed.setAside = 1;
   return { commit, committed };
 }
 

@@ -7,27 +7,46 @@ import {
   paramRows,
   payloadFor,
 } from '../../src/protocol/index.ts';
-import type { Payload } from '../../src/protocol/types.ts';
+import type { Param, Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
-// g[impl levels.own-label]
-/** A node that the payload removes keeps its label. */
-export function ownRows(payload: Payload, fingerprint: string): FollowedRows {
-  const params = paramRows(payloadFor(payload, fingerprint));
-  const value = labelIn(payload, fingerprint);
-  return value === undefined
-    ? { params }
-    : { params, facts: [{ name: memberLabelName, kind: 'text', value }] };
+// g[impl levels.removal]
+/**
+ * The rows to store with a payload, and the names of those that change. A node that the payload removes keeps its rows: the
+ * payload has dropped its own values and its groups, and the grove's values were never meant for it.
+ */
+export function nextRows(
+  { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
+  previous: Payload | null,
+  next: Payload,
+): { readonly rows: FollowedRows; readonly changed: readonly string[] } {
+  const [labelBefore, label] = [labelIn(previous, fingerprint), labelIn(next, fingerprint)];
+  if (label === undefined) return { rows: { params: store.params() }, changed: [] };
+  const rows = ownRows(next, fingerprint, label);
+  const isBack = previous !== null && labelBefore === undefined;
+  const params = isBack
+    ? changedParams(store.params(), rows.params)
+    : changedValues(previous, next, fingerprint);
+  return { rows, changed: labelBefore === label ? params : [...params, memberLabelName] };
 }
 
-/** Names of the rows that differ. */
-export function changedRows(previous: Payload | null, next: Payload, fingerprint: string): readonly string[] {
+// g[impl levels.own-label]
+function ownRows(payload: Payload, fingerprint: string, label: string): FollowedRows {
+  const params = paramRows(payloadFor(payload, fingerprint));
+  return { params, facts: [{ name: memberLabelName, kind: 'text', value: label }] };
+}
+
+function changedValues(previous: Payload | null, next: Payload, fingerprint: string): readonly string[] {
   const [before, after] = [previous && payloadFor(previous, fingerprint), payloadFor(next, fingerprint)];
-  const { paramsSet, paramsUnset } = diffParams(before?.params ?? [], after.params);
-  const params = [...paramsSet, ...paramsUnset].map(({ name }) => name);
-  const isRenamed = labelIn(previous, fingerprint) !== labelIn(next, fingerprint);
   // A name is in both lists when a param became a secret.
-  return [...new Set([...params, ...changedSecrets(before, after), ...(isRenamed ? [memberLabelName] : [])])];
+  return [
+    ...new Set([...changedParams(before?.params ?? [], after.params), ...changedSecrets(before, after)]),
+  ];
+}
+
+function changedParams(before: readonly Param[], after: readonly Param[]): readonly string[] {
+  const { paramsSet, paramsUnset } = diffParams(before, after);
+  return [...paramsSet, ...paramsUnset].map(({ name }) => name);
 }
 
 function labelIn(payload: Payload | null, fingerprint: string): string | undefined {
@@ -43,5 +62,6 @@ export function restoreOwnRows(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
   payload: Payload,
 ): void {
-  store.projectParams(ownRows(payload, signer.fingerprint), payload.seq);
+  const label = labelIn(payload, signer.fingerprint);
+  if (label !== undefined) store.projectParams(ownRows(payload, signer.fingerprint, label), payload.seq);
 }

@@ -1,6 +1,6 @@
 /** Finds the payload that removed a former member, which is the only one that it may still be sent. */
-import { payloadView } from '../../src/protocol/index.ts';
-import type { Version } from '../../src/protocol/types.ts';
+import { judgeDescent, payloadView } from '../../src/protocol/index.ts';
+import type { Payload, Version } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
@@ -20,10 +20,11 @@ export function removalOf(
     () => {
       const [before, removal] = [store.payloadAt(seq - 1), store.payloadAt(seq)];
       if (before === null || removal === null) return null;
-      const [was, is] = [before, removal].map(({ signed }) =>
-        payloadView(signed.payload).members.some(({ fp }) => fp === fingerprint),
-      );
-      return was === true && is === false ? removal.version : null;
+      const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
+      const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
+      // A restored leader may have used the number before it a second time.
+      const isNext = judgeDescent(was, before.version.hash, is) !== 'left-out';
+      return isNext && lists(was) && !lists(is) ? removal.version : null;
     },
     (detail) => {
       log.warn('a former member is not sent its removal: the history could not be read', { detail });

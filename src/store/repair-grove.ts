@@ -44,8 +44,9 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isHeldSound = held !== null && agrees(stored, payload, version);
   const lost = held === null ? lostVersion(stored, version) : null;
-  // With levels the rows depend on the node's key, so the node restores them itself when it starts.
-  const isGroveLevel = !usesLevels(payload);
+  // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed node has the rows of
+  // an earlier payload.
+  const isGroveLevel = !usesLevels(payload) && tables.membership.standing()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [

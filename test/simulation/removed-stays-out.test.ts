@@ -4,8 +4,10 @@ import { providedSupervisor } from '../../actors/provide.ts';
 import { expectType } from '../../machines/changes.ts';
 import { welcomePeer } from '../../machines/supervisor/supervisor-links.ts';
 import { take } from '../../machines/supervisor/supervisor-machine.ts';
+import { play } from '../../src/simulation/plan/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { patientThief, removedAsksOn } from '../../src/simulation/scenarios/removals.ts';
+import { at, second } from '../../src/simulation/scenarios/steps.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
 import { variations } from '../long-run.ts';
 
@@ -54,6 +56,37 @@ it('finds a member that tells a removed node addresses', () => {
     return { ...step, effects: [...step.effects, { do: 'peer', linkId: greeted.linkId, event: say }] };
   });
   expect(details).toMatch(/sent peers to n[345]/);
+});
+
+// g[verify removal.sent-nothing-else]
+it('a later version is not taken for the removal where a restored leader has published the number before it', () => {
+  const plan = [
+    ...at(0, { do: 'stop', node: 3 }),
+    ...at(second, { do: 'recovery-key' }),
+    ...at(
+      2 * second,
+      { do: 'backup', node: 0 },
+      { do: 'revoke', node: 3 },
+      { do: 'publish', value: 'after the removal' },
+    ),
+    ...at(4 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }),
+    ...at(
+      5 * second,
+      { do: 'partition', parts: [[0, 3]] },
+      { do: 'start', node: 0 },
+      { do: 'start', node: 3 },
+    ),
+    ...at(40 * second, { do: 'publish', value: 'alone' }),
+    ...at(45 * second, { do: 'mend' }),
+  ];
+  const { world, violations } = play({ seed: 1, nodes: 4, plan });
+  const values = world
+    .node(3)
+    .store.params()
+    .map(({ value }) => value);
+  const held = world.node(3).onDisk?.seq;
+  world.close();
+  expect({ violations, values, held }).toEqual({ violations: [], values: ['alone'], held: 3 });
 });
 
 it.each(variations(2, 3, 4, 5))(
