@@ -59,9 +59,9 @@ export function publishChange(needs: PublishNeeds) {
     if (draft.value.unchanged) return { type: 'draft.unchanged' };
     const { payload, json } = draft.value;
     const { change } = request;
-    const secrets =
-      change.kind === 'secret' ? [change] : change.kind === 'settings' ? (change.secrets ?? []) : [];
-    const [leak = null] = secrets.flatMap(({ name }) => secretForReturned(ports.store, payload, name) ?? []);
+    const setsValues = change.kind === 'secret' || change.kind === 'settings' || change.kind === 'trial';
+    const leak =
+      setsValues && before !== null ? secretForReturned(ports.store, before.payload, payload) : null;
     if (leak !== null) return { type: 'draft.refused', refusal: leak };
     const { signed, digest } = signPayload(json, ports.signer);
     const shelved = shelf.put(signed, digest);

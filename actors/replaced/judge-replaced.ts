@@ -5,11 +5,11 @@ import {
   createdMs,
   fingerprintOfKey,
   formatTimestamp,
-  type InForce,
   isLater,
   judgeDescent,
   lastSharedSeq,
   lineOf,
+  newSecrets,
   type PayloadDigest,
   payloadView,
   pinsOf,
@@ -149,7 +149,7 @@ export function reviewRows(needs: JudgeNeeds, current: Payload, own: OwnRun | nu
   for (const row of store.replacedPayloads()) {
     if (row.state === 'claimed') continue;
     if (row.undone !== null) {
-      const undone = stillUndone(row.undone, inForce(store, current));
+      const undone = stillUndone(row.undone, current);
       if (countUndone(undone) === 0) store.noteReplaced({ ...row, state: 'closed', undone: null });
       else if (countUndone(undone) < countUndone(row.undone)) store.noteReplaced({ ...row, undone });
       continue;
@@ -172,7 +172,7 @@ function noteUndone(
 ): void {
   const payload = payloadView(json);
   const base = commonBase(store, payload, current, fromSeq);
-  const undone = undoneChanges(payload, base, inForce(store, current));
+  const undone = undoneChanges(payload, base, current);
   const { canonical } = work.digestPayload(json);
   store.noteReplaced(
     countUndone(undone) === 0 ? { ...row, state: 'closed' } : { ...row, state: 'undone', undone },
@@ -205,24 +205,24 @@ function oldestFrom(store: GroveStore, seq: number): Payload | null {
   return oldest === null ? null : payloadView(oldest.signed.payload);
 }
 
-function inForce(store: GroveStore, payload: Payload): InForce {
-  const setAt = new Map(store.params().map(({ name, version_seq }) => [name, version_seq]));
-  return { payload, paramSetAt: (name) => setAt.get(name) ?? null };
-}
-
 // g[impl undone.no-secrets]
-/** Why the drafted payload must not be published with this new secret; null when it may. */
-export function secretForReturned(store: GroveStore, drafted: Payload, name: string): Refusal | null {
+/** Why the drafted payload must not be published with its new secrets; null when it may. */
+export function secretForReturned(store: GroveStore, before: Payload, drafted: Payload): Refusal | null {
   for (const { seq, hash, undone } of store.replacedPayloads()) {
-    const readers = undone === null ? [] : returnedReaders(undone, drafted, name);
-    if (readers.length === 0) continue;
-    const labels = readers.slice(0, readersNamedMax).map(({ label }) => label);
-    const more = readers.length > labels.length ? ` and ${readers.length - labels.length} more` : '';
-    return {
-      code: 'requirements_invalid',
-      message: `${labels.join(', ')}${more} could open ${name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'} before it was undone: run \`grove revoke\` again, or confirm the membership with \`grove dismiss ${shortHash(hash)}\``,
-      details: { changes_undone: hash, members: readers.map(({ fp }) => fp) },
-    };
+    if (undone === null) continue;
+    for (const secret of newSecrets(before, drafted)) {
+      const readers = returnedReaders(undone, drafted, secret);
+      if (readers.length === 0) continue;
+      const labels = readers.slice(0, readersNamedMax).map(({ label }) => label);
+      const more = readers.length > labels.length ? ` and ${readers.length - labels.length} more` : '';
+      const isOfGroup = !undone.membersBack.some(({ fp }) => fp === readers[0]?.fp);
+      const [from, command] = isOfGroup ? [` from ${secret.on}`, 'grove group remove'] : ['', 'grove revoke'];
+      return {
+        code: 'requirements_invalid',
+        message: `${labels.join(', ')}${more} could open ${secret.name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'}${from} before it was undone: run \`${command}\` again, or confirm the membership with \`grove dismiss ${shortHash(hash)}\``,
+        details: { changes_undone: hash, members: readers.map(({ fp }) => fp) },
+      };
+    }
   }
   return null;
 }

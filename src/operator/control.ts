@@ -324,8 +324,19 @@ export interface UndoneVersion {
   readonly members_back: readonly NamedMember[];
   /** It had invited or renamed them. */
   readonly members_lost: readonly NamedMember[];
+  /** Names, on whatever level. */
   readonly params: readonly string[];
   readonly secrets: readonly string[];
+  /** The same with their levels. */
+  readonly values: readonly {
+    readonly name: string;
+    readonly secret: boolean;
+    readonly source: 'grove' | 'group' | 'member';
+    readonly group?: string;
+    readonly member?: NamedMember;
+  }[];
+  readonly groups: readonly (NamedMember & { readonly group: string; readonly change: 'joined' | 'left' })[];
+  readonly trials: readonly { readonly trial: number; readonly change: 'started' | 'ended' }[];
   readonly blocks_secrets: boolean;
 }
 

@@ -27,18 +27,25 @@ function setSecret(node: TestNode, readers: readonly string[] | null = null) {
   return node.change(change, { secretValue: `hunter${node.seq}`, force: true });
 }
 
-/** Node 2 takes over without a revocation, a param and a secret that node 3 holds. Then node 3 returns. */
-async function afterBlindTakeOver() {
+type Changes = (leader: TestNode, holder: TestNode) => Promise<unknown>;
+
+async function revocationParamAndSecret(leader: TestNode): Promise<void> {
+  await leader.change({ kind: 'revoke', fp: gone.fp });
+  await leader.set('motd', 'lost');
+  await setSecret(leader);
+}
+
+/** Node 2 takes over without the `lost` changes, which node 3 holds. Then node 3 returns. */
+async function afterBlindTakeOver(changes: { readonly before?: Changes; readonly lost?: Changes } = {}) {
   const directories = [grove.directory(), grove.directory(), grove.directory()] as const;
   const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
   const [old, behind, holder] = (await grove.formed(3, options)) as [TestNode, TestNode, TestNode];
   await old.change({ kind: 'invite', member: gone });
   await old.change({ kind: 'standby', add: true, fp: behind.fingerprint });
+  await changes.before?.(old, holder);
   grove.advance(5_000);
   await behind.stop();
-  await old.change({ kind: 'revoke', fp: gone.fp });
-  await old.set('motd', 'lost');
-  await setSecret(old);
+  await (changes.lost ?? revocationParamAndSecret)(old, holder);
   grove.advance(1_000);
   const lost = { seq: holder.seq, hash: holder.hash };
   await old.stop();
@@ -93,6 +100,62 @@ describe('after a takeover by a standby that was behind', () => {
     expect(member.state).toEqual({ member: 'leading' });
     expect(undoneOn(member)).toHaveLength(count);
     expect((await setSecret(member)).ok).toBe(dismisses);
+  });
+});
+
+describe('after a takeover that missed changes of groups, of their values and of a trial', () => {
+  const ntp = (value: string, on: string) => ({ name: 'ntp', kind: 'text', value, on }) as const;
+  const vault = (on: string) =>
+    ({ kind: 'settings', secrets: [{ name: 'vault', kind: 'password', on }] }) as const;
+  const north = (add: readonly string[], remove: readonly string[]) =>
+    ({ kind: 'settings', groups: [{ name: 'north', add, remove }] }) as const;
+
+  const takenOver = () =>
+    afterBlindTakeOver({
+      before: (old, { fingerprint }) =>
+        old.change({ ...north([gone.fp], []), set: [ntp('first', 'north'), ntp('own', fingerprint)] }),
+      lost: async (old, { fingerprint }) => {
+        await old.change({ ...north([fingerprint], [gone.fp]), set: [ntp('lost', 'north')] });
+        await old.change({ kind: 'settings', unset: [{ name: 'ntp', on: fingerprint }] });
+        const tryOn = { members: [fingerprint], bakeSeconds: 600, promotes: false };
+        await old.change({ kind: 'settings', set: [{ name: 'motd', kind: 'text', value: 'tried' }], tryOn });
+      },
+    });
+
+  // g[verify undone.named]
+  it('the leader names each with its level', async () => {
+    const { leader, member } = await takenOver();
+    const { fingerprint } = member;
+    expect(undoneOn(leader)).toMatchObject([
+      {
+        params: ['ntp'],
+        values: [{ source: 'member', member: { fingerprint } }, { group: 'north' }],
+        groups: [
+          { group: 'north', fingerprint, change: 'joined' },
+          { group: 'north', label: 'gone', change: 'left' },
+        ],
+        trials: [{ change: 'started' }],
+      },
+    ]);
+    expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toMatch(
+      /ntp on north.*gone in north.*Trials that began/,
+    );
+  });
+
+  // g[verify undone.no-secrets] g[verify undone.ends]
+  it("the group gets no secret while its former member is back in it, and a value ends only its own level's entry", async () => {
+    const { leader, member } = await takenOver();
+    const secret = { secretValue: 'hunter2', force: true };
+    expect(await leader.change(vault('north'), secret)).toMatchObject({
+      reason: { message: expect.stringContaining('grove group remove'), details: { members: [gone.fp] } },
+    });
+    expect(await leader.change(vault(member.fingerprint), secret)).toMatchObject({ ok: true });
+    await leader.set('ntp', 'of the grove');
+    await leader.change({ ...north([], [gone.fp]), set: [ntp('again', 'north')] });
+    expect(undoneOn(leader)).toMatchObject([
+      { values: [{ source: 'member' }], groups: [{ change: 'joined' }] },
+    ]);
+    expect(await leader.change(vault('north'), secret)).toMatchObject({ ok: true });
   });
 });
 

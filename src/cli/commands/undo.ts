@@ -115,8 +115,16 @@ const undoneAnswer = () =>
       is_verified: z.boolean(),
       members_back: labelled(),
       members_lost: labelled(),
-      params: z.array(z.string()),
-      secrets: z.array(z.string()),
+      values: z.array(
+        z.object({
+          name: z.string(),
+          secret: z.boolean(),
+          group: z.string().optional(),
+          member: z.object({ label: z.string() }).optional(),
+        }),
+      ),
+      groups: z.array(z.object({ label: z.string(), change: z.string(), group: z.string() })),
+      trials: z.array(z.object({ trial: z.number(), change: z.string() })),
     }),
   );
 
@@ -126,13 +134,18 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const versions = read(undoneAnswer, answer);
   if (versions.length === 0) output.line('no change is known to be undone');
-  for (const { seq, hash, is_verified, members_back, members_lost, params, secrets } of versions) {
+  for (const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } of versions) {
     output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
     if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
     for (const label of members_back) output.line(`  removed, and a member again: ${safe(label)}`);
     for (const label of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
-    for (const name of params) output.line(`  param ${safe(name)}`);
-    for (const name of secrets) output.line(`  secret ${safe(name)}`);
+    for (const { name, secret, member, group = member?.label } of values)
+      output.line(
+        `  ${secret ? 'secret' : 'param'} ${safe(name)}${group === undefined ? '' : ` on ${safe(group)}`}`,
+      );
+    for (const { label, change, group } of groups)
+      output.line(`  ${safe(label)} ${safe(change)} the group ${safe(group)}`);
+    for (const { trial, change } of trials) output.line(`  trial ${trial} ${safe(change)}`);
   }
 }
 

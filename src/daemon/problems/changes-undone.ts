@@ -1,7 +1,7 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 import type { Problem, UndoneVersion } from '../../operator/index.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
-import { parseTimestamp, shortFingerprint, shortHash } from '../../protocol/index.ts';
+import { parseTimestamp, shortFingerprint, shortHash, type UndoneValue } from '../../protocol/index.ts';
 import type { Json, Member, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
@@ -33,10 +33,27 @@ export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] 
       is_verified: undone !== null,
       members_back: named(undone?.membersBack),
       members_lost: named(undone?.membersLost),
-      params: undone?.params.map(({ name }) => name) ?? [],
-      secrets: undone?.secrets.map(({ name }) => name) ?? [],
-      blocks_secrets: undone?.blocksSecrets === true && undone.membersBack.length > 0,
+      params: namesOf(undone?.params),
+      secrets: namesOf(undone?.secrets),
+      values: [...placesOf(undone?.params, false), ...placesOf(undone?.secrets, true)],
+      groups: (undone?.groups ?? []).map(({ fp, ...grouping }) => ({ ...grouping, fingerprint: fp })),
+      trials: (undone?.trials ?? []).map(({ id, change }) => ({ trial: id, change })),
+      blocks_secrets:
+        undone?.blocksSecrets === true &&
+        (undone.membersBack.length > 0 || undone.groups.some(({ change }) => change === 'left')),
     }));
+}
+
+function namesOf(values: readonly UndoneValue[] = []): readonly string[] {
+  return [...new Set(values.map(({ name }) => name))].sort();
+}
+
+function placesOf(values: readonly UndoneValue[] = [], secret: boolean): UndoneVersion['values'] {
+  return values.map(({ name, on, label }) => {
+    if (on === undefined) return { name, secret, source: 'grove' };
+    if (label === undefined) return { name, secret, source: 'group', group: on };
+    return { name, secret, source: 'member', member: { fingerprint: on, label } };
+  });
 }
 
 // g[impl undone.named]
@@ -45,7 +62,7 @@ export function changesUndone(parts: ControlSources): readonly Problem[] {
 }
 
 function describe(version: UndoneVersion): string {
-  const { seq, heard_from, members_back, members_lost, params, secrets, blocks_secrets } = version;
+  const { seq, heard_from, members_back, members_lost, values, groups, trials, blocks_secrets } = version;
   const hash = shortHash(version.hash);
   if (!version.is_verified) {
     const through = heard_from === null ? '' : `, heard through ${heard_from.label},`;
@@ -53,11 +70,27 @@ function describe(version: UndoneVersion): string {
   }
   const labels = (members: UndoneVersion['members_back']) => members.map(({ label }) => label);
   const refused = blocks_secrets ? '; until then new secrets that they could open are refused' : '';
+  const places = (areSecret: boolean) =>
+    values
+      .filter(({ secret }) => secret === areSecret)
+      .map(({ name, member, group = member?.label }) => (group === undefined ? name : `${name} on ${group}`));
+  const grouped = (wanted: string) =>
+    groups.filter(({ change }) => change === wanted).map(({ label, group }) => `${label} in ${group}`);
+  const tried = (wanted: string) =>
+    trials.filter(({ change }) => change === wanted).map(({ trial }) => `${trial}`);
   const kinds: readonly (readonly [what: string, names: readonly string[], remedy: string])[] = [
     ['Removed there and members again', labels(members_back), `\`grove revoke\` them again${refused}`],
     ['Invited or renamed there', labels(members_lost), 'do that again'],
-    ['Params', params, `\`grove revert ${hash} NAME\` brings one back`],
-    ['Secrets', secrets, 'set or unset them again'],
+    ['Params', places(false), `\`grove revert ${hash} NAME\` brings one back`],
+    ['Secrets', places(true), 'set or unset them again'],
+    [
+      'Taken out of a group there and in it again',
+      grouped('left'),
+      `\`grove group remove\` them again${refused}`,
+    ],
+    ['Added to a group there', grouped('joined'), '`grove group add` them again'],
+    ['Trials that ended there and are pending again', tried('ended'), 'see `grove trial`'],
+    ['Trials that began there', tried('started'), 'their members have the earlier values again'],
   ];
   const sentences = kinds
     .filter(([, names]) => names.length > 0)

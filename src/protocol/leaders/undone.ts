@@ -2,10 +2,13 @@
  * Whether a newer payload builds on the one that it replaces, and which changes are lost if it does not. Payloads do
  * not name their predecessors, so only their terms, numbers and dates can tell.
  */
+import { sha256Hex } from '../crypto/hash.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
+import { allValues, byPlace, isSealed, placeKey, placeOf } from '../levels/places.ts';
+import { isFingerprint } from '../payload/names.ts';
 import { diffPayloads } from '../payload/payload-diff.ts';
-import { secretsOf } from '../secrets/secrets.ts';
-import type { Member, Payload, Secret } from '../types.ts';
+import type { Member, Payload, Place, Secret, Trial, Value } from '../types.ts';
 import { branchedFrom, lineOf } from './terms.ts';
 
 /** `doubted`: the two payloads alone do not tell. The leader's history may. */
@@ -38,11 +41,26 @@ export function createdMs({ created_at }: Payload): number {
   return parseTimestamp(created_at) ?? 0;
 }
 
-/** A param or secret whose change was lost. */
-export interface UndoneValue {
-  readonly name: string;
-  /** The number of the payload that had set the value in force when the loss was noticed; null without a value. */
-  readonly setAt: number | null;
+/** A param or secret whose change on one level was lost. */
+export interface UndoneValue extends Place {
+  /** Of the member that `on` names. */
+  readonly label?: string;
+  /** The mark of the value in force when the loss was noticed; null without a value. */
+  readonly instead: string | null;
+}
+
+/** A member joined or left a group, and that was lost. */
+export interface UndoneGrouping extends Member {
+  readonly group: string;
+  readonly change: 'joined' | 'left';
+}
+
+/** A trial began or ended, and that was lost. */
+export interface UndoneTrial {
+  readonly id: number;
+  readonly change: 'started' | 'ended';
+  /** The trial in force when the loss was noticed. */
+  readonly instead: number | null;
 }
 
 /** The changes of a replaced payload that are not in force. */
@@ -53,39 +71,92 @@ export interface UndoneChanges {
   readonly membersLost: readonly Member[];
   readonly params: readonly UndoneValue[];
   readonly secrets: readonly UndoneValue[];
-  /** New secrets that `membersBack` could open are refused. */
+  readonly groups: readonly UndoneGrouping[];
+  readonly trials: readonly UndoneTrial[];
+  /** New secrets are refused that a member could open because it came back, to the grove or to a group. */
   readonly blocksSecrets: boolean;
-}
-
-/** The payload in force, and when each of its params was set. */
-export interface InForce {
-  readonly payload: Payload;
-  paramSetAt(name: string): number | null;
 }
 
 // g[impl undone.named]
 /** `base`: the payload on which both sides built. Without it every difference counts. */
-export function undoneChanges(replaced: Payload, base: Payload | null, inForce: InForce): UndoneChanges {
-  const { payload } = inForce;
-  const made = diffPayloads(base ?? payload, replaced);
-  const missing = diffPayloads(payload, replaced);
-  const params = [...made.paramsSet, ...made.paramsUnset].filter(({ name }) =>
-    [...missing.paramsSet, ...missing.paramsUnset].some((param) => param.name === name),
-  );
-  // Both sides may have set a secret under the same number.
-  const secrets = [
-    ...made.secretsSet.filter(({ name, value }) => secretIn(payload, name)?.value !== value),
-    ...made.secretsUnset.filter(({ name }) => secretIn(payload, name) !== undefined),
-  ];
+export function undoneChanges(replaced: Payload, base: Payload | null, inForce: Payload): UndoneChanges {
+  const before = base ?? inForce;
+  const made = diffPayloads(before, replaced);
   const relabelled = made.membersRelabelled.map(({ fp, newLabel: label }) => ({ fp, label }));
   const removed = new Set(made.membersRemoved.map(({ fp }) => fp));
+  // A removal on either side takes the member's own values and groups with it, so those are not named apart.
+  const known = new Set([...made.membersAdded, ...inForce.members].map(({ fp }) => fp));
+  const members = new Map(
+    replaced.members.filter(({ fp }) => known.has(fp)).map(({ fp, label }) => [fp, label]),
+  );
+  const sides = { before, replaced, inForce, members };
   return {
-    membersBack: payload.members.filter(({ fp }) => removed.has(fp)),
-    membersLost: notListed([...made.membersAdded, ...relabelled], payload),
-    params: params.map(({ name }) => ({ name, setAt: inForce.paramSetAt(name) })),
-    secrets: secrets.map(({ name }) => ({ name, setAt: secretIn(payload, name)?.seq ?? null })),
-    blocksSecrets: !isOfThief(replaced, payload),
+    membersBack: inForce.members.filter(({ fp }) => removed.has(fp)),
+    membersLost: notListed([...made.membersAdded, ...relabelled], inForce),
+    ...undoneValues(sides),
+    groups: undoneGroupings(sides),
+    trials: undoneTrials(sides),
+    blocksSecrets: !isOfThief(replaced, inForce),
   };
+}
+
+interface Sides {
+  readonly before: Payload;
+  readonly replaced: Payload;
+  readonly inForce: Payload;
+  /** Labels by fingerprint, of the members whose own values and groups count. */
+  readonly members: ReadonlyMap<string, string>;
+}
+
+function undoneValues(sides: Sides): Pick<UndoneChanges, 'params' | 'secrets'> {
+  const [before, replaced, inForce] = [
+    valuesIn(sides.before),
+    valuesIn(sides.replaced),
+    valuesIn(sides.inForce),
+  ];
+  const params: UndoneValue[] = [];
+  const secrets: UndoneValue[] = [];
+  for (const [place, value] of new Map([...before, ...replaced])) {
+    const [lost, present] = [replaced.get(place), inForce.get(place)];
+    // Both sides may have set a secret under the same number, so the sealed values are compared.
+    const isInForce = lost?.kind === present?.kind && lost?.value === present?.value;
+    if (isInForce || markOf(before.get(place)) === markOf(lost)) continue;
+    const { on } = value;
+    const label = on === undefined ? undefined : sides.members.get(on);
+    if (on !== undefined && isFingerprint(on) && label === undefined) continue;
+    const undone = { ...placeOf(value), ...(label === undefined ? {} : { label }), instead: markOf(present) };
+    (isSealed(value) ? secrets : params).push(undone);
+  }
+  return { params, secrets };
+}
+
+function undoneGroupings({ before, replaced, inForce, members }: Sides): readonly UndoneGrouping[] {
+  const missing = (from: Payload, to: Payload, change: UndoneGrouping['change']) => {
+    const isIn = groupings(from);
+    return (to.groups ?? []).flatMap(({ name: group, members: listed }) =>
+      listed.flatMap((fp) => {
+        const label = members.get(fp);
+        return label === undefined || isIn(group, fp) ? [] : [{ group, fp, label, change }];
+      }),
+    );
+  };
+  return notInForce([...missing(before, replaced, 'joined'), ...missing(replaced, before, 'left')], inForce);
+}
+
+function undoneTrials({ before, replaced: { trial }, inForce }: Sides): readonly UndoneTrial[] {
+  const instead = inForce.trial?.id ?? null;
+  if (trial?.id === before.trial?.id) return [];
+  const isBack = instead !== null && instead === before.trial?.id;
+  // Both sides may have begun a trial under the same number.
+  const isLost = trial !== undefined && contentOf(trial) !== (inForce.trial && contentOf(inForce.trial));
+  return [
+    ...(isBack ? [{ id: instead, change: 'ended', instead } as const] : []),
+    ...(isLost ? [{ id: trial.id, change: 'started', instead } as const] : []),
+  ];
+}
+
+function contentOf({ id, set, unset }: Trial): string {
+  return JSON.stringify([id, set.map((value) => [placeKey(value), markOf(value)]), unset.map(placeKey)]);
 }
 
 /** The payload removed the member that then recovered the grove: its removals must not delay the new secrets. */
@@ -95,30 +166,65 @@ function isOfThief(replaced: Payload, { terms, leader_fp }: Payload): boolean {
 }
 
 // g[impl undone.ends]
-/** Leaves out what the operator has removed, invited or set since. */
-export function stillUndone(undone: UndoneChanges, { payload, paramSetAt }: InForce): UndoneChanges {
-  const listed = new Set(payload.members.map(({ fp }) => fp));
+/** Leaves out what the operator has removed, invited, set, grouped or tried since. */
+export function stillUndone(undone: UndoneChanges, inForce: Payload): UndoneChanges {
+  const listed = new Set(inForce.members.map(({ fp }) => fp));
+  const values = valuesIn(inForce);
+  const isAsNoticed = (value: UndoneValue) => markOf(values.get(placeKey(value))) === value.instead;
   return {
     ...undone,
     membersBack: undone.membersBack.filter(({ fp }) => listed.has(fp)),
-    membersLost: notListed(undone.membersLost, payload),
-    params: undone.params.filter(({ name, setAt }) => paramSetAt(name) === setAt),
-    secrets: undone.secrets.filter(({ name, setAt }) => (secretIn(payload, name)?.seq ?? null) === setAt),
+    membersLost: notListed(undone.membersLost, inForce),
+    params: undone.params.filter(isAsNoticed),
+    secrets: undone.secrets.filter(isAsNoticed),
+    groups: notInForce(undone.groups, inForce),
+    trials: undone.trials.filter(({ instead }) => instead === (inForce.trial?.id ?? null)),
   };
 }
 
-export function countUndone({ membersBack, membersLost, params, secrets }: UndoneChanges): number {
-  return membersBack.length + membersLost.length + params.length + secrets.length;
+export function countUndone({
+  membersBack,
+  membersLost,
+  params,
+  secrets,
+  groups,
+  trials,
+}: UndoneChanges): number {
+  return [membersBack, membersLost, params, secrets, groups, trials].reduce(
+    (sum, { length }) => sum + length,
+    0,
+  );
+}
+
+/** The secrets that `next` sets, tries or promotes. */
+export function newSecrets(previous: Payload, next: Payload): readonly Value[] {
+  const before = valuesIn(previous);
+  const set = allValues(next).filter((value) => markOf(before.get(placeKey(value))) !== markOf(value));
+  const tried = next.trial?.id === previous.trial?.id ? [] : (next.trial?.set ?? []);
+  return [...set, ...tried].filter(isSealed);
 }
 
 // g[impl undone.no-secrets]
-/** The members that came back and could open this secret of the payload, now or when their key is known. */
-export function returnedReaders(undone: UndoneChanges, payload: Payload, name: string): readonly Member[] {
-  const secret = secretIn(payload, name);
-  if (secret === undefined || !undone.blocksSecrets) return [];
+/**
+ * The members that came back, to the grove or to the secret's group, and could open it: now, when their key is known, or when
+ * its trial is promoted.
+ */
+export function returnedReaders(undone: UndoneChanges, payload: Payload, secret: Value): readonly Member[] {
+  if (!isSealed(secret) || !undone.blocksSecrets) return [];
+  const { on } = secret;
   const standbys = (payload.standby ?? []).map(({ leader_fp }) => leader_fp);
-  const readers = new Set([...(secret.for ?? payload.members).map(({ fp }) => fp), ...standbys]);
-  return undone.membersBack.filter(({ fp }) => fp !== payload.leader_fp && readers.has(fp));
+  const readers = new Set([...standbys, ...meantReaders(payload, secret)]);
+  const backInGroup = undone.groups
+    .filter(({ group, change, fp }) => group === on && change === 'left' && !standbys.includes(fp))
+    .map(({ fp, label }) => ({ fp, label }));
+  return [...undone.membersBack, ...backInGroup].filter(
+    ({ fp }) => fp !== payload.leader_fp && readers.has(fp),
+  );
+}
+
+function meantReaders({ members, groups = [] }: Payload, secret: Secret & Place): readonly string[] {
+  if (secret.on === undefined) return (secret.for ?? members).map(({ fp }) => fp);
+  return groups.find(({ name }) => name === secret.on)?.members ?? [secret.on];
 }
 
 function notListed(members: readonly Member[], payload: Payload): readonly Member[] {
@@ -126,8 +232,24 @@ function notListed(members: readonly Member[], payload: Payload): readonly Membe
   return members.filter(({ fp, label }) => labels.get(fp) !== label);
 }
 
-function secretIn(payload: Payload, name: string): Secret | undefined {
-  return secretsOf(payload).find((secret) => secret.name === name);
+function notInForce(changes: readonly UndoneGrouping[], payload: Payload): readonly UndoneGrouping[] {
+  const isIn = groupings(payload);
+  return changes.filter(({ group, fp, change }) => isIn(group, fp) !== (change === 'joined'));
+}
+
+function groupings({ groups = [] }: Payload): (group: string, fingerprint: string) => boolean {
+  const sets = new Map(groups.map(({ name, members }) => [name, new Set(members)]));
+  return (group, fingerprint) => sets.get(group)?.has(fingerprint) ?? false;
+}
+
+function valuesIn(payload: Payload): ReadonlyMap<string, Value> {
+  return byPlace(allValues(payload));
+}
+
+/** Changes when an operator sets the value, and not when a secret is only sealed again. */
+function markOf(value: Value | undefined): string | null {
+  if (value === undefined) return null;
+  return isSealed(value) ? `${value.seq}` : sha256Hex(canonicalBytes([value.kind, value.value]));
 }
 
 /** The beginning of a hash as operators type it. It has a letter, so that no command reads it as a number. */
