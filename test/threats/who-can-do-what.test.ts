@@ -177,6 +177,54 @@ describe('a member', () => {
     for (const value of Object.values(secretValues))
       expect(JSON.stringify(member.held())).not.toContain(value);
   });
+
+  it('cannot open the secret of another group or member, or one that is tried on others', async () => {
+    await leader.ask('grove', 'group', 'add', 'north', 'reader');
+    await grove.setSecret('site', 'secret of the north', '--on', 'north');
+    await grove.setSecret('site', 'secret of one member', '--on', 'reader');
+    await grove.setSecret('tried', 'secret of the trial', '--try-on', 'reader');
+    await grove.spread();
+    expect([closedTo(member).toSorted(), closedTo(grove.named('reader'))]).toEqual([
+      ['few', 'site on north', 'site on reader', 'tried'],
+      [],
+    ]);
+    await leader.ask('grove', 'trial', 'abort');
+    for (const level of ['north', 'reader'])
+      await leader.ask('grove', 'param', 'unset', 'site', '--on', level);
+    await grove.spread();
+  });
+});
+
+describe('a key with a role', () => {
+  const param = ['/grove/params/set', { name: 'greeting', kind: 'text', value: 'from a job' }] as const;
+  const forAdmins: readonly (readonly [string, Fields])[] = [
+    ['/grove/revoke', { member: 'member' }],
+    ['/grove/groups/add', { group: 'south', members: ['member'] }],
+    ['/grove/params/apply', { set: [], unset: [], groups: [{ name: 'south', members: ['member'] }] }],
+    ['/grove/hand-over', { member: 'member' }],
+    ['/grove/token/create', {}],
+    ['/apps/create', { name: 'shell' }],
+    ['/keys/authorise', {}],
+  ];
+
+  it.each([
+    ['read', [param, ...forAdmins]],
+    ['publish', forAdmins],
+  ])('cannot do more than %s', async (role, refused) => {
+    const identity = createEphemeralIdentity();
+    await leader.ask('keys', 'authorise', identity.fingerprint, role, '--role', role);
+    const client = await connectOperator({
+      address: leader.address,
+      fingerprint: leader.fingerprint,
+      identity,
+    });
+    for (const [method, params] of refused)
+      expect(await client.request(method, params), method).toMatchObject({
+        reason: { code: 'unauthorized' },
+      });
+    expect(await client.request('/grove/status')).toMatchObject({ ok: true });
+    await client.dispose();
+  });
 });
 
 describe('an operator, or a user who reads a data directory', () => {
