@@ -88,9 +88,14 @@ const steps = [
     options: ['--scenario', 'all', '--seeds', '20', '--nodes', '6'],
   },
   {
-    title: 'removals: changes of leaders, secrets, tokens, restores and faults',
+    title: 'seeds of changes of leaders, secrets, tokens, restores and faults',
     script: simulation,
     options: ['--scenario', 'everything-briefly', '--seeds', '3000'],
+  },
+  {
+    title: 'seeds of groups and trials among faults and changes of leaders',
+    script: simulation,
+    options: ['--scenario', 'groups-and-trials', '--seeds', '2000'],
   },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,

@@ -26,7 +26,8 @@ describe('secret-only-for-readers', () => {
   it('reports a new value that forgets the readers of the old one', () => {
     const forgetReaders = ({ leader }: World) => {
       const set = leader.setSecret.bind(leader);
-      leader.setSecret = (change, value) => set({ ...change, keepsReaders: false }, value);
+      leader.setSecret = (change, value) =>
+        set(change.kind === 'secret' ? { ...change, keepsReaders: false } : change, value);
     };
     expect(found(forgetReaders)).toEqual(['secret-only-for-readers: n2 can open db-token in version 6']);
   });

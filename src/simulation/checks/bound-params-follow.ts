@@ -1,12 +1,14 @@
 /**
- * Checks that every app param which follows a grove param has the grove's value, or is recorded as waiting or unfit,
+ * Checks that every app param which follows a grove param has the member's value, or is recorded as waiting or unfit,
  * even while nodes crash. Once faults are over no param waits, and the last command of each app received the current
  * values.
  */
 import type { AppRow, MappingRow } from '../../ports/index.ts';
+import { isWrongValue } from '../plan/app-deeds.ts';
 import type { ParamValues } from '../world/programs.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
+import { payloadOnDisk, storedText, textByTheRules } from './values-by-the-rules.ts';
 
 export function boundParamsFollow(): Check {
   return {
@@ -25,37 +27,52 @@ export function appsBehind(world: World): readonly SimulatedNode[] {
   return world.honest.filter((node) => node.hasApps && node.process !== null && firstUntold(node) !== null);
 }
 
-function firstStray({ store: { apps } }: SimulatedNode): string | null {
-  for (const mapping of apps.mappings()) {
+function firstStray(node: SimulatedNode): string | null {
+  for (const mapping of node.store.apps.mappings()) {
     if (mapping.pendingSeq !== null || mapping.misfit !== null) continue;
     // The mapping is older than this grove, and this grove does not have the param.
     if (mapping.appliedSeq === null) continue;
-    const wanted = apps.groveParam(mapping.groveParam)?.value ?? null;
-    const value = apps.values(mapping.app).find(({ name }) => name === mapping.appParam)?.value ?? null;
-    if (value !== wanted) return `${nameOf(mapping)} differs from ${mapping.groveParam} and does not wait`;
+    if (storedText(node, mapping.app, mapping.appParam) !== wantedText(node, mapping))
+      return `${nameOf(mapping)} differs from ${mapping.groveParam} and does not wait`;
   }
   return null;
 }
 
+/** `values-follow-levels` holds the rows of params to the member's level. The row of a secret has no value. */
+function wantedText(
+  node: SimulatedNode,
+  { app, appParam, groveParam }: MappingRow,
+): string | null | undefined {
+  const row = node.store.apps.groveParam(groveParam);
+  if (row?.kind !== 'password') return row?.value ?? null;
+  // The apps of a node that is no member keep the values that they had.
+  const isListed = payloadOnDisk(node)?.members.some(({ fp }) => fp === node.fingerprint) === true;
+  return isListed ? textByTheRules(node, groveParam) : storedText(node, app, appParam);
+}
+
 function firstUntold(node: SimulatedNode): string | null {
   const { apps } = node.store;
-  const waits = apps.mappings().find(({ pendingSeq }) => pendingSeq !== null);
+  // An app that refuses a value goes on with its earlier ones.
+  const isWilling = (app: string) => !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
+  const waits = apps.mappings().find(({ app, pendingSeq }) => pendingSeq !== null && isWilling(app));
   if (waits !== undefined) return `${nameOf(waits)} still waits`;
-  const [untold] = apps.untoldApps();
+  const untold = apps.untoldApps().find(isWilling);
   if (untold !== undefined) return `${untold} was not told of its newest values`;
   // A restored disk does not know which commands ran after its backup.
   if (node.restores > 0) return null;
-  const misled = apps.apps().find((app) => app.installed && !wasShown(node, app));
+  const misled = apps
+    .apps()
+    .find((app) => app.installed && isWilling(app.definition.name) && !wasShown(node, app));
   return misled === undefined ? null : `the last command of ${misled.definition.name} saw other values`;
 }
 
-function wasShown({ store, programs }: SimulatedNode, { definition: { name, params } }: AppRow): boolean {
-  const values = store.apps.values(name);
+function wasShown(node: SimulatedNode, { definition: { name, params } }: AppRow): boolean {
+  const { programs } = node;
   const nothing: ParamValues = {};
   const told = programs.told.has(name) ? programs.told.get(name) : nothing;
   if (told === null || told === undefined) return false;
   return params.every((param) => {
-    const held = values.find((value) => value.name === param.name)?.value ?? param.default_value;
+    const held = storedText(node, name, param.name) ?? param.default_value;
     return (told[param.name] ?? null) === held;
   });
 }

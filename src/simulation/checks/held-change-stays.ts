@@ -2,8 +2,8 @@
  * Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. The check
  * knows what the nodes cannot: which payload each one was built on.
  */
-import { payloadView } from '../../protocol/index.ts';
-import type { Payload, Version } from '../../protocol/types.ts';
+import { isSealed, payloadView, type UndoneChanges } from '../../protocol/index.ts';
+import type { Payload, Place, Version } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 
@@ -22,7 +22,7 @@ interface Loss {
   readonly lost: Published;
   /** The nodes that replaced it, with the state of their disks then. */
   readonly holders: Map<SimulatedNode, number>;
-  /** Removed members that are listed again, and params with the value that took the place of the lost one. */
+  /** Removed members that are listed again, and places of values or of members in groups, with what took the place of the lost one. */
   membersBack: readonly string[];
   params: readonly { readonly name: string; readonly instead: string | undefined }[];
   /** Since when the holders are linked with this leader. */
@@ -126,7 +126,12 @@ function lossOf(lost: Published, next: Published): Loss {
   let base = lost.parent;
   while (base !== null && !buildsOn(next, base)) base = base.parent;
   const before = (base ?? lost).payload;
-  const names = new Set([...before.params, ...lost.payload.params].map((param) => param.name));
+  // A removal takes the own values and the groups of its member with it.
+  const stays = (place: string) =>
+    [before, lost.payload, next.payload].every(
+      (payload) => !/ [0-9a-f]{64}$/.test(place) || lists(payload, place.slice(-64)),
+    );
+  const names = new Set([...placesOf(before).keys(), ...placesOf(lost.payload).keys()].filter(stays));
   const isLost = (param: string) =>
     [before, next.payload].every((other) => valueIn(other, param) !== valueIn(lost.payload, param));
   return {
@@ -199,7 +204,7 @@ function unnamed(
       .map((fp) => `the removal of ${current.payload.members.find((member) => member.fp === fp)?.label}`),
     ...loss.params
       .map((param) => param.name)
-      .filter((param) => !named.some(({ params }) => params.some((undone) => undone.name === param))),
+      .filter((param) => !named.some((undone) => namedPlaces(undone).includes(param))),
   ];
 }
 
@@ -207,6 +212,23 @@ function lists({ members }: Payload, fingerprint: string): boolean {
   return members.some(({ fp }) => fp === fingerprint);
 }
 
-function valueIn({ params }: Payload, param: string): string | undefined {
-  return params.find((known) => known.name === param)?.value;
+function valueIn(payload: Payload, place: string): string | undefined {
+  return placesOf(payload).get(place);
+}
+
+/** The plain values as `name` or `name on level`, and the members of groups as `group has fingerprint`. */
+function placesOf({ params, values = [], groups = [] }: Payload): ReadonlyMap<string, string> {
+  const plain = [...params, ...values.filter((value) => !isSealed(value))];
+  return new Map([
+    ...plain.map((value) => [placeOf(value), value.value] as const),
+    ...groups.flatMap((group) => group.members.map((fp) => [`${group.name} has ${fp}`, 'yes'] as const)),
+  ]);
+}
+
+function namedPlaces({ params, groups }: UndoneChanges): readonly string[] {
+  return [...params.map(placeOf), ...groups.map(({ group, fp }) => `${group} has ${fp}`)];
+}
+
+function placeOf({ name: param, on }: Place): string {
+  return on === undefined ? param : `${param} on ${on}`;
 }

@@ -12,18 +12,22 @@ import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
 import { oneContentPerNumber } from './one-content-per-number.ts';
+import { promotedOnReports } from './promoted-on-reports.ts';
 import { removedStaysOut } from './removed-stays-out.ts';
 import { reportsAreGenuine } from './reports-are-genuine.ts';
 import { requestsAreAnswered } from './requests-are-answered.ts';
 import { revokedLinksClose } from './revoked-links-close.ts';
 import { secretOnlyForReaders } from './secret-only-for-readers.ts';
 import { seqNeverFalls } from './seq-never-falls.ts';
+import { triedStaysInTrial } from './tried-stays-in-trial.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
+import { valuesFollowLevels } from './values-follow-levels.ts';
 import { verdictIsTrue } from './verdict-is-true.ts';
 
 export type { Check, Finding, Violation } from '../world/world.ts';
 export { appsBehind } from './bound-params-follow.ts';
 export { membersBehind } from './everybody-current.ts';
+export { valuesBehind } from './values-follow-levels.ts';
 
 /** Fresh ones for one world. */
 export function standardChecks(): readonly Check[] {
@@ -38,6 +42,9 @@ export function standardChecks(): readonly Check[] {
     removedStaysOut(),
     endedTokensStayEnded(),
     boundParamsFollow(),
+    valuesFollowLevels(),
+    triedStaysInTrial(),
+    promotedOnReports(),
     oneCommandAnApp(),
     filesAreGood(),
     claimsAreStored(),

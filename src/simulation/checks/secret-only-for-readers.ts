@@ -1,16 +1,17 @@
 /**
  * Checks that the value of a secret opens only for the nodes that the operator meant. Every key of the world tries each signed
- * payload, and a removed member also tries the keys that it had before.
+ * payload, and a removed member also tries the keys that it had before. So does every node with the secret of a group, a member or a trial.
  */
-import { openKey, openWith, payloadView, secretsOf, wrappedFor } from '../../protocol/index.ts';
+import { isSealed, openKey, openWith, payloadView, secretsOf, wrappedFor } from '../../protocol/index.ts';
 import type { Payload, Secret } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
+import { valuesOnLevels } from './values-by-the-rules.ts';
 
 const name = 'secret-only-for-readers';
 
-/** Fingerprints, every member, or the readers of the value before. */
-type Meant = readonly string[] | 'all' | 'same';
+/** Fingerprints, every member, the readers of the value before, or the members of a group or one member at any time. */
+type Meant = readonly string[] | 'all' | 'same' | { readonly on: string };
 
 interface SecretValue {
   meant: Meant;
@@ -21,7 +22,7 @@ interface SecretValue {
 /** What the check knows of a signed payload. */
 interface Seen {
   readonly payload: Payload;
-  /** By the name of the secret. */
+  /** The secrets of the grove's level, by name. */
   readonly values: ReadonlyMap<string, SecretValue>;
   /** Fingerprints that this payload, or one that it builds on, removed. */
   readonly removed: ReadonlySet<string>;
@@ -55,12 +56,16 @@ export function secretOnlyForReaders(): Check {
       const removed = removedUpTo(payload, before);
       const values = new Map<string, SecretValue>();
       seen.set(hash, { payload, values, removed });
-      for (const secret of secretsOf(payload)) {
+      const tried = payload.trial?.set ?? [];
+      for (const secret of [...valuesOnLevels(payload), ...tried].filter(isSealed)) {
+        const triedOn = tried.includes(secret) ? payload.trial?.members : undefined;
+        const isOfGrove = secret.on === undefined && triedOn === undefined;
         for (const reader of world.nodes) {
-          const value = known.get(keys.open(reader, payload, secret, removed.has(reader.fingerprint)) ?? '');
+          const triesOldKeys = !isOfGrove || removed.has(reader.fingerprint);
+          const value = known.get(keys.open(reader, payload, secret, triesOldKeys) ?? '');
           if (value === undefined) continue;
-          if (!values.has(secret.name)) entitle(value, payload, before?.values.get(secret.name));
-          values.set(secret.name, value);
+          entitle(value, payload, before?.values.get(secret.name), triedOn);
+          if (isOfGrove) values.set(secret.name, value);
           if (!value.entitled.has(reader.fingerprint) && node.lies === null)
             world.violate(name, node, `${reader.name} can open ${secret.name} in version ${seq}`);
         }
@@ -69,15 +74,27 @@ export function secretOnlyForReaders(): Check {
   };
 }
 
-/** The leader and the standbys can read every secret. */
-function entitle(value: SecretValue, payload: Payload, earlier: SecretValue | undefined): void {
+/** The leader and the standbys can read every secret. `triedOn`: the members of the trial that the value is part of. */
+function entitle(
+  value: SecretValue,
+  payload: Payload,
+  earlier: SecretValue | undefined,
+  triedOn: readonly string[] | undefined,
+): void {
   const members = payload.members.map(({ fp }) => fp);
   if (value.meant === 'same') {
     const isNamed = earlier !== undefined && earlier.meant !== 'all';
     value.meant = isNamed ? members.filter((fp) => earlier.entitled.has(fp)) : 'all';
   }
   const leaders = [payload, ...(payload.standby ?? [])].map(({ leader_fp }) => leader_fp);
-  for (const fp of [...(value.meant === 'all' ? members : value.meant), ...leaders]) value.entitled.add(fp);
+  const { meant } = value;
+  const readers = meant === 'all' ? members : 'on' in meant ? membersOn(payload, meant.on) : meant;
+  for (const fp of [...readers.filter((reader) => triedOn?.includes(reader) !== false), ...leaders])
+    value.entitled.add(fp);
+}
+
+function membersOn({ groups = [] }: Payload, on: string): readonly string[] {
+  return groups.find((group) => group.name === on)?.members ?? [on];
 }
 
 /** A new leader may go on from an older payload, with a grove key from before the removals that it held. */

@@ -4,13 +4,14 @@
  * that was heard at the publish.
  */
 import { verdictsOf } from '../../../actors/index.ts';
-import { type GroveVerdicts, isParamKind, isSecretKind } from '../../protocol/index.ts';
+import type { GroveVerdicts } from '../../protocol/index.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { reachable } from './reports-come-in-time.ts';
+import { textByTheRules, unfollowed } from './values-by-the-rules.ts';
 
-/** How a node stood at one moment. `wrong`: an app that did not run with the grove's values. */
+/** How a node stood at one moment. `wrong`: an app that did not run with the node's values. */
 interface Truth {
   readonly hash: string | undefined;
   readonly wrong: string | null;
@@ -87,6 +88,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
     heard: (world, node, event) => {
       if (event.type === 'grove.member-revoked' && node === world.leader) removed.add(event.fp);
       else if (event.type === 'grove.peer-connected') removed.delete(event.fp);
+      // A leader that comes back to its grove is like one that starts.
+      else if (event.type === 'grove.left' && node.process === publish?.process) publish = null;
     },
     afterStep: (world, node) => {
       noteReport(node);
@@ -107,7 +110,9 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
 
 /** Members with a way to the leader, which the leader knew to be running. */
 function heardNow(world: World, { members }: GroveVerdicts): Set<string> {
-  const running = new Set([...reachable(world)].map(({ fingerprint }) => fingerprint));
+  // A node that has left has links while it tries to join.
+  const inGrove = [...reachable(world)].filter(({ version }) => version !== null);
+  const running = new Set(inGrove.map(({ fingerprint }) => fingerprint));
   const heard = members.filter(({ fp, evidence: { heard: report, link, loss, isAwaited } }) => {
     return running.has(fp) && (link !== null || (report !== null && loss === null && !isAwaited));
   });
@@ -118,17 +123,12 @@ function truthOf(node: SimulatedNode): Truth {
   return { hash: node.onDisk?.hash, wrong: node.hasApps ? firstWrong(node) : null };
 }
 
-/** Compares the params of the stored payload with what the last command of each app received. */
-function firstWrong({ store, programs, restores }: SimulatedNode): string | null {
-  for (const { app, appParam, groveParam } of store.apps.mappings()) {
-    const param = store.apps.groveParam(groveParam);
-    if (param === null) return `${app} follows ${groveParam}, which does not exist`;
-    if (isParamKind(param.kind) && isSecretKind(param.kind)) continue;
-    const held = store.apps.values(app).find(({ name }) => name === appParam)?.value;
-    if (held !== param.value) return `${app} had another value of ${groveParam}`;
-    // A restored disk does not know which commands ran after its backup.
-    if (restores === 0 && programs.told.get(app)?.[appParam] !== param.value)
-      return `the last command of ${app} had not ended well with the value of ${groveParam}`;
-  }
-  return null;
+/** Compares the node's own values in the stored payload with what the last command of each app received. */
+function firstWrong(node: SimulatedNode): string | null {
+  const missing = node.store.apps
+    .mappings()
+    .find(({ groveParam }) => textByTheRules(node, groveParam) === null);
+  if (missing !== undefined) return `${missing.app} follows ${missing.groveParam}, which does not exist`;
+  const [stray = null] = unfollowed(node).values();
+  return stray;
 }

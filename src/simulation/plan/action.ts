@@ -4,6 +4,7 @@
  */
 
 import type { CrashPoint } from '../world/simulated-disk.ts';
+import type { LevelDeed } from './level-deeds.ts';
 import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
 
@@ -71,6 +72,7 @@ export type Deed =
     }
   | { readonly do: 'unset'; readonly name: string }
   | SecretDeed
+  | LevelDeed
   | RescueDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
@@ -137,10 +139,11 @@ export type AppDeed =
   /**
    * An app with these params and an `on_change` command. `installs`: it also has an `install` command, which runs
    * first. `confirms`: it writes `greeting` into two files, its check fails for a value that begins with `refused`, and its
-   * probe for one that begins with `wrong`.
+   * probe for one that begins with `wrong`. `secrets`: further params, which are passwords.
    */
   | (OfApp<'create-app'> & {
       readonly params: readonly string[];
+      readonly secrets?: readonly string[];
       readonly installs?: boolean;
       readonly confirms?: boolean;
     })

@@ -79,7 +79,7 @@ function guarded(definition: AppDefinition): AppDefinition {
 function askOf(deed: Exclude<AppDeed, { do: 'commands' | 'crash-in-change' }>): AppAsk {
   switch (deed.do) {
     case 'create-app': {
-      const definition = definitionOf(deed.app, deed.params, deed.installs ?? false);
+      const definition = definitionOf(deed);
       return { what: 'create', definition: deed.confirms === true ? guarded(definition) : definition };
     }
     case 'install-app':
@@ -97,17 +97,18 @@ function askOf(deed: Exclude<AppDeed, { do: 'commands' | 'crash-in-change' }>): 
   }
 }
 
-function definitionOf(name: string, params: readonly string[], installs: boolean): AppDefinition {
+function definitionOf(deed: Extract<AppDeed, { do: 'create-app' }>): AppDefinition {
+  const { app: name, params, secrets = [], installs = false } = deed;
   const command = { command: ['/bin/true'], timeout_ms: commandMsMax, working_directory: null };
   return {
     name,
-    params: [...new Set(params)].sort().map((param) => ({
+    params: [...new Set([...params, ...secrets])].sort().map((param) => ({
       name: param,
-      kind: 'text',
+      kind: secrets.includes(param) ? 'password' : 'text',
       required: false,
       default_value: null,
       description: '',
-      secret: false,
+      secret: secrets.includes(param),
     })),
     install: installs ? command : null,
     on_change: command,

@@ -11,6 +11,7 @@ import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
 import { carryOutOnApp } from './app-deeds.ts';
+import { carryOutOnLevels } from './level-deeds.ts';
 import { lyingOf } from './lies.ts';
 import { carryOutRescue } from './rescue-deeds.ts';
 import { setSecret } from './secret-deeds.ts';
@@ -39,6 +40,11 @@ export function carryOut(world: World, action: Action, state: PlanState): void {
       return;
     case 'secret':
       setSecret(world, action);
+      return;
+    case 'group':
+    case 'settings':
+    case 'trial':
+      carryOutOnLevels(world, action);
       return;
     case 'unset':
       world.leader.change({ kind: 'params', set: [], unset: [action.name] });

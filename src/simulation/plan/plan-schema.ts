@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { isName } from '../../protocol/index.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
+import { levelSchemas } from './level-deeds.ts';
 import { rescueSchemas } from './rescue-deeds.ts';
 
 /** Actions of one plan. */
@@ -61,6 +62,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('steal'), node, from: node }),
   ofNode('remove-everybody'),
   ...rescueSchemas,
+  ...levelSchemas,
   action({
     do: z.literal('crash'),
     node,
@@ -99,6 +101,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('strict-window'), node, on: z.boolean() }),
   ofApp('create-app', {
     params: z.array(name).max(paramsMax),
+    secrets: z.array(name).max(paramsMax).optional(),
     installs: z.boolean().optional(),
     confirms: z.boolean().optional(),
   }),

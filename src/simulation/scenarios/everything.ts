@@ -73,7 +73,7 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
 }
 
 /** One random fault or operator command, with the action that ends it later. */
-function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
+export function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
   const node = random.below(nodes);
   const follower = 1 + random.below(nodes - 1);
   const some = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
@@ -142,7 +142,7 @@ function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
 }
 
 /** A change of leaders. An operator does not give the grove to the member that lies. */
-function someSuccession(random: SeededRandom, nodes: number, liar: number | null): readonly Deed[] {
+export function someSuccession(random: SeededRandom, nodes: number, liar: number | null): readonly Deed[] {
   const node = someHonest(random, nodes, liar);
   const change: Deed = { do: 'publish', name: `lost-${random.below(4)}`, value: `${random.uint32()}` };
   const kinds: readonly (readonly Deed[])[] = [

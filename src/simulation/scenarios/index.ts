@@ -38,6 +38,7 @@ import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
 import { tokensEnd } from './tokens.ts';
+import { groupsAndTrials } from './trials.ts';
 
 export type { ExpectedFailure, Scenario, Script } from './scenario.ts';
 
@@ -93,6 +94,7 @@ export const scenarios: readonly Scenario[] = [
   forkingLeader,
   everything,
   everythingBriefly,
+  groupsAndTrials,
   thousandNodes,
 ];
 

@@ -318,7 +318,8 @@ export class SimulatedNode {
     );
   }
 
-  setSecret(change: Extract<Change, { kind: 'secret' }>, value: string): void {
+  /** `value`: of the change's secret, or of several in their order. */
+  setSecret(change: Change, value: string | readonly string[]): void {
     const requestId = this.#requestId();
     this.process?.system.ask(
       { type: 'publish', requestId, change, expectSeq: null, force: false, actor: simulatedOperator },

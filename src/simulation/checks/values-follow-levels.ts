@@ -1,0 +1,84 @@
+/**
+ * Checks that a member with apps stores exactly its own values of each payload, that a removed one keeps them, and that at the end
+ * every app runs with them.
+ */
+import { isSealed } from '../../protocol/index.ts';
+import type { Param, Payload } from '../../protocol/types.ts';
+import { isWrongValue } from '../plan/app-deeds.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check, Finding, World } from '../world/world.ts';
+import {
+  payloadOnDisk,
+  textByTheRules,
+  textOf,
+  unfollowed,
+  valueByTheRules,
+  valuesOnLevels,
+} from './values-by-the-rules.ts';
+
+const name = 'values-follow-levels';
+
+export function valuesFollowLevels(): Check {
+  const held = new Map<SimulatedNode, Payload>();
+  return {
+    name,
+    stored: (world, node) => {
+      const payload = node.hasApps && node.lies === null ? payloadOnDisk(node) : null;
+      if (payload === null) return;
+      const before = held.get(node);
+      held.set(node, payload);
+      const isRemoval = before?.seq === payload.seq - 1 && before.leader_fp === payload.leader_fp;
+      const last = [payload, ...(isRemoval ? [before] : [])].find((one) => lists(one, node));
+      const stray = last === undefined ? undefined : firstStrayRow(node, last);
+      if (stray !== undefined)
+        world.violate(name, node, `stores another value of ${stray} than its own in version ${payload.seq}`);
+    },
+    atEnd: valuesBehind,
+  };
+}
+
+function firstStrayRow({ store, fingerprint }: SimulatedNode, payload: Payload): string | undefined {
+  const rows: readonly Param[] = store.params();
+  const names = [...rows, ...valuesOnLevels(payload), ...(payload.trial?.set ?? [])].map(
+    (value) => value.name,
+  );
+  return names.find((param) => {
+    const wanted = valueByTheRules(payload, fingerprint, param);
+    const row = rows.find((known) => known.name === param);
+    // The row of a secret has no value. Its apps show whether it is the right one.
+    return (
+      row?.kind !== wanted?.kind || (wanted !== undefined && !isSealed(wanted) && row?.value !== wanted.value)
+    );
+  });
+}
+
+/** Running members with an app that does not run with the member's value, although it could. */
+export function valuesBehind(world: World): readonly Finding[] {
+  return world.honest.flatMap((node) => {
+    const payload = node.hasApps && node.process !== null ? payloadOnDisk(node) : null;
+    if (payload === null || !lists(payload, node) || node.onDisk?.hash !== world.leader.onDisk?.hash)
+      return [];
+    const follows = node.store.apps.mappings();
+    // An app that refuses one of its values goes on with all its earlier ones.
+    const refusing = follows.filter(({ groveParam }) => isWrongValue(textByTheRules(node, groveParam) ?? ''));
+    const isOwed = (param: string) =>
+      follows.some(
+        ({ app, groveParam }) => groveParam === param && !refusing.some((one) => one.app === app),
+      ) &&
+      (textByTheRules(node, param) !== undefined || isKeyOwed(world, node, payload, param));
+    return [...unfollowed(node)].flatMap(([param, detail]) => (isOwed(param) ? [{ node, detail }] : []));
+  });
+}
+
+/** The secret is meant for this member, and the leader can open it, and so can give its key. */
+function isKeyOwed({ leader }: World, node: SimulatedNode, payload: Payload, param: string): boolean {
+  const secret = valueByTheRules(payload, node.fingerprint, param);
+  if (secret === undefined || !isSealed(secret)) return false;
+  return (
+    (secret.on !== undefined || secret.for === undefined) && textOf(leader, payload, secret) !== undefined
+  );
+}
+
+function lists({ members }: Payload, { fingerprint }: SimulatedNode): boolean {
+  return members.some(({ fp }) => fp === fingerprint);
+}

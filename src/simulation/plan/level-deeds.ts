@@ -1,0 +1,117 @@
+/** Groups, values on their levels, and trials as actions of plans. */
+import * as z from 'zod';
+import { isName } from '../../protocol/index.ts';
+import type { Place } from '../../protocol/types.ts';
+import { newSecretValue } from '../checks/secret-only-for-readers.ts';
+import { openTrialBook, trialBookOf } from '../checks/trial-book.ts';
+import { payloadOnDisk } from '../checks/values-by-the-rules.ts';
+import type { World } from '../world/world.ts';
+
+/** A param on a level. `on`: a group's name or a node's number; absent for the grove. */
+export interface PlannedPlace {
+  readonly name: string;
+  readonly on?: string | number;
+}
+
+export type LevelDeed =
+  /** The leader puts nodes into a group or takes them out. */
+  | {
+      readonly do: 'group';
+      readonly group: string;
+      readonly add?: readonly number[];
+      readonly remove?: readonly number[];
+    }
+  /** The leader changes values in one version, or with `try` begins a trial of that change. Secrets get values of their own. */
+  | {
+      readonly do: 'settings';
+      readonly set?: readonly (PlannedPlace & { readonly value: string })[];
+      readonly secrets?: readonly PlannedPlace[];
+      readonly unset?: readonly PlannedPlace[];
+      readonly try?: {
+        readonly nodes: readonly number[];
+        readonly bakeSeconds: number;
+        readonly promotes: boolean;
+      };
+    }
+  /** A person decides on the leader's trial, if it has one. */
+  | { readonly do: 'trial'; readonly step: 'promote' | 'abort' | 'resume' };
+
+const listMax = 2_000;
+const at = z.number().min(0);
+const name = z.string().max(63).refine(isName, 'is no name of a param or a group');
+const node = z.int().min(0);
+const nodes = z.array(node).max(listMax);
+const place = z.strictObject({ name, on: z.union([name, node]).optional() });
+const places = z.array(place).max(listMax).optional();
+
+export const levelSchemas = [
+  z.strictObject({
+    at,
+    do: z.literal('group'),
+    group: name,
+    add: nodes.optional(),
+    remove: nodes.optional(),
+  }),
+  z.strictObject({
+    at,
+    do: z.literal('settings'),
+    set: z
+      .array(place.extend({ value: z.string().max(65_536) }))
+      .max(listMax)
+      .optional(),
+    secrets: places,
+    unset: places,
+    try: z.strictObject({ nodes, bakeSeconds: z.int().min(0).max(86_400), promotes: z.boolean() }).optional(),
+  }),
+  z.strictObject({ at, do: z.literal('trial'), step: z.enum(['promote', 'abort', 'resume']) }),
+] as const;
+
+export function carryOutOnLevels(world: World, deed: LevelDeed): void {
+  if (deed.do === 'settings') changeSettings(world, deed);
+  else if (deed.do === 'trial') decideTrial(world, deed.step);
+  else {
+    const [add, remove] = [fingerprintsOf(world, deed.add), fingerprintsOf(world, deed.remove)];
+    world.leader.change({ kind: 'settings', groups: [{ name: deed.group, add, remove }] });
+  }
+}
+
+function changeSettings(world: World, deed: Extract<LevelDeed, { do: 'settings' }>): void {
+  const placed = <Planned extends PlannedPlace>(list: readonly Planned[] = []) =>
+    list.flatMap(({ on, ...rest }): (Omit<Planned, 'on'> & Pick<Place, 'on'>)[] => {
+      if (on === undefined) return [rest];
+      return (typeof on === 'string' ? [on] : fingerprintsOf(world, [on])).map((level) => ({
+        ...rest,
+        on: level,
+      }));
+    });
+  const set = placed(deed.set).map((param) => ({ ...param, kind: 'text' as const }));
+  const secrets = placed(deed.secrets).map((secret) => ({ ...secret, kind: 'password' as const }));
+  const values = secrets.map(({ on }) => newSecretValue(world, on === undefined ? 'same' : { on }));
+  const change = { kind: 'settings', set, secrets, unset: placed(deed.unset) } as const;
+  const texts = [...set.map(({ value }) => value), ...values];
+  if (deed.try === undefined) {
+    for (const text of texts) trialBookOf(world)?.tried.delete(text);
+    world.leader.setSecret(change, values);
+    return;
+  }
+  const { nodes: numbers, ...how } = deed.try;
+  const members = fingerprintsOf(world, numbers);
+  const { tried } = openTrialBook(world);
+  for (const text of texts) tried.set(text, members);
+  world.leader.setSecret({ ...change, tryOn: { members, ...how } }, values);
+}
+
+function decideTrial(world: World, step: 'promote' | 'abort' | 'resume'): void {
+  const { leader } = world;
+  const id = payloadOnDisk(leader)?.trial?.id;
+  if (id === undefined) return;
+  const { promoting } = openTrialBook(world);
+  const request = { process: leader.process };
+  if (step === 'promote') promoting.add(request);
+  leader.change({ kind: 'trial', id, step }, () => promoting.delete(request));
+}
+
+/** A plan that was shrunk may name nodes that the world does not have. */
+function fingerprintsOf(world: World, numbers: readonly number[] = []): readonly string[] {
+  return numbers.flatMap((number) => world.nodes[number]?.fingerprint ?? []);
+}

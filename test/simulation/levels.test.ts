@@ -1,0 +1,160 @@
+/** The checks of levels and trials find nothing in a sound grove, and each finds planted mistakes. */
+import { describe, expect, it } from 'vitest';
+import type { GrovePorts } from '../../actors/index.ts';
+import type { PayloadCommit } from '../../src/ports/index.ts';
+import { type Plan, play } from '../../src/simulation/plan/index.ts';
+import { parsePlan } from '../../src/simulation/plan/plan-schema.ts';
+import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
+import { at, second } from '../../src/simulation/scenarios/steps.ts';
+import { following, groupsAndTrials } from '../../src/simulation/scenarios/trials.ts';
+import type { World } from '../../src/simulation/world/world.ts';
+
+const greeting = (value: string) => ({ set: [{ name: 'greeting', value }] });
+const tryOn = (...nodes: number[]) => ({ try: { nodes, bakeSeconds: 7, promotes: true } });
+
+/** n1 has the grove's value, n2 its group's, and n3 its own. */
+const fleet: Plan = [
+  ...at(0, { do: 'group', group: 'north', add: [2, 3] }),
+  ...at(0, {
+    do: 'settings',
+    set: [
+      { name: 'greeting', value: 'of the grove' },
+      { name: 'greeting', value: 'of the north', on: 'north' },
+      { name: 'greeting', value: 'its own', on: 3 },
+    ],
+  }),
+  ...[0, 1, 2, 3].flatMap((node) => following(node, { app: 'web', params: ['greeting'], confirms: true })),
+];
+
+function trialOf(value: string, ...meanwhile: Plan): Plan {
+  return [
+    ...fleet,
+    ...at(5 * second, { do: 'settings', ...greeting(value), ...tryOn(1) }),
+    ...meanwhile,
+    ...at(20 * second, { do: 'mend' }),
+  ];
+}
+
+function played(plan: Plan, prepare: (world: World) => void = () => {}) {
+  const { world, violations } = play({ seed: 4, nodes: 4, plan, prepare });
+  const greetings = world.nodes.map(({ programs }) => programs.told.get('web')?.greeting);
+  world.close();
+  return { greetings, found: violations.map(({ check, detail }) => `${check}: ${detail}`) };
+}
+
+function withPorts(number: number, change: (ports: GrovePorts, world: World) => Partial<GrovePorts>) {
+  return (world: World) => {
+    world.mistakes = {
+      ports: (node, ports) => (node.number === number ? { ...ports, ...change(ports, world) } : ports),
+    };
+  };
+}
+
+/** The member stores other params than its own. */
+function storing(number: number, params: (commit: PayloadCommit) => PayloadCommit['params'] | undefined) {
+  return withPorts(number, ({ store }) => ({
+    store: {
+      ...store,
+      commitPayloadUnflushed: (commit) =>
+        store.commitPayloadUnflushed({ ...commit, params: params(commit) ?? commit.params }),
+    },
+  }));
+}
+
+const jsonOf = ({ canonical }: PayloadCommit) => JSON.parse(new TextDecoder().decode(canonical));
+
+describe('in a sound grove', () => {
+  it.each([
+    ['a good value is promoted', trialOf('good'), 'good'],
+    ['a value that its member undoes reaches nobody else', trialOf('wrong'), 'of the grove'],
+    [
+      'nothing is promoted while a member of the trial is cut off',
+      [
+        ...trialOf('good', ...at(7 * second, { do: 'partition', parts: [[1]] })),
+        ...at(20 * second, { do: 'trial', step: 'abort' }),
+      ],
+      'of the grove',
+    ],
+  ])('%s', (_title, plan, value) => {
+    expect(played(plan)).toEqual({ found: [], greetings: [value, value, 'of the north', 'its own'] });
+  });
+
+  // g[verify levels.removal]
+  it("a revoked member's app keeps its own value over a restart, and gets the grove's when the member is invited again", () => {
+    const restarted = (...meanwhile: Plan) =>
+      played([
+        ...fleet,
+        // A removed node goes on asking where leaders can change.
+        ...at(3 * second, { do: 'recovery-key' }),
+        ...at(4 * second, { do: 'revoke', node: 3 }),
+        ...at(6 * second, { do: 'stop', node: 3 }),
+        ...meanwhile,
+        ...at(8 * second, { do: 'start', node: 3 }),
+      ]);
+    const others = ['of the grove', 'of the grove', 'of the north'];
+    expect(restarted()).toEqual({ found: [], greetings: [...others, 'its own'] });
+    const invited = restarted(...at(7 * second, { do: 'invite', node: 3 }));
+    expect(invited).toEqual({ found: [], greetings: [...others, 'of the grove'] });
+  });
+});
+
+describe('a planted mistake is found', () => {
+  it("when a member takes the grove's value in place of its group's", () => {
+    const { found } = played(
+      fleet,
+      storing(2, (commit) => jsonOf(commit).params),
+    );
+    expect(found).toContain('values-follow-levels: web had another value of greeting');
+    expect(found).toContain(
+      'verdict-is-true: calls n2 up to date, although web had another value of greeting',
+    );
+  });
+
+  it('when a member outside the trial takes its value for a while', () => {
+    const { found } = played(
+      // Another change wakes the member's apps.
+      trialOf('good', ...at(6 * second, { do: 'publish', name: 'motd', value: 'hello' })),
+      storing(2, (commit) => jsonOf(commit).trial?.set),
+    );
+    expect(found).toContain(
+      'tried-stays-in-trial: a command of web runs with "good", which is only tried on other members',
+    );
+  });
+
+  it('when the leader ends the bake time early', () => {
+    const hasty = withPorts(0, ({ clock }) => ({
+      clock: {
+        now: () => clock.now(),
+        monotonicMs: () => clock.monotonicMs(),
+        setTimeout: (callback, delayMs) =>
+          clock.setTimeout(callback, delayMs === 7 * second ? 5 * second : delayMs),
+        clearTimeout: (handle) => clock.clearTimeout(handle),
+      },
+    }));
+    expect(played(trialOf('good'), hasty).found).toEqual([
+      'promoted-on-reports: promotes the trial 4 by itself without a report of n1 after the bake time',
+    ]);
+  });
+
+  it("when a group's secret is sealed for the whole grove", () => {
+    const forgetLevel = ({ leader }: World) => {
+      const set = leader.setSecret.bind(leader);
+      leader.setSecret = (change, values) => {
+        if (change.kind !== 'settings') throw new Error('the plan sets its secrets as settings');
+        set({ ...change, secrets: (change.secrets ?? []).map(({ name, kind }) => ({ name, kind })) }, values);
+      };
+    };
+    const plan = [
+      ...fleet,
+      ...at(5 * second, { do: 'settings', secrets: [{ name: 'site-key', on: 'north' }] }),
+    ];
+    expect(played(plan, forgetLevel).found).toEqual([
+      'secret-only-for-readers: n1 can open site-key in version 4',
+    ]);
+  });
+});
+
+it('a plan with groups and trials is read back from its text', () => {
+  const { plan } = scriptOf(groupsAndTrials, 1);
+  expect(parsePlan(JSON.stringify(plan))).toEqual({ plan });
+});
