@@ -113,6 +113,11 @@ it('--dry-run --exit-code ends with 5 for a difference, with 0 without one, and 
   expect(await codeOf('groups: {north: {}}')).toBe(5);
   expect(await codeOf('motto: warm', '--expect-seq', '1')).toBe(1);
   expect((await leader.apply('motto: cold', '--exit-code')).exitCode).toBe(2);
+  expect((await leader.apply('motto: cold', '--expect-seq', '1')).exitCode).toBe(1);
+  expect((await leader.apply('motto: warm', '--expect-seq', '1')).exitCode).toBe(0);
+  expect((await leader.apply('motto: cold', '--try-on', 'office', '--dry-run')).stdout).toBe(
+    '~ motto (on trial): warm → cold\nwould be tried on office\n',
+  );
   expect(await leader.seq()).toBe(2);
 });
 

@@ -86,8 +86,7 @@ function showValue({ line, style }: Output, change: AppliedChange, oldKind: stri
   if (!isSet) {
     const was = from === null ? ', a secret' : hidden ? ` (${notShown})` : ` (was ${safe(from)})`;
     line(style.bad(`- ${named}${was}`));
-  } else if (to === null)
-    line(`${oldKind === undefined ? '+' : '~'} ${named}: a secret, with a new value or new readers`);
+  } else if (to === null) line(`~ ${named}: a secret is set`);
   else {
     const lines = hidden
       ? [`${from === null ? '+' : '~'} ${named} (${notShown})`]

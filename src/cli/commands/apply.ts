@@ -20,7 +20,7 @@ import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../appl
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
+import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { followerWarnings } from './params.ts';
@@ -92,8 +92,14 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     ...unsetWarnings(changes, followed),
   ];
   for (const { from, to } of plan.renamed) output.line(`${safe(from)} becomes ${to}`);
-  showApplied(output, shown, allValues(payload));
-  const amount = count(changes.filter(({ change }) => !change.startsWith('trial-')).length, 'change');
+  const isStart = ({ change }: ChangeAnswer) => change === 'trial-started';
+  const settingsChanges = shown.filter((change) => !isStart(change));
+  showApplied(output, settingsChanges, allValues(payload));
+  for (const { members = [] } of changes.filter(isStart))
+    output.line(
+      `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
+    );
+  const amount = count(settingsChanges.length, 'change');
   const result = { ...answer, changes: shown, ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}) };
   if (options.dryRun !== true) {
     output.line(
@@ -150,10 +156,23 @@ async function send(
   options: RequestOptions,
 ): Promise<Applied> {
   const { request } = planned.plan;
-  const answer = (await isOlderNode(context))
-    ? await applyOnOlderNode(context, planned, options)
-    : await context.request('/grove/params/apply', { ...request, ...options, prune: request.prune });
-  return answer as unknown as Applied;
+  const isOlder = await isOlderNode(context);
+  const ask = async (fields: RequestOptions) =>
+    (await (isOlder
+      ? applyOnOlderNode(context, planned, fields)
+      : context.request('/grove/params/apply', {
+          ...request,
+          ...fields,
+          prune: request.prune,
+        }))) as unknown as Applied;
+  // i[impl settings.exit-code]
+  const { expect_seq = planned.payload.seq, ...unconditional } = options;
+  if (options.dry_run !== true && expect_seq !== planned.payload.seq) {
+    // A job that runs again finds that its own version came first, which is no failure.
+    const preview = await ask({ ...unconditional, dry_run: true });
+    if (preview.changes.length === 0) return preview;
+  }
+  return ask(options);
 }
 
 function isOfGrove(change: ChangeAnswer): boolean {
