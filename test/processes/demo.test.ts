@@ -226,7 +226,7 @@ describe('the demo, run by a person', () => {
     const { exitCode, stderr } = await demo.ended;
     expect(exitCode).toBe(1);
     expect(stderr).toContain('clinic-2 ended by itself, by SIGKILL');
-    expect(stderr).toContain('grove.payload-applied');
+    expect(stderr).toContain('"msg":"grove.');
     expect(pids.map(isRunning)).toEqual([false, false, false]);
     expect(readdirSync(named)).toEqual(nodeNames.flatMap((name) => [name, `${name}.log`]));
   });

@@ -71,6 +71,7 @@ describe.each(forms)('files saved with %s', (_name, save) => {
     expect(await daemon.ask('keys', 'list')).toContainEqual({
       fingerprint: operator,
       label: 'Jörg',
+      role: 'admin',
       source: 'file',
     });
     expect(await daemon.ask('inspect')).toEqual({

@@ -151,7 +151,7 @@ function report(restored: Restored, directory: string, isRestarted: boolean): re
       ? ['before you publish, wait until it is linked: seedling-ctl grove status shows connected peers']
       : [];
   const labels = keys.map(({ label }) => safe(label)).join(', ');
-  const review = `these operator keys work again, also any that was revoked since: ${labels}. Run seedling-ctl keys revoke for each that is out, then seedling-ctl keys confirm`;
+  const review = `these operator keys work again with the roles of the backup, also any that was revoked since: ${labels}. Run seedling-ctl keys revoke for each that is out, then seedling-ctl keys confirm`;
   const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: seedling-ctl grove token create makes a new one`;
   const start = isService(directory)
     ? 'start it: systemctl start seedlingd'
