@@ -16,7 +16,7 @@ export const long = {
     // The start of the window, in which new nodes try each other. Bytes are counted after it.
     busyMs: 180_000,
     changes: 21,
-    catchUp: { kilobytes: 182, kbits: 128, afterMs: 15_000 },
+    catchUp: { kilobytes: 182, kbits: 128, offMs: 600_000, afterMs: 15_000 },
   },
   transport: {
     subjects: ['classes', 'grove', 'tcp'],
@@ -141,7 +141,7 @@ export const quick = {
     windowMs: 45_000,
     busyMs: 12_000,
     changes: 5,
-    catchUp: { ...long.field.catchUp, afterMs: 5_000 },
+    catchUp: { ...long.field.catchUp, offMs: 20_000, afterMs: 5_000 },
   },
   traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
   scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },

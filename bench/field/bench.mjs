@@ -24,7 +24,7 @@ const rowsOf = {
   hub: hubRows,
 };
 /** The parts that mostly wait run side by side. */
-const stages = [['star', 'meshes'], ['catch-up'], ['simulated'], ['hub']];
+const stages = [['star', 'meshes', 'catch-up'], ['simulated'], ['hub']];
 
 export async function benchField(settings, log, parts = Object.keys(rowsOf)) {
   const unknown = parts.find((part) => !Object.hasOwn(rowsOf, part));
@@ -143,12 +143,13 @@ function hubRows({ mebibytes }, { crowdSize }) {
   ];
 }
 
-function notesOf({ windowMs, busyMs }) {
+function notesOf({ windowMs, busyMs, catchUp }) {
   return [
     'Each site has a NAT whose mappings expire after 20 s. Half of the NATs choose random ports, and half of the sites have no QUIC.',
     `Idle: IP bytes in and out, the mean of the members over ${figure((windowMs - busyMs) / 60_000)} minutes, scaled to a day.`,
     'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes, and so misses those targets.',
-    'A link that times out counts as lost from the start of its silence. Copies: all IP bytes received, over the bytes of the payload.',
+    'A link that times out counts as lost from the start of its silence.',
+    `Copies: all IP bytes that a member receives after ${figure(catchUp.offMs / 1_000)} s off, with the handshakes and greetings of its links, over the bytes of the payload.`,
     'The hub of the last row leads its grove, whose members share two processes and one NAT.',
   ];
 }

@@ -8,17 +8,12 @@ export const waitMsMax = 180_000;
 export const paramCharacters = 2_000;
 const dayMs = 86_400_000;
 
-/** Resolves with a token. */
-export async function found(leader, uses) {
-  await leader.start(listening);
-  await leader.run('seedling-ctl', 'grove', 'init');
-  return (await leader.ask('grove', 'token', 'create', '--uses', `${uses}`)).token;
-}
-
 /** A leader and one public member for each list of flags. */
 export async function setUpMesh(machine, flagsOfMembers) {
   const leader = new FieldNode(machine());
-  const token = await found(leader, flagsOfMembers.length);
+  await leader.start(listening);
+  await leader.run('seedling-ctl', 'grove', 'init');
+  const { token } = await leader.ask('grove', 'token', 'create', '--uses', `${flagsOfMembers.length}`);
   const members = flagsOfMembers.map(() => new FieldNode(machine()));
   for (const [index, node] of members.entries())
     await node.start([...listening, '--join', token, ...flagsOfMembers[index]]);

@@ -96,11 +96,8 @@ export async function openInternet(delayMs) {
           nftables.flatMap(({ counter }) => (counter ? [[counter.name, counter.bytes]] : [])),
         );
       },
-      /** Limits the line towards the machine, with a queue of two seconds. Returns how to lift the limit. */
-      slowDown: (kbits) => {
-        shell([`tc qdisc add dev ${port} root tbf rate ${kbits}kbit burst 2k latency 2s`]);
-        return () => shell([`tc qdisc del dev ${port} root`]);
-      },
+      /** Limits the line towards the machine, with a queue of two seconds. */
+      slowDown: (kbits) => shell([`tc qdisc add dev ${port} root tbf rate ${kbits}kbit burst 2k latency 2s`]),
       /** No packet passes any more, and the machine is not told. */
       unplug: () => shell([`ip link set ${port} down`]),
       /** Nodes that share this machine no longer reach each other. */

@@ -33,6 +33,8 @@ export type LinkUp = {
   readonly fingerprint: string;
   readonly address: string;
   readonly direction: 'inbound' | 'outbound';
+  /** The peer has a newer payload. `membership.changed` follows when this node has stored one. */
+  readonly isAhead?: boolean;
   /** RFC 3339 UTC. */
   readonly at: string;
 };

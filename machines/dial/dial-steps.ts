@@ -193,7 +193,13 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   const [victim, random] = row.trading
     ? tradedAway({ ...context, book, linked }, fingerprint)
     : [null, context.random];
-  const effects: DialEffect[] = [{ do: 'stop-waiting', fingerprint }, ...letNextOneGo(context)];
+  // g[impl dial.catching-up]
+  // On a slow line the payload fills the queue, and handshakes behind it time out and are repeated.
+  const waitsForPayload = event.isAhead === true && context.replacing === null;
+  const effects: DialEffect[] = [
+    { do: 'stop-waiting', fingerprint },
+    ...(waitsForPayload ? [] : letNextOneGo(context)),
+  ];
   if (victim !== null) effects.push({ do: 'send', event: { type: 'link.retire', fingerprint: victim } });
   const proved = { ...context, book };
   const roundsToTrade = row.trading ? roundsToNextTrade(context) : context.roundsToTrade;
@@ -340,7 +346,7 @@ export function membershipChanged(context: DialContext, event: MembershipChanged
           { do: 'stop-dial', fingerprint },
           { do: 'stop-waiting', fingerprint },
         ]),
-        { do: 'want', fingerprints: Object.keys(fresh) },
+        { do: 'want', fingerprints: context.more ? null : Object.keys(fresh) },
       ],
     },
     learnt.length === 0 ? nothing : remember({ ...context, unsaved }, learnt),

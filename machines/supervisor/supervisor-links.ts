@@ -124,6 +124,11 @@ function isAhead({ standing }: SupervisorContext, claimed: LinkRecord['ahead']):
   return standing !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, standing.version);
 }
 
+/** A peer greeted with a payload that this node does not have yet. */
+export function isCatchingUp(context: SupervisorContext): boolean {
+  return Object.values(context.links).some(({ ahead }) => isAhead(context, ahead));
+}
+
 /** A member of the grove or, on a removed node, a peer that the node goes on asking. Other peers are former members. */
 function isFellow(context: SupervisorContext, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
@@ -142,9 +147,10 @@ export function welcomePeer(context: SupervisorContext, event: PeerGreeted): Sup
   const { standing } = context;
   if (standing !== null && !isFellow(context, fingerprint)) return answerFormer(record, standing);
   const { direction, address } = record;
+  const ahead = record.ahead === undefined ? {} : { isAhead: true };
   const effects: SupervisorEffect[] = [
     { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
-    { do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at } },
+    { do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at, ...ahead } },
   ];
   const claimed = claimOf(event);
   const leads = context.standing?.role === 'leader';

@@ -31,7 +31,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { boundedBook, membershipOf } from './supervisor-links.ts';
+import { boundedBook, isCatchingUp, membershipOf } from './supervisor-links.ts';
 
 /** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
 export function passVerdict(context: SupervisorContext, event: CandidateJudged): SupervisorStep {
@@ -154,7 +154,7 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
   };
   const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
   const ledBefore = context.standing?.role === 'leader';
-  if (hasSameMembers && ledBefore === (role === 'leader')) return [stored];
+  if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context)) return [stored];
   const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
   if (hasSameMembers) return [stored, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));

@@ -34,6 +34,9 @@ export interface QuicWireOptions {
 /** Shared by all connections: quiche writes each packet here, and a copy of its exact length is sent. */
 const packet = Buffer.alloc(65_535);
 
+/** Header, connection id, tag and the head of a stream frame. */
+const datagramOverheadBytes = 50;
+
 export class QuicWire implements Wire {
   readonly carrier = 'quic';
   readonly address: string;
@@ -223,9 +226,29 @@ export class QuicWire implements Wire {
   send(id: number, bytes: Uint8Array, fin: boolean): number | null {
     this.#acknowledgement.hasWords();
     try {
-      return this.#native.streamSend(id, bytes, fin);
+      const length = this.#lengthToSend(id, bytes.length);
+      if (length === bytes.length) return this.#native.streamSend(id, bytes, fin);
+      return length === 0 ? null : this.#native.streamSend(id, bytes.subarray(0, length), false);
     } catch (error) {
       throw broken(error, 'stopped reading the stream');
+    }
+  }
+
+  // t[impl flow.full-datagrams]
+  /**
+   * Of long data, as much as fills whole datagrams. Quiche would send the rest of its window in a short one, whose
+   * acknowledgement frees room for another short one. On a slow line most datagrams end up short.
+   */
+  #lengthToSend(id: number, length: number): number {
+    const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
+    // Without data under way no acknowledgement would come to widen the window.
+    if (length <= perDatagram || this.isDelivered()) return length;
+    try {
+      const capacity = this.#native.streamCapacity(id);
+      return capacity >= length ? length : capacity - (capacity % perDatagram);
+    } catch {
+      // The stream is new, or broken. Sending opens it, or reports the error.
+      return length;
     }
   }
 

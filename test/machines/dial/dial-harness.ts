@@ -170,13 +170,18 @@ export function startLoop(
       return taken;
     },
     /** Returns the id of the link. */
-    linkUp(index: number, direction: LinkUp['direction'] = 'inbound', address = addressOf(index)): string {
+    linkUp(
+      index: number,
+      direction: LinkUp['direction'] = 'inbound',
+      address = addressOf(index),
+      isAhead = false,
+    ): string {
       linksMade += 1;
       const linkId = `link ${linksMade}`;
       const [fingerprint, at] = [fingerprintOf(index), '2026-05-07T12:34:56Z'];
       actor.send({
         type: 'to.loop',
-        event: { type: 'link.up', linkId, fingerprint, address, direction, at },
+        event: { type: 'link.up', linkId, fingerprint, address, direction, at, isAhead },
       });
       return linkId;
     },

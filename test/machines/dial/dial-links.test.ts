@@ -169,3 +169,16 @@ it('keeps the new link of a member that was removed and invited again, when its 
   loop.clock.advance(120_000);
   expect(loop.network.dials).toEqual([]);
 });
+
+// g[verify dial.catching-up]
+it('dials the waiting members only after it has caught up with a peer that is ahead', () => {
+  const loop = startLoop(inputFor(7), ({ answers }) => {
+    for (let index = 1; index <= 7; index += 1) answers.set(addressOf(index), { afterMs: 5 });
+  });
+  loop.clock.advance(5);
+  for (const { fingerprint, address } of loop.take('link.dialled'))
+    loop.linkUp(Number.parseInt(fingerprint, 16), 'outbound', address, true);
+  expect(loop.network.dials).toHaveLength(4);
+  loop.send({ type: 'membership.changed', members: loop.context().members });
+  expect(loop.network.dials).toHaveLength(7);
+});

@@ -518,7 +518,8 @@ function changes(course: Course, { members, leads = false }: MembershipChanged):
   const kept = Object.entries(memory.peers).filter(([peer]) => members.includes(peer));
   const fresh = members.filter((peer) => peer !== 'us' && !(peer in memory.peers));
   const peers = Object.fromEntries([...kept, ...fresh.map((peer) => [peer, newcomer] as const)]);
-  return wants({ ...course, memory: { ...memory, peers, leads, size: members.length } }, fresh);
+  const next = { ...memory, peers, leads, size: members.length };
+  return wants({ ...course, memory: next }, memory.more ? Object.keys(peers) : fresh);
 }
 
 /** What an attempt failed with; null when it gave a link. */
