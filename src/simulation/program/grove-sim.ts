@@ -46,7 +46,8 @@ async function run(options: SimOptions): Promise<number> {
     progress: (told) => progress.tell(told),
     done: ({ result, failure }) => {
       progress.done(result);
-      if (jobs.length > 1 && failure !== null && !options.json) progress.say(failureText(result, failure));
+      if (jobs.length === 1 || options.json || result.violations.length === 0) return;
+      progress.say(failure === null ? violationLines(result).join('\n') : failureText(result, failure));
     },
   });
   progress.clear();
@@ -92,12 +93,14 @@ function summaryOf(results: readonly RunResult[], done: readonly JobDone[]) {
 function seedsText(results: readonly RunResult[]): string {
   const failed = results.filter(({ violations }) => violations.length > 0);
   const steps = results.reduce((sum, result) => sum + result.steps, 0);
-  const lines = failed.flatMap(({ scenario, seed, violations }) =>
-    violations.map((one) => `${scenario ?? 'plan'}, seed ${seed}: ${violationLine(one)}`),
-  );
+  const lines = failed.flatMap(violationLines);
   return [...lines, `${results.length} runs, ${steps} steps, ${failed.length} with violations`, ''].join(
     '\n',
   );
+}
+
+function violationLines({ scenario, seed, violations }: RunResult): string[] {
+  return violations.map((one) => `${scenario ?? 'plan'}, seed ${seed}: ${violationLine(one)}`);
 }
 
 function failureText(

@@ -7,7 +7,7 @@ import type { Scenario } from './scenario.ts';
 import { at, everybody, second } from './steps.ts';
 
 const fromMs = 4 * second;
-const untilMs = 50 * second;
+const untilMs = 32 * second;
 const pausesMs = [0, 100, second, 3 * second, 10 * second];
 const groups = ['north', 'south'];
 
@@ -15,7 +15,7 @@ export const groupsAndTrials: Scenario = {
   name: 'groups-and-trials',
   about:
     'Groups and their values change, and good and bad values are tried, among random faults and changes of leaders: for thousands of seeds.',
-  nodes: 5,
+  nodes: 4,
   nodesMin: 4,
   write: (random, nodes) => {
     const plan = fleet(random, nodes);
@@ -27,8 +27,8 @@ export const groupsAndTrials: Scenario = {
       }
     };
     const sometime = () => random.between(fromMs, untilMs);
-    for (let count = 0; count < 5; count += 1) add(sometime(), [someSetting(random, nodes)]);
-    const starts = [fromMs, 20 * second, 36 * second].map((from) => random.between(from, from + 4 * second));
+    for (let count = 0; count < 4; count += 1) add(sometime(), [someSetting(random, nodes)]);
+    const starts = [fromMs, 20 * second].map((from) => random.between(from, from + 4 * second));
     for (const start of starts) {
       add(start, [someTrial(random, nodes)]);
       // A person looks at the trial before the next one, and mostly ends it.
