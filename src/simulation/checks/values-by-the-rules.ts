@@ -67,8 +67,10 @@ export function storedText({ store: { apps } }: SimulatedNode, app: string, para
 /** The grove's params whose values an app of the node follows and does not run with, each with the reason. */
 export function unfollowed(node: SimulatedNode): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
-  for (const { app, appParam, groveParam } of node.hasApps ? node.store.apps.mappings() : []) {
+  for (const { app, appParam, groveParam, appliedSeq } of node.hasApps ? node.store.apps.mappings() : []) {
     const wanted = textByTheRules(node, groveParam);
+    // A mapping from before the node joined keeps its value until the grove has the param.
+    if (wanted === null && appliedSeq === null) continue;
     if (wanted === undefined) found.set(groveParam, `${app} follows ${groveParam}, which does not open`);
     else if (storedText(node, app, appParam) !== wanted)
       found.set(groveParam, `${app} had another value of ${groveParam}`);

@@ -72,7 +72,10 @@ export function following(
   const { app, params, secrets = [] } = definition;
   return [
     ...at(second, { do: 'create-app', node, ...definition }),
-    ...[...params, ...secrets].flatMap((param) => at(2 * second, { do: 'map', node, app, param, to: param })),
+    // An app refuses a mapping while its command for the last one runs.
+    ...[...params, ...secrets].flatMap((param, index) =>
+      at(2 * second + 100 * index, { do: 'map', node, app, param, to: param }),
+    ),
   ];
 }
 
