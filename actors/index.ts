@@ -11,6 +11,7 @@ export { lastListing, namedVersion } from './payloads/last-listing.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
+export { shareKeys } from './payloads/share-keys.ts';
 export {
   type AppAsked,
   createGroveSystem,

@@ -100,6 +100,7 @@ export const movedModules = {
   'src/daemon/reload': 'src/daemon/program/reload',
   'src/daemon/rollout': 'src/daemon/control/rollout',
   'src/daemon/run-daemon': 'src/daemon/program/run-daemon',
+  'src/daemon/share-keys': 'actors/payloads/share-keys',
   'src/daemon/stop-signals': 'src/daemon/program/stop-signals',
   'src/daemon/unreadable-secrets': 'src/daemon/problems/unreadable-secrets',
   'src/protocol/abort-reasons': 'src/protocol/wire/abort-reasons',

@@ -5,7 +5,7 @@
 
 import { hostname } from 'node:os';
 import type { InspectionEvent } from 'xstate';
-import { createGroveSystem, type GrovePorts, type GroveSystem } from '../../actors/index.ts';
+import { createGroveSystem, type GrovePorts, type GroveSystem, shareKeys } from '../../actors/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
   type AuthorisedKeys,
@@ -49,7 +49,6 @@ import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
 import { keysProblems } from './problems/operator-keys.ts';
 import { UnlistedMembers } from './problems/unlisted-members.ts';
-import { shareKeys } from './share-keys.ts';
 import { systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
 export const listenDefault = '127.0.0.1:7891';

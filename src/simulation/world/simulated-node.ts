@@ -11,6 +11,7 @@ import {
   type GroveSystem,
   type OperatorRequest,
   type SettledRequest,
+  shareKeys,
 } from '../../../actors/index.ts';
 import type { GroveEvent } from '../../../machines/grove-events.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
@@ -205,6 +206,8 @@ export class SimulatedNode {
       if (type.startsWith('grove.')) world.happened(this, { type, ...data } as GroveEvent);
       return true;
     });
+    // Ends with the clock of the process.
+    shareKeys({ system, store: this.store, clock, ownFingerprint: fingerprint });
     world.noted(this, 'started', `start ${this.starts}`);
   }
 

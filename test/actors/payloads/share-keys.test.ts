@@ -1,7 +1,7 @@
 /** When a leader publishes the key of the secrets for members that lack it, and how seldom nodes check for that. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
-import { shareKeys } from '../../../src/daemon/share-keys.ts';
+import { shareKeys } from '../../../actors/index.ts';
 import type { Clock } from '../../../src/ports/index.ts';
 import { groveKeyOf } from '../../../src/protocol/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';

@@ -2,22 +2,27 @@
  * Publishes the keys of secrets for members that joined, or were first heard, since the last publish. Keys of members
  * heard within one interval share one publish. The check runs on the leader, while its payload lacks the key of a member.
  */
-import { nanoid } from 'nanoid';
-import { awaitedReaders, fingerprintOfKey, groveKeyOf } from '../protocol/index.ts';
-import type { Payload, RequestActor } from '../protocol/types.ts';
-import type { ControlSources } from './control/control-sources.ts';
-import { currentPayload } from './control/grove-view.ts';
+import type { Clock, GroveStore } from '../../src/ports/index.ts';
+import { awaitedReaders, fingerprintOfKey, groveKeyOf } from '../../src/protocol/index.ts';
+import type { Payload, RequestActor } from '../../src/protocol/types.ts';
+import type { GroveSystem } from '../system.ts';
+
+interface SharingParts {
+  readonly system: GroveSystem;
+  readonly store: Pick<GroveStore, 'reports'>;
+  readonly clock: Clock;
+  readonly ownFingerprint: string;
+}
 
 const lookMs = 5_000;
 const nobody: ReadonlySet<string> = new Set();
 
 // g[impl secret.shared-later]
-export function shareKeys(parts: Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>): {
-  close(): void;
-} {
+export function shareKeys(parts: SharingParts): { close(): void } {
   const { system, clock, ownFingerprint: id } = parts;
   const actor: RequestActor = { kind: 'node', id, display: 'this node' };
   let timer: unknown = null;
+  let requests = 0;
   let isOver = false;
 
   function lookLater(): void {
@@ -25,20 +30,26 @@ export function shareKeys(parts: Pick<ControlSources, 'system' | 'store' | 'cloc
     timer = clock.setTimeout(look, lookMs);
   }
 
-  async function look(): Promise<void> {
+  function look(): void {
     const lacking = lackingKeys();
-    if (parts.store.reports().some(({ report }) => lacking.has(fingerprintOfKey(report.key)))) {
-      const wanted = { change: { kind: 'share-keys' }, expectSeq: null, force: false, actor } as const;
-      await system.request({ type: 'publish', requestId: nanoid(), ...wanted });
+    if (!parts.store.reports().some(({ report }) => lacking.has(fingerprintOfKey(report.key)))) {
+      lookAgain();
+      return;
     }
+    requests += 1;
+    const wanted = { change: { kind: 'share-keys' }, expectSeq: null, force: false, actor } as const;
+    system.ask({ type: 'publish', requestId: `share-keys.${requests}`, ...wanted }, lookAgain);
+  }
+
+  function lookAgain(): void {
     timer = null;
     lookLater();
   }
 
   /** Fingerprints of members without a key for the secrets; none unless this node leads. */
   function lackingKeys(): ReadonlySet<string> {
-    const payload = currentPayload(parts);
-    const lacking = payload === null ? nobody : membersWithoutKey(payload);
+    const payload = system.standing === null ? undefined : system.shelf.get(system.standing.version)?.payload;
+    const lacking = payload === undefined ? nobody : membersWithoutKey(payload);
     const leads = () => system.supervisor.getSnapshot().matches({ member: 'leading' });
     return lacking.size > 0 && leads() ? lacking : nobody;
   }
