@@ -12,12 +12,28 @@ export function diffLevels(previous: Payload | null, next: Payload): readonly Hi
     labels ??= new Map([...(previous?.members ?? []), ...next.members].map(({ fp, label }) => [fp, label]));
     return { fingerprint, label: labels.get(fingerprint) ?? '' };
   };
-  const before = previous?.values ?? [];
+  const [before, after] = withoutSameEnds(previous?.values ?? [], next.values ?? []);
   return [
     ...groupChanges(previous?.groups ?? [], next.groups ?? [], named),
-    ...valueChanges(before, differenceOf(before, next.values ?? []), named),
+    ...valueChanges(before, differenceOf(before, after), named),
     ...trialChanges(previous?.trial, next, named),
   ];
+}
+
+/** Both lists ascend and most versions change one value or none, so few values are left to compare by their places. */
+function withoutSameEnds(
+  before: readonly Value[],
+  after: readonly Value[],
+): readonly [readonly Value[], readonly Value[]] {
+  const isSameAt = (index: number) => {
+    const [was, is] = [before.at(index), after.at(index)];
+    return was?.name === is?.name && was?.on === is?.on && isSameValue(was, is);
+  };
+  const shorter = Math.min(before.length, after.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && isSameAt(head)) head += 1;
+  while (head + tail < shorter && isSameAt(-1 - tail)) tail += 1;
+  return [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
 }
 
 function groupChanges(

@@ -173,9 +173,11 @@ function successionProblem(
 
 /** The payload as JSON: its seven fields and those about terms and levels that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
+  const { groups, ...otherLevels } = levelsJson(payload);
   return {
     // The fields stand in canonical order, which is quicker to print.
     created_at: payload.created_at,
+    ...(groups === undefined ? {} : { groups }),
     grove_id: payload.grove_id,
     leader_fp: payload.leader_fp,
     members: membersJson(payload.members),
@@ -183,7 +185,7 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     secrets: payload.secrets as unknown as Json,
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
-    ...levelsJson(payload),
+    ...otherLevels,
   };
 }
 
