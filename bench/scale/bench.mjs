@@ -22,11 +22,14 @@ async function publish(leader, place = { name: 'greeting' }) {
 const groups = { count: 20, values: 10 };
 const onGrove = 'a publish';
 const onGroup = 'a publish on a group';
+/** The ratio of two means needs more samples than a row does. */
+const compared = { repeats: 40 };
 
-let isInGroup = false;
+/** Leaders whose member is in the group `spare`. */
+const joined = new Set();
 async function changeGroup(leader) {
-  isInGroup = !isInGroup;
-  const step = isInGroup ? 'add' : 'remove';
+  const step = joined.delete(leader) ? 'remove' : 'add';
+  if (step === 'add') joined.add(leader);
   await leader.ask(`/grove/groups/${step}`, { group: 'spare', members: ['clinic-10'], force: true });
   await leader.settled();
 }
@@ -48,7 +51,7 @@ const subjects = {
       ...['/grove/members', '/grove/peers', '/grove/history', '/grove/payload'].map((name) => method(name)),
       ...['/grove/standby/list', '/grove/token/list', '/keys/list'].map((name) => method(name)),
       method('/grove/members', { limit: 50 }),
-      [onGrove, publish],
+      [onGrove, publish, compared],
     ],
   },
   'members in groups': {
@@ -61,8 +64,8 @@ const subjects = {
       method('/grove/rollout'),
       method('/grove/params', { on: 'clinic-10' }),
       method('/grove/params/set', { name: 'setting-1', value: 'other', on: 'region-1', dry_run: true }),
-      [onGrove, publish],
-      [onGroup, (leader) => publish(leader, { name: 'setting-1', on: 'region-1' })],
+      [onGrove, publish, compared],
+      [onGroup, (leader) => publish(leader, { name: 'setting-1', on: 'region-1' }), compared],
       [
         'a publish on a group, then `/grove/values`',
         async (leader) => {
@@ -106,7 +109,7 @@ export async function benchScale(settings, log) {
       table(['leader with', `peak memory during ${settings.scrapes} scrapes (MiB)`], memory),
     ],
     notes: [
-      `Processor time is the leader's, the mean of ${settings.repeats} requests after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
+      `Processor time is the leader's, the mean of ${settings.repeats} requests, or ${compared.repeats} publishes to members, after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
       'Members: one runs and is linked; the signed reports of the others were put into the store. The history has over 100 versions, and 8 members were just revoked.',
       `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,

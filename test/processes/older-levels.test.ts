@@ -48,6 +48,7 @@ it('a change is refused by their names; forced, the old member keeps its link an
   for (const words of [
     [...own, oldLabel],
     ['group', 'add', 'north', oldLabel],
+    ['rename', oldLabel, currentLabel, '--replace'],
     ['param', 'set', 'greeting', 'new', '--try-on', oldLabel],
   ])
     expect(await refusal(leader, ...words)).toContain(`so ${oldLabel} would keep the grove's values`);

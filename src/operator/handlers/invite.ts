@@ -1,6 +1,6 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
 import * as z from 'zod';
-import { encodeInvite, printable } from '../../protocol/index.ts';
+import { encodeInvite, printable, usesLevels } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { change, changeOptions, counted, execute } from '../change.ts';
@@ -103,11 +103,17 @@ const renameMethod = defineMethod(
       replace: replaceSchema,
       ...changeOptions,
     }),
-  (call, { fingerprint, label, replace, ...options }) => {
+  async (call, { fingerprint, label, replace, ...options }) => {
     const member = findMember(call.control, fingerprint);
     if (!member.ok) return member;
     const { fingerprint: fp } = member.value;
-    return change(call, { kind: 'rename', fp, label, ...replacing(replace) }, options, counted);
+    const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
+    const held = call.control.version();
+    // The member gets the groups and own values of the one that it replaces.
+    const mayInherit = replace === true && held.ok && usesLevels(held.value);
+    return mayInherit
+      ? asJson(await publishChange(call, wanted, options, { answered: counted }))
+      : change(call, wanted, options, counted);
   },
 );
 

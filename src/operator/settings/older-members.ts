@@ -9,6 +9,7 @@ const lacking = 'knows no groups, own values or trials';
 /** False for a change that an older program understands, and for one that only takes levels away. */
 export function mayAddLevels(change: Change): boolean {
   if (change.kind === 'invite') return (change.groups ?? []).length > 0;
+  if (change.kind === 'rename') return change.replace === true;
   if (change.kind !== 'settings') return false;
   const { groups = [], set = [], secrets = [], tryOn } = change;
   return groups.length > 0 || tryOn !== undefined || [...set, ...secrets].some(({ on }) => on !== undefined);
