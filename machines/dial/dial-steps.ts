@@ -63,6 +63,9 @@ import { dialDelays, dialTimings } from './dial-delays.ts';
 import type { AddressesChanged, AddressesTold, LinkDown, LinkUp, MembershipChanged } from './dial-events.ts';
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
 
+// Version 0.1.0 exported this step from here.
+export { hintsHeard } from './dial-hints.ts';
+
 // g[impl dial.round]
 /** A round: budgets are refilled, links that lasted count as steady, then whoever is due is dialled. */
 export function haveRound(context: DialContext): DialStep {
