@@ -84,11 +84,13 @@ describe.each(forms)('files saved with %s', (_name, save) => {
     await daemon.ask('grove', 'init', '--label', 'Büro');
     const settings = 'set:\n  notice: Schließt um 5 €\n  banner: |\n    eins\n    zwei\n';
     await daemon.ask('grove', 'apply', write('settings.yaml', settings));
+    await daemon.ask('grove', 'apply', write('.env', 'SIGN_TEXT="Tür\nzu"\n'));
     await daemon.ask('grove', 'param', 'set', 'rules', '--file', write('rules.txt', 'für alle\nund jeden\n'));
     expect(await daemon.ask('grove', 'params')).toMatchObject([
       { name: 'banner', kind: 'multiline', value: 'eins\nzwei\n' },
       { name: 'notice', kind: 'text', value: 'Schließt um 5 €' },
       { name: 'rules', kind: 'multiline', value: 'für alle\nund jeden\n' },
+      { name: 'sign-text', kind: 'multiline', value: 'Tür\nzu' },
     ]);
     const target = join(place.path, 'sign.env');
     const template = write('sign.tmpl', 'GREETING={{greeting}}\nTOKEN={{token}}\n');

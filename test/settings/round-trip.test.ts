@@ -69,8 +69,7 @@ const value = fc.oneof(
   }),
 );
 const grove = fc.record({
-  // `cafe` is also the beginning of these fingerprints.
-  members: fc.array(fc.tuple(label, fc.stringMatching(/^(cafe|[0-9a-f]{4})[0-9a-f]{60}$/)), { maxLength: 6 }),
+  members: fc.array(fc.tuple(label, fc.stringMatching(/^[0-9a-f]{64}$/)), { maxLength: 6 }),
   groups: fc.array(
     fc.tuple(label, fc.oneof(fc.constant([]), fc.array(fc.nat(), { minLength: 1, maxLength: 4 }))),
     { maxLength: 4 },
@@ -78,6 +77,17 @@ const grove = fc.record({
   values: fc.array(fc.tuple(value, fc.nat()), { maxLength: 20, size: 'max' }),
   hasTrial: fc.boolean(),
 });
+
+/** Random groves seldom have a label that is the beginning of another member's fingerprint. */
+const ambiguous: Grove = {
+  members: [
+    ['cafe', '1'.repeat(64)],
+    ['bar', 'cafe'.repeat(16)],
+  ],
+  groups: [['north', [1, 2]]],
+  values: [],
+  hasTrial: false,
+};
 
 // i[verify settings.export] i[verify settings.file-prune]
 it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
@@ -112,7 +122,7 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
       expect((await apply(text)).exitCode).toBe(0);
       expect(await leader.run('grove', 'export')).toBe(text);
     });
-    await fc.assert(property, { seed, numRuns: 12, endOnFailure: true });
+    await fc.assert(property, { seed, numRuns: 12, examples: [[ambiguous]], endOnFailure: true });
     for (const part of [/^groups:/m, /^members:/m, /members: \[\]/]) expect(exported.join('')).toMatch(part);
   },
   120_000,

@@ -1,6 +1,6 @@
 /** Finding the member or key that an operator named. */
 import { describe, expect, it } from 'vitest';
-import { findByName } from '../../src/text/index.ts';
+import { findByName, nameFinder } from '../../src/text/index.ts';
 
 const ana = { fingerprint: 'ab12'.repeat(16), label: 'Ana' };
 const ben = { fingerprint: `ab12${'ff'.repeat(30)}`, label: 'Ben' };
@@ -67,4 +67,13 @@ describe('a member', () => {
     expect(problem('0c1')).toBe('no label here is "0c1", and of a fingerprint at least 4 digits are needed');
     expect(findByName('', known)).toMatchObject({ ok: false });
   });
+});
+
+it('the finder for many names answers as the search does', () => {
+  const labels = ['cafe', 'twin', 'twin', 'Pi', 'pi', 'Büro 7', '1'.repeat(64), 'beef'];
+  const starts = ['1', 'cafe', '2', '3', '4', '5', '6', '7'];
+  const members = labels.map((label, index) => ({ label, fingerprint: ''.padEnd(64, starts[index]) }));
+  const find = nameFinder(members);
+  for (const text of [...labels, 'PI', ' büro\u00a07', '2'.repeat(64), '22:22', 'f'.repeat(64), ''])
+    expect(find(text)).toEqual(findByName(text, members));
 });
