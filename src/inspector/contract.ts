@@ -149,11 +149,13 @@ export type FeedFrame =
   | { readonly type: 'reached'; readonly now: number; readonly marks: readonly ReachedMark[] }
   /** The first answer to a query, or its difference from the previous one. */
   | { readonly type: 'answer'; readonly id: number; readonly patch: Patch }
-  /**
-   * All queries were read, and the answers that changed were sent. The next round is due in `next_ms`: a page that misses it
-   * shows old data. `refreshed` is the newest `refresh` that came before this round began.
-   */
-  | { readonly type: 'round'; readonly now: number; readonly next_ms: number; readonly refreshed: number };
+  /** All queries were read, and the answers that changed were sent. `refreshed` is the newest `refresh` that came before. */
+  | { readonly type: 'round'; readonly now: number; readonly refreshed: number }
+  /** The next round is not due yet. */
+  | { readonly type: 'pause'; readonly now: number };
+
+/** A page with queries is sent `round` or `pause` at least this often. One that misses both shows old data. */
+export const beatMs = 3_000;
 
 /** Turns one JSON value into another. The value of a query is an `OperatorAnswer`. */
 export type Patch =

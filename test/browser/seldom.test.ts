@@ -23,8 +23,6 @@ describe('the page', () => {
     const [node] = await growGrove(place, ['clinic-1']);
     const page = await browser.open(node);
     await page.evaluate(() => fetch('/session', { method: 'DELETE' }));
-    await page.getByRole('button', { name: 'Add machines…' }).click();
-    await page.getByRole('button', { name: 'Create the token' }).click();
     await page.getByRole('heading', { name: 'This page has no session' }).waitFor();
     await page.getByLabel('Token').fill(`The page: ${pageAddress(node)}`);
     await page.getByRole('button', { name: 'Open' }).click();

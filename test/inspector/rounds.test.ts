@@ -29,6 +29,7 @@ function createNode(costMs: number) {
     const page = new PageQueries(rounds, {
       send: (frame) => frames.push(frame),
       isFull: () => isFull,
+      now: Date.now,
       fail: () => {},
     });
     page.add(1, { method: '/grove/status' });
@@ -43,6 +44,10 @@ it('reads a query once for all pages, seldom while nothing happens, and soon aft
   const pages = [open(), open()];
   await vi.advanceTimersByTimeAsync(60_000);
   expect(state.reads).toBe(7);
+  const times = pages[0]?.frames.flatMap((frame) => ('now' in frame ? [frame.now] : [])) ?? [];
+  expect(Math.max(...times.slice(1).map((now, index) => now - (times[index] ?? 0)))).toBeLessThanOrEqual(
+    3_030,
+  );
   state.publish();
   await vi.advanceTimersByTimeAsync(1_000);
   expect(state.reads).toBeGreaterThan(9);

@@ -52,6 +52,7 @@ export class FeedPage implements FeedReader {
       send: (frame) =>
         isOver() ? socket.close(feedCloseCodes.sessionOver, 'the session is over') : this.#send(frame),
       isFull: () => socket.bufferedAmount > waitingBytesMax,
+      now: () => hub.now(),
       fail: () => this.fail(),
     });
     this.#send({ type: 'hello', contract: contractVersion, now: hub.now() });

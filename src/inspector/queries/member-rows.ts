@@ -10,7 +10,9 @@ export function standOf({ state, lost, has_undone, is_on_probation }: MemberStan
 }
 
 export function rowOf(member: MemberStanding): MemberRow {
-  const { fingerprint, label, text, reason, next, seq, heard_at } = member;
+  const { fingerprint, label, text, reason, next, seq } = member;
+  // This node hears itself at every moment, which would be a change in every round.
+  const heard_at = member.is_self ? null : member.heard_at;
   const [stand, program, groups] = [standOf(member), programOf(member), groupsOf(member)];
   return {
     fingerprint,

@@ -8,6 +8,7 @@ export interface PageSocket {
   send(frame: FeedFrame): void;
   /** The page has not read what it was sent before. */
   isFull(): boolean;
+  now(): number;
   fail(): void;
 }
 
@@ -23,6 +24,7 @@ export class PageQueries implements RoundTaker {
   readonly #socket: PageSocket;
   readonly #asked = new Map<number, Asked>();
   #refresh = 0;
+  #wasLeftOut = false;
 
   constructor(rounds: Rounds, socket: PageSocket) {
     this.#rounds = rounds;
@@ -59,8 +61,9 @@ export class PageQueries implements RoundTaker {
 
   // w[impl feed.queries]
   /** A page that reads slowly is left out of the round, and so learns that its data is old. */
-  async take(read: ReadQuery): Promise<(now: number, nextMs: number) => void> {
-    if (this.#socket.isFull()) return () => {};
+  async take(read: ReadQuery): Promise<void> {
+    this.#wasLeftOut = this.#socket.isFull();
+    if (this.#wasLeftOut) return;
     const refreshed = this.#refresh;
     for (const [id, asked] of [...this.#asked]) {
       const answer = (await read(asked.query)) as Json;
@@ -68,6 +71,10 @@ export class PageQueries implements RoundTaker {
       asked.sent = answer;
       if (patch !== null && this.#asked.get(id) === asked) this.#socket.send({ type: 'answer', id, patch });
     }
-    return (now, nextMs) => this.#socket.send({ type: 'round', now, next_ms: nextMs, refreshed });
+    this.#socket.send({ type: 'round', now: this.#socket.now(), refreshed });
+  }
+
+  beat(): void {
+    if (!this.#wasLeftOut) this.#socket.send({ type: 'pause', now: this.#socket.now() });
   }
 }

@@ -3,7 +3,7 @@
  * time and with reports that cause no event, so rounds go on while nothing happens. The pause between them grows with their cost.
  */
 import type { Clock } from '../../ports/index.ts';
-import { routineEventTypes } from '../contract.ts';
+import { beatMs, routineEventTypes } from '../contract.ts';
 import {
   busyMs,
   busyPauseFactor,
@@ -16,8 +16,10 @@ import { createReader, type QueriedNode, type ReadQuery } from './read-query.ts'
 
 /** A page with at least one query. */
 export interface RoundTaker {
-  /** Reads the page's queries and sends what changed. The returned function ends the round for this page. */
-  take(read: ReadQuery): Promise<(now: number, nextMs: number) => void>;
+  /** Reads the page's queries and sends what changed. */
+  take(read: ReadQuery): Promise<void>;
+  /** Tells the page that the node is there, between two rounds. */
+  beat(): void;
   fail(): void;
 }
 
@@ -71,7 +73,9 @@ export class Rounds {
 
   #changed(): void {
     this.#busyUntilMs = this.#options.clock.monotonicMs() + busyMs;
-    if (!this.#isRunning) this.#plan(this.#endedMs + this.#pauseMs());
+    const atMs = this.#endedMs + this.#pauseMs();
+    // Planning anew for every event would put off the beat.
+    if (!this.#isRunning && atMs < this.#dueMs) this.#plan(atMs);
   }
 
   // w[impl feed.paced]
@@ -89,7 +93,16 @@ export class Rounds {
     this.#dueMs = Math.min(this.#dueMs, atMs);
     if (this.#isRunning) return;
     clock.clearTimeout(this.#timer);
-    this.#timer = clock.setTimeout(() => void this.#run(), Math.max(0, this.#dueMs - clock.monotonicMs()));
+    const waitMs = Math.max(0, this.#dueMs - clock.monotonicMs());
+    this.#timer = clock.setTimeout(
+      () => (waitMs > beatMs ? this.#beat() : void this.#run()),
+      Math.min(waitMs, beatMs),
+    );
+  }
+
+  #beat(): void {
+    this.#plan(this.#dueMs);
+    for (const taker of [...this.#takers]) taker.beat();
   }
 
   async #run(): Promise<void> {
@@ -98,10 +111,9 @@ export class Rounds {
     this.#dueMs = Number.POSITIVE_INFINITY;
     const beganMs = clock.monotonicMs();
     const read = this.#beginRound();
-    const ends = [];
     for (const taker of [...this.#takers]) {
       try {
-        ends.push(await taker.take(read));
+        await taker.take(read);
       } catch (error) {
         failed(error);
         taker.fail();
@@ -110,8 +122,6 @@ export class Rounds {
     this.#endedMs = clock.monotonicMs();
     this.#costMs = this.#endedMs - beganMs;
     this.#isRunning = false;
-    const pauseMs = this.#pauseMs();
-    for (const end of ends) end(clock.now(), pauseMs);
-    if (this.#takers.size > 0) this.#plan(this.#endedMs + pauseMs);
+    if (this.#takers.size > 0) this.#plan(this.#endedMs + this.#pauseMs());
   }
 }

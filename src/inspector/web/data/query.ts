@@ -2,8 +2,14 @@
  * What a view shows of the node. A query is a signal: while a component reads it, the node sends its answer over the feed and then
  * the changes. When nothing shows it any more it is forgotten, so an answer from earlier is never taken for the present one.
  */
-import { batch, computed, type ReadonlySignal, signal } from '@preact/signals';
-import type { FeedFrame, Json, OperatorAnswer, OperatorRefusal } from '../../contract.ts';
+import { computed, type ReadonlySignal, signal } from '@preact/signals';
+import {
+  beatMs,
+  type FeedFrame,
+  type Json,
+  type OperatorAnswer,
+  type OperatorRefusal,
+} from '../../contract.ts';
 import { applyPatch } from './apply-patch.ts';
 import { onFrame, reconnect, say } from './feed.ts';
 
@@ -20,13 +26,13 @@ type Params = { readonly [name: string]: Json };
 
 export const notLoaded: Reading<never> = { value: null, refusal: null, staleSince: null };
 
-/** When the node ended its last round, by this page's clock, while the next one is overdue; null while rounds come. */
+/** When the node ended its last round, by this page's clock, while it is silent; null while its frames come. */
 export const silentSince = signal<number | null>(null);
 
 /** A view that is left and one that opens often share a query. */
 const lingerMs = 300;
-/** A round may be this late before the page calls its data old. */
-const lateMs = 6_000;
+/** A frame may be this late before the page calls its data old. */
+const lateMs = 5_000;
 /** A connection that brings nothing for this long is taken for dead. */
 const deadMs = 60_000;
 /** The node may answer the next time: what it said before stays, with its age. */
@@ -137,13 +143,12 @@ function takeFrame(frame: FeedFrame): void {
     one.answer = applyPatch(one.answer, frame.patch);
     one.take(one.answer as unknown as OperatorAnswer);
   }
-  if (frame.type !== 'round') return;
+  if (frame.type !== 'round' && frame.type !== 'pause') return;
+  dueAt = Date.now() + beatMs;
+  silentSince.value = null;
+  if (frame.type === 'pause') return;
   roundAt = Date.now();
-  dueAt = roundAt + frame.next_ms;
-  batch(() => {
-    silentSince.value = null;
-    endRefreshes(frame.refreshed);
-  });
+  endRefreshes(frame.refreshed);
 }
 
 /** A new connection knows no query, and sends whole answers. */

@@ -102,9 +102,7 @@ function Details({ member, status }: MemberProps) {
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
         </dd>
         <dt>Last heard</dt>
-        <dd>
-          <Ago time={heard_at} />
-        </dd>
+        <dd>{fingerprint === status.own_fp ? 'now' : <Ago time={heard_at} />}</dd>
         <dt>Fingerprint</dt>
         <dd>
           <ShortHex hex={fingerprint} what={`the fingerprint of ${label}`} />
@@ -160,7 +158,7 @@ function Actions({ member, status }: MemberProps) {
           />
           <Act
             dialog={{ kind: 'standby', member }}
-            name={isNext ? `Remove the standby ${label}` : `Make ${label} a standby`}
+            name={isNext ? `Remove the standby ${label}` : `Make it a standby: ${label}`}
             text={isNext ? 'Remove the standby…' : 'Make it a standby…'}
           />
           <Act

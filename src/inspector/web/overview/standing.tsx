@@ -17,7 +17,8 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
   return (
     <section class={`card standing ${tone}`} aria-label="How the grove stands">
       <p class="standing-first" role="status">
-        {first.text}
+        {/* The counts below say the rest, and a heading that grew would move everything. */}
+        {is_complete ? first.text.split(/(?<=\.) /)[0] : first.text}
       </p>
       {first.next !== null && (
         <p class="next">
