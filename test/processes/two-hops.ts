@@ -5,6 +5,7 @@
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import Database from 'better-sqlite3';
 import type { Rollout } from '../../src/operator/control.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { mountSmallDisk } from './small-disk.ts';
@@ -85,6 +86,10 @@ export async function growTwoHops(place: Place, leaderOptions: readonly string[]
     far,
     makeTrouble: async () => {
       await off.stop();
+      // On a full disk the node would find room in its write-ahead log, so that is emptied first.
+      const database = new Database(join(place.directory('far-2'), 'grove.db'));
+      database.pragma('wal_checkpoint(TRUNCATE)');
+      database.close();
       disk.fill();
       writeFileSync(obstacle, '');
       await leader.ask('grove', 'revoke', revoked.fingerprint);
