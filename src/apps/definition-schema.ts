@@ -43,7 +43,15 @@ export const appStateFields = [
   'operations',
   'hold',
 ] as const;
-export const paramStateFields = ['value', 'is_set', 'grove_param'] as const;
+export const paramStateFields = [
+  'value',
+  'is_set',
+  'grove_param',
+  'source',
+  'group',
+  'member',
+  'tried',
+] as const;
 
 const ignored = z.unknown().optional();
 

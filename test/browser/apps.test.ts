@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
+import { seriousFindings } from './axe.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -10,18 +11,18 @@ describe('apps on the page', () => {
   it('are created, follow the grove and are set by hand', async ({ place, browser }) => {
     const [node] = await growGrove(place, ['clinic-1']);
     await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(node);
+    const page = await browser.open(node, { view: 'node' });
     await page.getByRole('button', { name: 'Create an app…' }).click();
     await page.getByLabel('Name').fill('site');
-    await page.getByRole('textbox', { name: 'Parameters' }).fill('banner colour');
+    await page.getByRole('textbox', { name: 'Params' }).fill('banner colour');
     await page.getByLabel('Command to run on a change').fill('/bin/sh\n-c\ntrue');
     await page.getByRole('button', { name: 'Create', exact: true }).click();
     await page.locator('.apps h3', { hasText: 'site' }).waitFor();
 
     await page.getByRole('button', { name: 'Follow…' }).click();
     await page.getByLabel('App', { exact: true }).selectOption('site');
-    await page.getByLabel('Parameter of the app').selectOption('banner');
-    await page.getByLabel('Parameter of the grove').selectOption('greeting');
+    await page.getByLabel('Param of the app').selectOption('banner');
+    await page.getByLabel('Param of the grove').selectOption('greeting');
     await page.getByRole('button', { name: 'Follow', exact: true }).click();
     await page.locator('#mappings .chip', { hasText: 'follows' }).waitFor();
     await page.locator('.app-params .value', { hasText: 'kia ora' }).waitFor();
@@ -30,23 +31,56 @@ describe('apps on the page', () => {
     await page.getByLabel('Value', { exact: true }).fill('green');
     await page.getByRole('button', { name: 'Set', exact: true }).click();
     await page.locator('.app-params .value', { hasText: 'green' }).waitFor();
-    await page.getByText('What was run for it').click();
+    await page.getByText('Last runs').click();
     await page.locator('.runs li', { hasText: 'on_change (operator): succeeded' }).waitFor();
   });
 
-  // w[verify view.actions]
-  it('are offered in an open dialog, too, when the node reports new apps', async ({ place, browser }) => {
+  // w[verify view.change-app] w[verify view.output] i[verify apps.round-trip]
+  it('show why a command failed, and are mended by a change of their definition after a preview', async ({
+    place,
+    browser,
+  }) => {
     const [node] = await growGrove(place, ['clinic-1']);
     await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(node);
-    await page.getByRole('button', { name: 'Follow…' }).click();
-    await node.ask('apps', 'create', 'sign', '--param', 'text', '--on-change', '/bin/true');
-    await page.getByRole('button', { name: 'Follow', exact: true }).click();
-    await page.locator('#mappings .chip', { hasText: 'follows' }).waitFor();
+    const file = join(place.path, 'sign.json');
+    const render = [
+      { target: join(place.path, 'block.conf'), template: 'text {\n\n  "{{text}}" # no comment\n}\n' },
+      { target: join(place.path, 'quoted.conf'), template: ' Grüß: {{text}}\n\n' },
+    ];
+    const params = [
+      { name: 'text', pattern: '[a-z ]+', description: 'no' },
+      { name: 'pin', secret: true },
+    ];
+    const on_change = ['/bin/sh', '-c', 'echo the file is missing; exit 3'];
+    writeFileSync(
+      file,
+      JSON.stringify({ app: 'sign', params, render, on_change, follow: { text: 'greeting' } }),
+    );
+    await node.ask('apps', 'apply', file);
+    const page = await browser.open(node, { view: 'node' });
+    await page.getByText('Last runs').click();
+    await page.locator('.output', { hasText: 'the file is missing' }).first().waitFor();
+    await page.getByRole('button', { name: 'Try again: sign' }).click();
+    await page.locator('.runs li', { hasText: '(operator' }).first().waitFor();
+
+    await page.getByRole('button', { name: 'Change the app sign' }).click();
+    await page.getByRole('button', { name: 'Preview' }).click();
+    await page.getByText('The definition stays as it is.').waitFor();
+    const definition = page.getByLabel('Definition');
+    await definition.fill(
+      (await definition.inputValue()).replace('exit 3', 'exit 0').replace('no comment', 'a comment'),
+    );
+    await page.getByRole('button', { name: 'Preview' }).click();
+    await page.locator('.preview .difference-line.in', { hasText: 'a comment' }).waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Apply', exact: true }).click();
+    await page.locator('.apps .chip', { hasText: 'ready' }).waitFor();
+    writeFileSync(file, JSON.stringify(await node.ask('apps', 'show', 'sign')));
+    expect(await node.ask('apps', 'apply', file)).toMatchObject({ changed: [] });
   });
 
   // w[verify view.actions]
-  it('follow a secret of the grove with their secret parameters only', async ({ place, browser }) => {
+  it('follow a secret of the grove with their secret params only', async ({ place, browser }) => {
     const [node] = await growGrove(place, ['clinic-1']);
     await node.ask('grove', 'param', 'set', 'greeting', 'kia ora');
     await node.ask('grove', 'param', 'set', 'smtp-password', 'correct-horse', '--kind', 'password');
@@ -56,13 +90,13 @@ describe('apps on the page', () => {
     const render = [{ target, template: 'token {{token}}\n' }];
     writeFileSync(definition, JSON.stringify({ app: 'mail', params, render }));
     await node.ask('apps', 'apply', definition);
-    const page = await browser.open(node);
+    const page = await browser.open(node, { view: 'node' });
     await page.getByRole('button', { name: 'Follow…' }).click();
-    const groveParam = page.getByLabel('Parameter of the grove');
+    const groveParam = page.getByLabel('Param of the grove');
     const offered = () => groveParam.locator('option').allTextContents();
-    await page.getByLabel('Parameter of the app').selectOption('banner');
+    await page.getByLabel('Param of the app').selectOption('banner');
     await expect.poll(offered).toEqual(['greeting']);
-    await page.getByLabel('Parameter of the app').selectOption('token');
+    await page.getByLabel('Param of the app').selectOption('token');
     await expect.poll(offered).toEqual(['greeting', 'smtp-password']);
     await groveParam.selectOption('smtp-password');
     await page.getByRole('button', { name: 'Follow', exact: true }).click();
@@ -71,13 +105,13 @@ describe('apps on the page', () => {
     expect(await page.content()).not.toContain('correct-horse');
   });
 
-  // w[verify view.actions] i[verify text.encodings]
+  // w[verify view.refused-file] i[verify text.encodings]
   it('take a file that is dropped on the page in UTF-16, and refuse one in Windows-1252 by its name', async ({
     place,
     browser,
   }) => {
     const [node] = await growGrove(place, ['clinic-1']);
-    const page = await browser.open(node);
+    const page = await browser.open(node, { view: 'node' });
     await page.getByRole('button', { name: 'Create an app…' }).click();
     await page.getByRole('button', { name: 'describe it in a file' }).click();
     const definition = page.getByLabel('Definition');
@@ -101,6 +135,9 @@ describe('apps on the page', () => {
       .filter({ hasText: 'sign.yaml is not UTF-8 text: it looks like Windows-1252. Save it as UTF-8.' })
       .waitFor();
     expect(await definition.inputValue()).toBe(text);
+    await page.getByRole('button', { name: 'Create', exact: true }).click();
+    await page.locator('input[type=file]:invalid:focus').waitFor();
+    expect(await node.ask('apps', 'list')).toEqual([]);
   });
 
   // w[verify view.actions]
@@ -109,7 +146,7 @@ describe('apps on the page', () => {
     browser,
   }) => {
     const [node] = await growGrove(place, ['clinic-1']);
-    const page = await browser.open(node);
+    const page = await browser.open(node, { view: 'node' });
     await page.getByRole('button', { name: 'Create an app…' }).click();
     await page.getByRole('button', { name: 'describe it in a file' }).click();
     const definition = page.getByLabel('Definition');
@@ -119,8 +156,8 @@ describe('apps on the page', () => {
     await mistakes.first().waitFor();
     browser.forget(/400/);
     expect(await mistakes.allTextContents()).toEqual([
-      expect.stringMatching(/^Line 4: params\[0\]\.kind /),
-      `Line 5: on_chnage no such field: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread.`,
+      expect.stringMatching(/^line 4: params\[0\]\.kind /),
+      `line 5: on_chnage no such field: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread.`,
     ]);
 
     const target = join(place.path, 'site.conf');
@@ -145,8 +182,8 @@ describe('apps on the page', () => {
     expect(await page.getByLabel('Value', { exact: true }).getAttribute('class')).toContain('masked');
     await page.getByLabel('Value', { exact: true }).fill('correct-horse');
     await page.getByRole('button', { name: 'Set', exact: true }).click();
-    await page.locator('.app-params .value', { hasText: 'secret, never shown' }).waitFor();
-    await page.getByText('What was run for it').click();
+    await page.locator('.app-params em', { hasText: 'secret, never shown' }).waitFor();
+    await page.getByText('Last runs').click();
     await page.locator('.runs li', { hasText: 'on_change (operator): succeeded' }).waitFor();
     expect(readFileSync(target, 'utf8')).toBe('banner hello token correct-horse\n');
     expect(await page.content()).not.toContain('correct-horse');

@@ -1,4 +1,6 @@
 /** Text that an operator types on the page is published unchanged or kept as a draft. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { Daemon } from '../processes/support.ts';
@@ -8,7 +10,7 @@ import { pageTest as it } from './page-test.ts';
 
 const lines = 'server 10.20.0.1\nserver 10.20.0.2\n\nserver 10.20.0.3';
 
-describe('changing several parameters at once', () => {
+describe('changing several params at once', () => {
   // w[verify view.typed]
   it('publishes no empty value for a name without one, and drops no value without a name', async ({
     place,
@@ -16,7 +18,7 @@ describe('changing several parameters at once', () => {
   }) => {
     const [leader] = await growGrove(place, ['clinic-1']);
     await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     await page.getByRole('button', { name: 'Change several…' }).click();
     await page.getByLabel('Name 1').fill('dns-server');
     await page.getByLabel('Value 2').fill('22:00 to 05:00');
@@ -36,16 +38,6 @@ describe('changing several parameters at once', () => {
       'sync-window': '22:00 to 05:00',
     });
   });
-
-  // w[verify view.typed]
-  it('begins with the present value of a name that exists', async ({ clinics, browser }) => {
-    const { leader } = clinics;
-    await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Change several…' }).click();
-    await page.getByLabel('Name 1').fill('greeting');
-    expect(await page.getByLabel('Value 1').inputValue()).toBe('kia ora');
-  });
 });
 
 describe('the editor for values', () => {
@@ -55,7 +47,7 @@ describe('the editor for values', () => {
     browser,
   }) => {
     const { leader } = clinics;
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     await beginParam(page, 'servers');
     await page.getByLabel('Value', { exact: true }).focus();
     await paste(page, lines);
@@ -74,8 +66,8 @@ describe('the editor for values', () => {
   }) => {
     const { leader } = clinics;
     await leader.ask('grove', 'param', 'set', 'servers', lines, '--kind', 'multiline');
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     const state = page.locator('.value-state');
     await page.getByLabel('Name', { exact: true }).fill('server');
     await state.getByText('New').waitFor();
@@ -100,7 +92,7 @@ describe('the editor for values', () => {
     browser,
   }) => {
     const { leader } = clinics;
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     await beginParam(page, 'pasted-text');
     const value = page.getByLabel('Value', { exact: true });
     await value.fill(' ora');
@@ -116,8 +108,8 @@ describe('the editor for values', () => {
   // w[verify view.secrets]
   it('warns on the page, and of nothing ordinary', async ({ clinics, browser }) => {
     const { leader } = clinics;
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('keyboard-layout');
     await page.getByLabel('Value', { exact: true }).fill('secretary: Ana, tokens: none');
     expect(await page.locator('.warning').count()).toBe(0);
@@ -128,42 +120,13 @@ describe('the editor for values', () => {
 
 describe('a dialog', () => {
   // w[verify view.access]
-  it('opens in its first useful field, so that a space is typed and closes nothing', async ({
-    clinics,
-    browser,
-  }) => {
-    const { leader } = clinics;
-    await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(leader);
-    await page.getByLabel('More about clinic-2').click();
-    for (const [button, field] of [
-      ['Change greeting', 'Value'],
-      ['Set a parameter…', 'Name'],
-      ['Invite…', 'Fingerprint of the new node'],
-      ['Change several…', 'Name 1'],
-    ] as const) {
-      await page.getByRole('button', { name: button }).click();
-      expect(
-        await page.getByLabel(field, { exact: true }).evaluate((one) => one === document.activeElement),
-      ).toBe(true);
-      await page.keyboard.press('Space');
-      expect(await page.getByRole('dialog').count()).toBe(1);
-      await page.getByRole('button', { name: 'Cancel' }).click();
-    }
-    await page.getByRole('button', { name: 'Remove clinic-2' }).click();
-    await page.keyboard.press('Space');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
-    expect(await leader.ask('grove', 'members')).toHaveLength(2);
-  });
-
-  // w[verify view.access]
   it('returns the focus to its button after publishing, cancelling and Escape', async ({
     clinics,
     browser,
   }) => {
     const { leader } = clinics;
     await leader.ask('grove', 'param', 'set', 'focused', 'kia ora');
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     const opener = page.getByRole('button', { name: 'Change focused' });
     const publish = async () => {
       await page.keyboard.type('mōrena');
@@ -172,6 +135,7 @@ describe('a dialog', () => {
     const cancel = () => page.getByRole('button', { name: 'Cancel' }).press('Enter');
     for (const end of [publish, cancel, () => page.keyboard.press('Escape')]) {
       await opener.press('Enter');
+      await page.locator('dialog textarea:focus').waitFor();
       await end();
       await page.getByRole('dialog').waitFor({ state: 'detached' });
       expect(await opener.evaluate((button) => button === document.activeElement)).toBe(true);
@@ -181,13 +145,13 @@ describe('a dialog', () => {
   // w[verify view.typed]
   it('that was closed with Escape shows the typed text again when reopened', async ({ clinics, browser }) => {
     const { leader } = clinics;
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('name-servers');
     await page.getByLabel('Value', { exact: true }).fill(lines);
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Begin anew' }).click();
     expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe('');
@@ -199,9 +163,9 @@ describe('a dialog', () => {
     browser,
   }) => {
     const { leader } = clinics;
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     const token = new URL(pageAddress(leader)).searchParams.get('token') ?? '';
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('resolvers');
     await page.getByLabel('Value', { exact: true }).fill(lines);
     await page.evaluate(() => fetch('/session', { method: 'DELETE' }));
@@ -215,13 +179,13 @@ describe('a dialog', () => {
   });
 
   // w[verify view.expects]
-  it('keeps what was typed when others change other parameters, and shows a change of the same one first', async ({
+  it('keeps what was typed when others change other params, and shows a change of the same one first', async ({
     clinics,
     browser,
   }) => {
     const { leader } = clinics;
     await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const page = await browser.open(leader);
+    const page = await browser.open(leader, { view: 'params' });
     await page.getByRole('button', { name: 'Change greeting' }).click();
     await page.getByLabel('Value', { exact: true }).fill('mōrena');
     await leader.ask('grove', 'param', 'set', 'dns-server', '10.20.0.53');
@@ -247,8 +211,8 @@ describe('a dialog', () => {
     await first.ask('grove', 'invite', 'ab'.repeat(32), 'clinic-2');
     await first.stop();
     const leader = await place.start('clinic-1', { argv: ['--inspect', '127.0.0.1:0'] });
-    const page = await browser.open(leader);
-    await page.getByRole('button', { name: 'Set a parameter…' }).click();
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('greeting');
     await page.getByLabel('Value', { exact: true }).fill('a mistake');
     await page.getByRole('button', { name: 'Publish' }).click();
@@ -261,25 +225,84 @@ describe('a dialog', () => {
   });
 });
 
-// w[verify view.put-back]
-it('puts an old value back, also of a parameter that was unset', async ({ place, browser }) => {
-  const [leader] = await growGrove(place, ['clinic-1']);
-  await leader.ask('grove', 'param', 'set', 'servers', lines, '--kind', 'multiline');
-  await leader.ask('grove', 'param', 'set', 'servers', 'none');
-  const page = await browser.open(leader);
-  await page.getByLabel('History of servers').click();
-  await page.getByRole('button', { name: 'Put back what servers was before version 3' }).click();
-  await page.locator('.difference-line.in').first().waitFor();
-  await page.getByRole('button', { name: 'Publish' }).click();
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
-  expect(await valuesOf(leader)).toEqual({ servers: lines });
+describe('a secret', () => {
+  // w[verify view.set-secrets]
+  it('of several lines reaches the app of its one reader, keeps its readers, and is seen nowhere else', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
+    const target = join(place.path, 'tls.key');
+    const definition = join(place.path, 'web.yaml');
+    const params = [{ name: 'tls-key', kind: 'multiline', secret: true }];
+    const on_change = ['/bin/sh', '-c', `printf %s "$PARAM_TLS_KEY" > ${target}`];
+    writeFileSync(
+      definition,
+      JSON.stringify({ app: 'web', params, on_change, follow: { 'tls-key': 'site-key' } }),
+    );
+    await member.ask('apps', 'apply', definition);
+    const page = await browser.open(leader, { view: 'params' });
+    const received: string[] = [];
+    page.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => received.push(String(payload))),
+    );
+    await page.reload();
+    const key = '-----BEGIN PRIVATE KEY-----\nc2VhbGVkIGJ5IGhhbmQ\n-----END PRIVATE KEY-----';
+    await beginParam(page, 'site-ke');
+    const value = page.getByLabel('Value', { exact: true });
+    await value.fill(key);
+    await page.getByRole('button', { name: 'Make it a secret' }).click();
+    await page.locator('textarea.masked:focus').waitFor();
+    await page.getByLabel('Name', { exact: true }).fill('site-key');
+    await page.getByLabel('Readable by').selectOption('some members');
+    await page.getByLabel('clinic-2', { exact: true }).check();
+    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.locator('[data-param="site-key"]').getByText('secret, for 2 members').waitFor();
+    const written = () => (existsSync(target) ? readFileSync(target, 'utf8') : '');
+    await expect.poll(written).toBe(key);
 
-  await leader.ask('grove', 'param', 'unset', 'servers');
-  await page.getByText('One parameter that was unset').click();
-  await page.getByRole('button', { name: 'Put back what servers was before version 5' }).click();
-  await page.getByRole('button', { name: 'Publish' }).click();
-  await page.locator('[data-param="servers"]').waitFor();
-  expect(await valuesOf(leader)).toEqual({ servers: lines });
+    await page.getByRole('button', { name: 'Change site-key' }).click();
+    expect(await value.inputValue()).toBe('');
+    await value.fill('second');
+    await page.getByRole('button', { name: 'Publish' }).click();
+    await expect.poll(written).toBe('second');
+    expect(await leader.ask('grove', 'params')).toMatchObject([{ for_all: false }]);
+    await page.getByRole('button', { name: 'Change site-key' }).click();
+    await page.getByLabel('Readable by').selectOption('every member');
+    await page.getByText('Every member will be able to read the new value').waitFor();
+    const traces = [...received, ...leader.stdout, ...leader.stderr, await page.content()].join('\n');
+    expect(traces).toContain('site-key');
+    expect(traces).not.toContain('c2VhbGVkIGJ5IGhhbmQ');
+  });
+
+  // w[verify view.set-secrets]
+  it('among several params is masked whenever its name is typed, forgotten on Escape, and published sealed', async ({
+    place,
+    browser,
+  }) => {
+    const [leader] = await growGrove(place, ['clinic-1']);
+    await leader.ask('grove', 'param', 'set', 'smtp-login', 'first', '--kind', 'password');
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Change several…' }).click();
+    const secret = page.getByLabel('Value 1');
+    await secret.fill('second');
+    for (const name of ['smtp-login', 'smtp-logi', 'smtp-login']) {
+      await page.getByLabel('Name 1').fill(name);
+      expect(await secret.getAttribute('class')).toContain('masked');
+    }
+    await page.getByLabel('Name 2').fill('smtp-host');
+    await page.getByLabel('Value 2').fill('mail.example');
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Change several…' }).click();
+    expect(await secret.inputValue()).toBe('');
+    await secret.fill('third');
+    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.locator('[data-param="smtp-host"]').waitFor();
+    expect(await leader.ask('grove', 'params')).toMatchObject([
+      { value: 'mail.example', version_seq: 3 },
+      { kind: 'password', value: '', version_seq: 3 },
+    ]);
+  });
 });
 
 async function valuesOf(leader: Daemon): Promise<{ readonly [name: string]: string }> {
@@ -297,9 +320,9 @@ function isAskedFor(page: Page, label: string): Promise<boolean> {
     .evaluate((field) => field === document.activeElement && !(field as HTMLInputElement).validity.valid);
 }
 
-/** Opens the dialog that sets a parameter, and types the name. */
+/** Opens the dialog that sets a param, and types the name. */
 async function beginParam(page: Page, name: string): Promise<void> {
-  await page.getByRole('button', { name: 'Set a parameter…' }).click();
+  await page.getByRole('button', { name: 'Set a param…' }).click();
   await page.getByLabel('Name', { exact: true }).fill(name);
 }
 

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
+import { keyboard } from './hands.ts';
 import { eventWords, type Mark, recordMarks } from './machines-page.ts';
 import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
@@ -55,11 +56,17 @@ describe('the machines view', () => {
     await page.getByLabel('Timers').check();
     await page.locator('.event.of-timer').first().waitFor();
 
-    await pick(page, 'supervisor');
+    await keyboard(page).press(page.locator('[data-actor="supervisor"]'));
     await page.locator('.ways dt', { hasText: 'leaving' }).waitFor();
     const letters = page.locator('[data-state="member.leading"].active .name');
     await expect.poll(() => outOfSight(page, '[data-state]', '.chart-frame')).toEqual([]);
     expect((await letters.boundingBox())?.height).toBeGreaterThan(11);
+
+    const layer = page.locator('.chart-frame > g');
+    const fitted = await layer.getAttribute('transform');
+    await keyboard(page).press(page.locator('.chart-frame'));
+    await page.keyboard.press('+');
+    expect(await layer.getAttribute('transform')).not.toBe(fitted);
 
     await page.getByRole('link', { name: 'All machines' }).click();
     await page.locator('[data-machine="peer"]').getByRole('button', { name: 'peer clinic-2 linked' }).click();

@@ -5,7 +5,8 @@ import type { HistoryChange } from '../../contract.ts';
 import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
 
-type ParamChange = Extract<HistoryChange, { readonly name: string }>;
+/** `hidden`: in the preview of a file, the value looks like a password. */
+type ParamChange = Extract<HistoryChange, { readonly name: string }> & { readonly hidden?: true };
 
 interface ChangeListProps {
   readonly changes: readonly HistoryChange[];
@@ -69,6 +70,8 @@ function ParamLine({ change, isTried }: { readonly change: ParamChange; readonly
 function OldAndNew({ change }: { readonly change: ParamChange }) {
   const { name, old_value: from, new_value: to } = change;
   const isSet = change.change === 'param-set';
+  if (change.hidden === true)
+    return <em class="faint">{isSet ? 'is set' : 'is unset'}; not shown, since it looks like a secret</em>;
   if (from === null && to === null)
     return <em class="faint">{isSet ? 'a secret is set' : 'the secret is unset'}</em>;
   if (from !== null && to !== null && `${from}${to}`.includes('\n'))

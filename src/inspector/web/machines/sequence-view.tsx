@@ -3,7 +3,7 @@
  * back.
  */
 import { signal } from '@preact/signals';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText } from '../parts/time.tsx';
 import { columnsOf } from './columns.ts';
@@ -45,6 +45,7 @@ export function SequenceView() {
   );
   const lines = [...model.lines.values()].filter(({ key }) => timeline.isLive || used.has(key));
   const columns = columnsOf(lines, room, timeline.isLive);
+  useLayoutEffect(() => frame.current?.style.setProperty('--column', `${columns.width}px`), [columns.width]);
 
   function moveTo(index: number): void {
     const row = model.rows[Math.min(Math.max(0, index), count - 1)];
@@ -61,7 +62,7 @@ export function SequenceView() {
   }
 
   return (
-    <section class="sequence" aria-label="Events over time" style={{ '--column': `${columns.width}px` }}>
+    <section class="sequence" aria-label="Events over time">
       <SequenceTools
         model={model}
         count={count}

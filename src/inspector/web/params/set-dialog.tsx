@@ -34,7 +34,6 @@ import {
 interface SetAnswer extends Published {
   readonly for_all?: boolean;
   readonly reader_labels?: readonly string[];
-  readonly overridden?: number;
 }
 
 /** Without a name the dialog asks for one. */
