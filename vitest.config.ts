@@ -14,7 +14,7 @@ const browserTests = 'test/browser/**/*.test.ts';
 const measuredTests = 'test/browser/load.test.ts';
 /** The pictures of the manual repeat clicks that other tests judge. */
 const pictures =
-  isLongRun || process.env.GROVE_SCREENSHOTS === 'keep' ? [] : ['test/browser/screenshots.test.ts'];
+  isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
 
 /** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */
 const [together, alone] = [0, 1];

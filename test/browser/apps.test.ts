@@ -61,7 +61,7 @@ describe('apps on the page', () => {
     await page.getByText('Last runs').click();
     await page.locator('.output', { hasText: 'the file is missing' }).first().waitFor();
     await page.getByRole('button', { name: 'Try again: sign' }).click();
-    await page.locator('.runs li', { hasText: '(operator' }).first().waitFor();
+    await page.getByText('sign is tried again.').waitFor();
 
     await page.getByRole('button', { name: 'Change the app sign' }).click();
     await page.getByRole('button', { name: 'Preview' }).click();

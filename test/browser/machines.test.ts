@@ -55,6 +55,9 @@ describe('the machines view', () => {
     expect(await outOfSight(page, '.line-head, .event', '.sequence-frame')).toEqual([]);
     await page.getByLabel('Timers').check();
     await page.locator('.event.of-timer').first().waitFor();
+    await page.getByRole('button', { name: 'Last publish' }).click();
+    await page.locator('.event.picked:first-child', { hasText: 'request to supervisor' }).waitFor();
+    await page.getByRole('button', { name: 'Follow', exact: true }).click();
 
     await keyboard(page).press(page.locator('[data-actor="supervisor"]'));
     await page.locator('.ways dt', { hasText: 'leaving' }).waitFor();

@@ -196,7 +196,8 @@ function nodeOf(state: ChartState, plan: Plan): ElkNode {
   };
   const nameWidth = textWidth(state.name) + 8 + 2 * padding;
   if (state.states.length === 0) {
-    const height = nameHeight + notes.height + (lines.length === 0 ? 4 : padding);
+    const below = lines.length > 0 ? padding : plan.detail === 'compact' ? -1 : 4;
+    const height = nameHeight + notes.height + below;
     return { id: idOf(state.path), width: Math.max(nameWidth, notes.width), height };
   }
   if (plan.detail === 'compact' && state.path !== '') {

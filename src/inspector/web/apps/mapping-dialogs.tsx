@@ -27,7 +27,7 @@ export function MapDialog() {
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (
-    <Dialog title="Follow a param of the grove" close={closeDialog}>
+    <Dialog title="Follow the grove" close={closeDialog}>
       <ActionForm
         method="/grove/map"
         params={() => ({ app: chosenApp, app_param: appParam, grove_param: groveParam })}

@@ -24,8 +24,8 @@ export function ConvergenceView() {
     <div class="convergence">
       <Section title="How a publish spreads" id="spread">
         <p class="lead">
-          Each point is a node that has a version of the grove: how long after the first sign of that version,
-          as this node saw it. A peer's time includes the way its word took to get here.
+          Each point is the time from the first sign of a version on this node until a member had it. It
+          includes the travel time of the member’s answer.
         </p>
         {list.length === 0 ? (
           <p class="empty">

@@ -23,7 +23,7 @@ function Versions() {
   const isLoading = reading.value.value === null;
   return (
     <View title="History">
-      <Find placeholder="Find a param, value, member, author or message" />
+      <Find placeholder="Find a param, member or message" />
       <Loaded of={useLast(reading)} what="the history">
         {(entries) => {
           const found = entries.filter(isMatch);

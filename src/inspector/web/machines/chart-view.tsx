@@ -16,7 +16,7 @@ const details: { readonly [name in ChartDetail]: { readonly title: string; reado
 /** Null until the operator chooses. */
 const chosenDetail = signal<ChartDetail | null>(null);
 /** Below this a chart that fits its frame has letters of less than 10 pixels: then the current state is shown at a size that can be read. */
-const fitScaleMin = 0.82;
+const fitScaleMin = 0.8;
 
 export function ChartView({ chart }: { readonly chart: PageChart }) {
   const frame = useRef<SVGSVGElement>(null);

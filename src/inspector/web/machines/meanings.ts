@@ -35,7 +35,8 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
     return 'routine';
   }
   if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
-  if (concerns(/^(app|paramActuator)$/) && label !== 'params.changed') return 'app';
+  // The answers of an app's helpers say no more than the states that they lead to.
+  if (concerns(/^(app|paramActuator)$/) && label !== 'params.changed') return isOwn ? 'routine' : 'app';
   if (/^(version|candidate|patch|payload)/.test(label)) return 'version';
   return concerns(/^(peer|wire|endpoint|join)$/) || /^(peer|link)\./.test(label) ? 'link' : 'version';
 }
