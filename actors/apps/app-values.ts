@@ -59,7 +59,8 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
     };
   }
   const mappings: readonly MappingRow[] = store.apps.mappingsOf(app);
-  return { definition, installed, generation, toldGeneration, attempts, owed, values, mappings };
+  const isPutBack = row.safety.undone !== null && row.hasGoodValues && keepsGoodFiles(row);
+  return { definition, installed, generation, toldGeneration, attempts, owed, isPutBack, values, mappings };
 }
 
 /**

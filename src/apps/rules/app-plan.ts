@@ -28,6 +28,8 @@ export interface HeldApp {
   readonly attempts: number;
   /** Why a command has to run although no value changed; null when none has to. */
   readonly owed: OwedReason | null;
+  /** The newest values were undone, so the app runs with its last good ones, whatever `attempts` says. */
+  readonly isPutBack?: boolean;
   /** Of params that were ever set. */
   readonly values: { readonly [name: string]: HeldValue };
   readonly mappings: readonly {
@@ -132,7 +134,7 @@ export function planChange(
       asked?.value === null ? `the value of the grove param ${groveParam} ${groveValue.unreadable}` : null;
     progress.push({ appParam, appliedSeq: groveValue.seq, misfit });
   }
-  const changes = untoldChanges(after);
+  const changes = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
   const hasNews = (changes.length > 0 || owed !== null) && isRunFor(after.definition);
   const runs = after.installed && hasNews && missingValues(after.definition, after.values).length === 0;
   const seqs = seqOfParams(app, progress);
@@ -192,6 +194,12 @@ export function untoldChanges({ definition, values, toldGeneration, attempts }: 
     const new_value = held.value ?? default_value;
     return attempts === 0 && old_value === new_value ? [] : [{ name, old_value, new_value }];
   });
+}
+
+// g[impl change.back-to-good]
+/** False when the undone values were the last good ones themselves: they have failed since, so they have to run again. */
+function hasGoodValuesBack(app: HeldApp): boolean {
+  return app.isPutBack === true && untoldChanges({ ...app, attempts: 0 }).length > 0;
 }
 
 /** Something is run when a param of this app changes. */

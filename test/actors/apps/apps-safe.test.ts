@@ -141,6 +141,31 @@ describe('a change with confirm', () => {
     expect([standing(), problemsOf(member)]).toEqual([['better', 'idle', 'in-sync'], []]);
   });
 
+  // g[verify change.back-to-good]
+  it('that was undone runs nothing when the last good value comes back, and runs when it is published again', async () => {
+    await begin({ confirm });
+    await publish('fails confirm', 70_000);
+    const runs = member.hooks.runs.length;
+    await publish('good');
+    expect([standing(), problemsOf(member)]).toEqual([['good', 'idle', 'in-sync'], []]);
+    expect(member.hooks.runs).toHaveLength(runs);
+    await restart();
+    grove.advance(600_000);
+    expect([member.hooks.runs, standing()]).toEqual([[], ['good', 'idle', 'in-sync']]);
+    await publish('fails confirm', 70_000);
+    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
+  });
+
+  // g[verify change.back-to-good]
+  it('stays undone when it was the last good value that failed', async () => {
+    await begin({ confirm });
+    await publish('better');
+    member.hooks.manner = ({ environment }) => ({ exitCode: Number(environment.OPERATION === 'confirm') });
+    await publish('good', 70_000);
+    await ask({ what: 'apply', definition: web({ confirm }) });
+    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
+  });
+
   // g[verify change.verdict] g[verify change.remembered]
   it.each<AppAsk>([{ what: 'retry' }, { what: 'apply', definition: web({ confirm, rest_ms: 1 }) }])(
     'whose command fails is undone at once, and tried again after $what',
