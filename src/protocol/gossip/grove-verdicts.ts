@@ -1,4 +1,5 @@
 /** Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the members. */
+import { fingerprintOfKey } from '../crypto/keys.ts';
 import { isMesh } from '../dialling/index.ts';
 import { membersAwaitingKeys } from '../levels/level-secrets.ts';
 import { usesLevels } from '../levels/places.ts';
@@ -58,6 +59,7 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
   const needsKey = secretsOf(payload).some((secret) => secret.for === undefined);
   const keys = needsKey ? groveKeyOf(payload)?.keys : undefined;
   const ofLevels = usesLevels(payload) ? levelNeedsOf(payload) : null;
+  const unheard = unheardPredecessor(grove);
   const members = payload.members.map(({ fp, label }, index): JudgedMember => {
     const presence =
       fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
@@ -67,11 +69,25 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),
     };
-    return { fp, label, evidence, verdict: judgeMember(evidence, wanted, nowMs) };
+    const verdict = judgeMember(evidence, wanted, nowMs);
+    return { fp, label, evidence, verdict: fp === unheard ? { ...verdict, lostAfter: null } : verdict };
   });
   const own = members.find(({ fp }) => fp === ownFingerprint)?.verdict ?? null;
   const others = members.flatMap(({ fp, verdict }) => (fp === ownFingerprint ? [] : [verdict]));
   return { wanted, members, isThrough: isThrough(own, others, wanted.newest.seq) };
+}
+
+// g[impl report.lost-after]
+/**
+ * The previous leader, if it was not heard in the present term. A takeover answers its loss, but its links may time out only after
+ * the next versions, which are not to blame.
+ */
+function unheardPredecessor({ payload, relay, newLeaderMs }: GroveEvidence): string | null {
+  const previous = payload.terms?.at(-2);
+  if (previous === undefined || newLeaderMs === null) return null;
+  const fingerprint = fingerprintOfKey(previous.leader_key);
+  const heardMs = relay.known.get(fingerprint)?.heardMs ?? newLeaderMs;
+  return heardMs <= newLeaderMs ? fingerprint : null;
 }
 
 interface LevelNeeds {

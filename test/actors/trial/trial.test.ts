@@ -132,6 +132,26 @@ describe('a change that is good', () => {
     expect(one.told('OperationStarted')).toHaveLength(2);
   });
 
+  it('is promoted in a grove of 2,000 members, of which those outside the trial never answer', {
+    timeout: 60_000,
+  }, async () => {
+    await install();
+    const newcomers = Array.from({ length: 1_996 }, (_, index) => ({
+      fp: index.toString(16).padStart(64, '0'),
+      wanted: `site-${index}`,
+      isNumbered: false,
+    }));
+    expect(await leader.change({ kind: 'enrol', newcomers })).toMatchObject({ ok: true });
+    await tryRelease('1.6');
+    grove.advance(bakeMs);
+    expect([rollout(leader).members.length, ranWith(other)]).toEqual([2_000, ['1.5']]);
+    grove.advance(20_000);
+    expect([told(), ranWith(other)]).toEqual([
+      ['started', 'passed', 'promoted'],
+      ['1.5', '1.6'],
+    ]);
+  });
+
   it('waits for an operator when it is not to be promoted, and other changes go on meanwhile', async () => {
     await install();
     const id = await tryRelease('1.6', false);
@@ -211,6 +231,8 @@ describe('a change that is bad', () => {
     expect(ranWith(other)).toEqual([]);
 
     grove.advance(20_000);
+    // The first value, the tried one and the undo: the abort runs nothing.
+    expect([one, two].map((node) => node.told('OperationStarted').length)).toEqual([3, 3]);
     expect(rollout(leader)).toMatchObject({
       up_to_date: 4,
       sentences: [{ mood: 'good' }, { mood: 'bad', text: expect.stringContaining('aborted the trial') }],
@@ -372,6 +394,23 @@ describe('a trial in doubt', () => {
       expect(told(other)).toEqual(['paused', 'resumed', 'passed', 'promoted']);
     },
   );
+});
+
+// g[verify report.lost-after]
+it('a leader that was replaced is not lost after a version of its successor, however late its links end', async () => {
+  await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+  await leader.change({ kind: 'standby', add: true, fp: other.fingerprint });
+  grove.advance(5_000);
+  for (const link of leader.transport.links) link.send = () => true;
+  expect(await other.change({ kind: 'take-over' })).toMatchObject({ ok: true });
+  grove.advance(10_000);
+  await other.set('release', '1.6');
+  grove.advance(1_000);
+  await leader.crash();
+  grove.advance(60_000);
+  const { members, is_through } = rollout(other);
+  const former = members.find(({ fingerprint }) => fingerprint === leader.fingerprint);
+  expect([former?.state, former?.lost_after, is_through]).toEqual(['off', null, true]);
 });
 
 // g[verify report.levels] g[verify trial.report]
