@@ -38,6 +38,7 @@ export * from './leaders/replaced-messages.ts';
 export * from './leaders/terms.ts';
 export * from './leaders/trusted-content.ts';
 export * from './leaders/undone.ts';
+export { underTrial } from './levels/draft-settings.ts';
 export * from './levels/level-rules.ts';
 export * from './levels/level-secrets.ts';
 export * from './levels/member-values.ts';

@@ -20,7 +20,17 @@ import {
   type SecretSealer,
   secretProblem,
 } from '../secrets/draft-secrets.ts';
-import type { Param, Payload, Place, Refusal, SecretEdit, SettingsEdit, Value, Verdict } from '../types.ts';
+import type {
+  Param,
+  Payload,
+  Place,
+  Refusal,
+  SecretEdit,
+  SettingsEdit,
+  Trial,
+  Value,
+  Verdict,
+} from '../types.ts';
 import { editedGroups } from './level-members.ts';
 import { describePlace, levelsProblem, tooManyParams } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
@@ -47,6 +57,13 @@ export interface Drafting {
 export type EditVerdict = Verdict<Payload | null, Refusal>;
 
 export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Drafting): EditVerdict {
+  // More never fit a payload, and sealing thousands would hold up the node for seconds.
+  const { length: secretsCount } = edit.secrets ?? [];
+  if (secretsCount > paramsMax)
+    return refuse(
+      'requirements_invalid',
+      `that would set ${secretsCount} secrets, at most ${paramsMax} are allowed`,
+    );
   const grouped = editGroups(current, edit);
   if (!grouped.ok) return grouped;
   let next = grouped.value ?? current;
@@ -219,11 +236,14 @@ function triedProblem(current: Payload, next: Payload): Refused | null {
   const tried = new Set([...current.trial.set, ...current.trial.unset].map(({ name }) => name));
   const { set, unset } = differenceOf(allValues(current), allValues(next));
   const name = [...set, ...unset].find((place) => tried.has(place.name))?.name;
-  if (name === undefined) return null;
+  return name === undefined ? null : underTrial(name, current.trial);
+}
+
+export function underTrial(name: string, { id }: Trial): Refused {
   return refuse(
     'operation_in_progress',
     `${name} is under trial: end the trial first with \`grove trial promote\` or \`grove trial abort\``,
-    { name, trial: current.trial.id },
+    { name, trial: id },
   );
 }
 

@@ -7,7 +7,7 @@ import { type Drafting, draftSettings, type EditVerdict, strangerAmong } from '.
 import { describePlace } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
 import { concernedMembers } from './member-values.ts';
-import { allValues, differenceOf, isSealed, placeOf } from './places.ts';
+import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf } from './places.ts';
 
 // g[impl levels.trial-begins]
 /** The edit is drafted in full first, so that a trial never holds a change that would be refused. */
@@ -111,7 +111,11 @@ function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerd
     });
     secretValues.push(opened.value);
   }
-  const edit = { set: trial.set.filter((value) => !isSealed(value)), secrets, unset: trial.unset };
+  const set = trial.set.filter((value) => !isSealed(value));
+  // A plain value replaces a secret only if the same change unsets the secret.
+  const sealed = byPlace(allValues(current).filter(isSealed));
+  const replaced = set.filter((value) => sealed.has(placeKey(value))).map(placeOf);
+  const edit = { set, secrets, unset: [...trial.unset, ...replaced] };
   const promoted = draftSettings(current, edit, { seq: trial.id, sealer, secretValues });
   return promoted.ok ? { ok: true, value: promoted.value ?? current } : promoted;
 }

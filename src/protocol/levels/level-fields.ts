@@ -124,21 +124,21 @@ export function levelsJson(payload: Payload): JsonObject {
   const positions = (members: readonly string[]) => members.map((fp) => places.get(fp) ?? -1);
   return {
     ...(groups && { groups: groups.map(({ name, members }) => ({ members: positions(members), name })) }),
-    ...(values && { values: values.map(valueJson) }),
     ...(trial && {
-      trial: {
-        ...trial,
-        members: positions(trial.members),
-        set: trial.set.map(valueJson),
-      } as unknown as Json,
+      trial: sorted({ ...trial, members: positions(trial.members), set: trial.set.map(valueJson) }),
     }),
+    ...(values && { values: values.map(valueJson) }),
   };
 }
 
 function valueJson(entry: Value): Json {
   const { kind, name, on, value } = entry;
-  if (isSealed(entry)) return entry as unknown as Json;
+  if (isSealed(entry)) return sorted(entry);
   return on === undefined ? { kind, name, value } : { kind, name, on, value };
+}
+
+function sorted(fields: object): Json {
+  return Object.fromEntries(Object.entries(fields).sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
 const knownFields = {

@@ -121,8 +121,9 @@ export function draftPayload(
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last version number');
-  const payload = withReaders({ ...changed.value, seq, created_at: formatTimestamp(now) }, options.sealer);
-  const draft = measured(payload, { current, isUrgent: isUrgent(change, current, payload), limits });
+  const next = { ...changed.value, seq, created_at: formatTimestamp(now) };
+  const size = { current, isUrgent: isUrgent(change, current, next), limits };
+  const draft = keysProblem(next, size) ?? measured(withReaders(next, options.sealer), size);
   const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
   return isIdle ? { ok: true, value: { unchanged: true } } : draft;
 }
@@ -264,13 +265,17 @@ function enrol(
   newcomers: readonly Newcomer[],
   { limits: { membersMax } = payloadLimits }: DraftOptions,
 ): Content | null {
-  const fitting = newcomers.filter(
-    ({ groups }) => groups === undefined || newcomerProblem(current, groups) === null,
-  );
-  const groupNames = [
-    ...(current.groups ?? []).map(({ name }) => name),
-    ...fitting.flatMap(({ groups = [] }) => groups),
-  ];
+  const fitting: Newcomer[] = [];
+  // Has the groups that the batch makes, which count towards the limit on groups.
+  let grown = current;
+  for (const newcomer of newcomers) {
+    const { groups = [] } = newcomer;
+    if (groups.length > 0 && newcomerProblem(grown, groups) !== null) continue;
+    fitting.push(newcomer);
+    const made = groups.map((name) => ({ name, add: [], remove: [] }));
+    if (made.length > 0) grown = withLevels(grown, inGroups(grown, made));
+  }
+  const groupNames = (grown.groups ?? []).map(({ name }) => name);
   const members = withNewcomers(current.members, fitting, membersMax, groupNames);
   const added = members.slice(current.members.length).map(({ fp }) => fp);
   if (added.length === 0) return null;
@@ -417,6 +422,12 @@ interface Size {
   /** The change may use the room that a leader otherwise leaves free. */
   readonly isUrgent: boolean;
   readonly limits: PayloadLimits;
+}
+
+/** Refuses keys that alone exceed a payload before they are wrapped: some secrets for a large group would take minutes. */
+function keysProblem(unwrapped: Payload, size: Size): Refused | null {
+  if (size.isUrgent || reservedBytes(unwrapped) <= size.limits.payloadBytesMax) return null;
+  return sizeProblem(unwrapped, printed(unwrapped).bytes, size);
 }
 
 /** The size rule, then the same judgement every receiver will make. */

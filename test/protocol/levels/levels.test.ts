@@ -9,6 +9,7 @@ import {
   diffPayloads,
   draftPayload,
   encodeVersionLine,
+  groupsMax,
   levelSecrets,
   listChanges,
   membersAwaitingKeys,
@@ -201,6 +202,60 @@ function lineOf(payload: { readonly [key: string]: Json }): Uint8Array {
   return encodeVersionLine(canonicalBytes(payload), 'ab'.repeat(64), leader.publicKey);
 }
 
+it('the level fields are built in canonical order, which keeps a large payload from the slow printer', () => {
+  const grove = north();
+  grove.change(edit({ secrets: [secret('key', 'north')] }), 'hunter2');
+  grove.change(
+    edit({ secrets: [secret('key', 'north')], unset: [{ name: 'ntp', on: 'north' }], tryOn: on(member) }),
+    'new',
+  );
+  grove.change(step(grove, 'ask'));
+  const json = toJson(grove.payload);
+  expect(JSON.stringify(json)).toBe(new TextDecoder().decode(canonicalBytes(json)));
+});
+
+describe('a change that cannot fit', () => {
+  it('enrols no machine whose group would be one too many with those of its batch', () => {
+    const grove = north();
+    grove.change(
+      edit({ groups: Array.from({ length: groupsMax - 2 }, (_, index) => group(`site-${index}`)) }),
+    );
+    const newcomers = ['a', 'b'].map((digit) => ({
+      ...{ fp: digit.repeat(64), wanted: `till-${digit}`, isNumbered: false },
+      groups: [`shop-${digit}`],
+    }));
+    expect(grove.change({ kind: 'enrol', newcomers })).toBe('published');
+    expect([grove.payload.members.length, grove.valueOf('ntp', member)]).toEqual([4, 'north']);
+  });
+
+  // g[verify levels.secret-readers]
+  it.each([
+    ['one secret for 1,400 members', 1_400, 1],
+    ['1,400 secrets', 1, 1_400],
+  ])('is refused before the keys of %s are wrapped', (_, readers, count) => {
+    const grove = new Grove();
+    const added = Array.from({ length: readers }, (_entry, index) => index.toString(16).padStart(64, '0'));
+    const members = [...added.map((fp, index) => ({ fp, label: `till-${index}` })), ...start.members];
+    const current = { ...start, members, groups: [{ name: 'all', members: added }] };
+    const secrets = Array.from({ length: count }, (_entry, index) => secret(`key-${index}`, 'all'));
+    const { randomBytes } = grove.sealer(leader);
+    let draws = 0;
+    const sealer = {
+      own: leader,
+      keyOf: (fp: string) => (fp === leader.fingerprint ? leader : member).publicKey,
+      randomBytes: (length: number) => {
+        draws += 1;
+        if (draws > 10) throw new Error('keys are being wrapped');
+        return randomBytes(length);
+      },
+    };
+    const options = { now: noon, sealer, secretValues: secrets.map(() => 'hunter2') };
+    expect(draftPayload(current, edit({ secrets }), options)).toMatchObject({
+      reason: { code: 'requirements_invalid', message: expect.stringContaining('at most') },
+    });
+  });
+});
+
 describe('a secret of a group', () => {
   // g[verify levels.secret-readers]
   it('is wrapped for the group’s members and for whoever may lead, as these change', () => {
@@ -307,6 +362,19 @@ describe('a trial', () => {
   ])('does not begin with %s', (_, fields, message) => {
     expect(north().change(edit({ ...fields, tryOn: on(member) }))).toContain(message);
   });
+
+  // g[verify levels.trial-steps]
+  it.each([undefined, 'north'])(
+    'that puts a plain value in the place of a secret is promoted (on %s)',
+    (level) => {
+      const grove = north();
+      const { kind: _kind, ...place } = secret('key', level);
+      grove.change(edit({ secrets: [secret('key', level)] }), 'hunter2');
+      grove.change(edit({ unset: [place], set: [text('key', 'open', level)], tryOn: on(member) }));
+      expect(grove.change(step(grove, 'promote'))).toBe('published');
+      expect(valuesIn(grove, 'key', [member, other])).toEqual(['open', 'open']);
+    },
+  );
 
   // g[verify levels.under-trial] g[verify levels.one-value] g[verify levels.removal]
   it('refuses what would spoil it, lets other changes go on, and counts its revoked members until it is resumed', () => {
