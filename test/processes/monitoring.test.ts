@@ -159,9 +159,13 @@ describe('a real Prometheus', () => {
   });
 
   // w[verify monitoring.alerts]
-  it('takes the alert file, and its alerts fire for a node without links and for one that is gone', async () => {
+  it('takes the alert file, and its alerts fire for a node without links, a paused trial and a node that is gone', async () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);
+    expect(await firing(address)).not.toContainEqual(['GroveTrialPaused', page.host]);
+    // No app of the leader follows the param, so the trial has no evidence.
+    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'office');
+    await expect.poll(() => firing(address)).toContainEqual(['GroveTrialPaused', page.host]);
     await leader.stop();
     await expect.poll(() => firing(address)).toContainEqual(['GroveNodeDown', page.host]);
   });
