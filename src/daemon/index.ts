@@ -4,13 +4,16 @@ export type {
   GroupRequest,
   GroveSettings,
   ParamsRequest,
+  ResumeRequest,
   RevertRequest,
   SetRequest,
   SettingsRequest,
+  TrialStepRequest,
   UnsetRequest,
   ValuesRequest,
 } from '../operator/settings/embedded.ts';
 export type * from '../operator/settings/types.ts';
+export type { TrialStatus } from '../operator/trial-control.ts';
 export type { Change, HistoryChange, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 export type { NodeLog } from './log.ts';
 export { type GroveNode, type NodeOptions, startNode } from './node.ts';

@@ -80,7 +80,7 @@ export async function execute(
 
 // i[impl grove.not-leader]
 /** Only the leader publishes: who sent the change elsewhere is told where to go. */
-export function namingTheLeader(call: Caller, reason: Refusal): Refusal {
+export function namingTheLeader(call: Pick<Caller, 'control'>, reason: Refusal): Refusal {
   const leader = reason.details?.leader_fp;
   if (typeof leader !== 'string') return reason;
   const members = call.control.members();

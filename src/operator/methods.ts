@@ -13,7 +13,6 @@ import { settingsMethods } from './handlers/settings.ts';
 import { settingsFileMethods } from './handlers/settings-file.ts';
 import { successionMethods } from './handlers/succession.ts';
 import { tokenMethods } from './handlers/tokens.ts';
-import { trialMethods } from './handlers/trial.ts';
 import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
@@ -27,7 +26,6 @@ const methods: ReadonlyMap<string, Method> = new Map(
     ...groveMethods,
     ...inviteMethods,
     ...settingsMethods,
-    ...trialMethods,
     ...settingsFileMethods,
     revokeMethod,
     ...successionMethods,
@@ -48,5 +46,5 @@ export async function runMethod(
   // i[impl request.unknown-method]
   if (method === undefined)
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
-  return refuseBelow(roleNeededFor(name), call.role, name) ?? (await method.run(call, params));
+  return refuseBelow(roleNeededFor(name, params), call.role, name) ?? (await method.run(call, params));
 }

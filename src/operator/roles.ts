@@ -92,7 +92,10 @@ export const methodRoles: { readonly [method: string]: Role } = {
   '/server/reload': 'admin',
 };
 
-export function roleNeededFor(method: string): Role {
+// i[impl roles.preview]
+/** A dry run of a settings file changes nothing, so that a job for pull requests needs no key that can publish. */
+export function roleNeededFor(method: string, { dry_run }: { readonly dry_run?: unknown } = {}): Role {
+  if (method === '/grove/params/apply' && dry_run === true) return 'read';
   return methodRoles[method] ?? 'admin';
 }
 

@@ -278,6 +278,81 @@ describe('a value', () => {
   });
 });
 
+// i[verify roles.preview]
+it('a key with the role read previews a file, but neither applies it nor tests a guess of a secret', async () => {
+  await set('key', 'hunter2', { kind: 'password' });
+  const key = createEphemeralIdentity();
+  await done('/keys/authorise', { fingerprint: key.fingerprint, label: 'preview', role: 'read' });
+  const job = await connect(key);
+  const file = { set: [{ name: 'motto', value: 'new' }] };
+  const before = seq();
+  expect(await job.request('/grove/params/apply', { ...file, dry_run: true })).toMatchObject({
+    value: { seq: before, changes: [{ name: 'motto' }] },
+  });
+  for (const params of [
+    file,
+    { ...file, dry_run: false },
+    { set: [{ name: 'key', value: 'hunter2' }], dry_run: true },
+  ])
+    expect(await refused('/grove/params/apply', params, job)).toMatchObject({ code: 'unauthorized' });
+  expect(seq()).toBe(before);
+  await job.dispose();
+});
+
+describe('while a trial runs', () => {
+  let id: number;
+  beforeEach(async () => {
+    await set('release', '1.5');
+    await set('motto', 'old');
+    const tried = ['release', 'flag'].map((name) => ({ name, value: '1.6' }));
+    await done('/grove/params/apply', { set: tried, try_on: ['north'], promote: true });
+    id = seq();
+  });
+
+  // i[verify settings.during-trial]
+  it('a command that would seem to take the tried change back is refused, and names the abort', async () => {
+    for (const [method, params] of [
+      ['/grove/params/set', { name: 'release', value: '1.5' }],
+      ['/grove/params/unset', { name: 'flag' }],
+      ['/grove/revert', { seq: id - 1 }],
+      ['/grove/revert', { seq: id - 2, names: ['motto', 'release'] }],
+      ['/grove/revert', { seq: id - 1, names: ['flag'] }],
+    ] as const)
+      expect(await refused(method, params)).toMatchObject({
+        code: 'operation_in_progress',
+        message: expect.stringContaining('grove trial abort'),
+      });
+  });
+
+  // i[verify settings.during-trial]
+  it('apply and revert change other params, and say that the trial goes on', async () => {
+    const notes = [expect.stringMatching(/trial of flag, release goes on.*by itself.*grove trial abort/)];
+    const file = { set: [{ name: 'release', value: '1.5' }], dry_run: false };
+    expect(await done('/grove/params/apply', file)).toEqual({ seq: id, changes: [], notes });
+    expect(await done('/grove/revert', { seq: id - 1, names: ['motto'] })).toMatchObject({ changes: [] });
+    expect(await done('/grove/revert', { seq: id - 2 })).toMatchObject({ unset: ['motto'], notes });
+    expect(await set('motto', 'new')).not.toHaveProperty('notes');
+  });
+
+  // i[verify settings.embedded]
+  it('an embedding program resumes, aborts and promotes it', async () => {
+    const { settings: program } = node;
+    const tookStep = (change: string) => ({
+      value: { changes: expect.arrayContaining([expect.objectContaining({ change })]) },
+    });
+    expect(await program.resumeTrial({ bake_secs: 5 }, actor)).toMatchObject(tookStep('trial-resumed'));
+    expect(await program.trial()).toEqual({
+      ok: true,
+      value: { trial: expect.objectContaining({ id, bake_secs: 5 }) },
+    });
+    expect(await program.abortTrial({ id: id + 1 }, actor)).toMatchObject({ reason: { code: 'not_found' } });
+    expect(await program.abortTrial({ id }, actor)).toMatchObject(tookStep('trial-aborted'));
+    await program.set({ name: 'release', value: '1.7', try_on: ['clinic-1'] }, actor);
+    expect(await program.promoteTrial({}, actor)).toMatchObject(tookStep('trial-promoted'));
+    expect(await settings()).toContain('release on grove = 1.7');
+  });
+});
+
 describe('/grove/params/apply', () => {
   const file = {
     groups: [{ name: 'south', members: ['clinic-3'] }],

@@ -106,7 +106,7 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
         expect(await apply(file)).toEqual({
           exitCode: 0,
           stdout: 'nothing differs: nothing published\n',
-          stderr: '',
+          stderr: expect.stringMatching(/^(note: The trial of .*\n)?$/),
         });
       expect(await request('/grove/payload', {})).toEqual(before);
       expect(await leader.run('grove', 'export')).toBe(text);

@@ -1,4 +1,4 @@
-/** `/grove/params…`, `/grove/groups…`, `/grove/values` and `/grove/revert`: the settings on their three levels. */
+/** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the settings on their three levels, and trials. */
 import { asJson, defineMethod, type Method } from '../method.ts';
 import { noParams } from '../schemas.ts';
 import {
@@ -12,6 +12,7 @@ import {
 import { addToGroup, groupParams, removeFromGroup } from '../settings/groups.ts';
 import { paramsParams, readGroups, readParams, readValues, valuesParams } from '../settings/read.ts';
 import { revertParams, revertSettings } from '../settings/revert.ts';
+import { readTrial, resumeParams, stepParams, takeStep } from '../settings/trial.ts';
 
 export const settingsMethods: readonly Method[] = [
   defineMethod('/grove/params', paramsParams, ({ control }, request) => asJson(readParams(control, request))),
@@ -27,4 +28,13 @@ export const settingsMethods: readonly Method[] = [
     removeFromGroup(call, request).then(asJson),
   ),
   defineMethod('/grove/revert', revertParams, (call, request) => revertSettings(call, request).then(asJson)),
+  defineMethod('/grove/trial', noParams, (call) => readTrial(call).then(asJson)),
+  ...(['promote', 'abort'] as const).map((step) =>
+    defineMethod(`/grove/trial/${step}`, stepParams, (call, request) =>
+      takeStep(call, step, request).then(asJson),
+    ),
+  ),
+  defineMethod('/grove/trial/resume', resumeParams, (call, request) =>
+    takeStep(call, 'resume', request).then(asJson),
+  ),
 ];

@@ -18,7 +18,8 @@ import { applyChangesMax, secretReadersMax } from '../limits.ts';
 import { labelSchema, nameSchema, paramNameSchema } from '../schemas.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
-import { type PlannedEdit, publishSettings, settingsOptions } from './publish.ts';
+import { type PlannedEdit, publishSettings, type SettingsOptions, settingsOptions } from './publish.ts';
+import { refuseTried, trialNotes } from './trial.ts';
 import type { ParamPublished, Published } from './types.ts';
 import { countOverridden, readersShown } from './views.ts';
 
@@ -81,6 +82,7 @@ export async function applySettings(
   const notes = [
     ...(published.value.notes ?? []),
     ...(after.ok ? overriddenNotes(after.value, published.value) : []),
+    ...trialNotes(held.value),
   ];
   return { ok: true, value: { ...published.value, ...(notes.length === 0 ? {} : { notes }) } };
 }
@@ -90,7 +92,7 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Verdi
   if (!held.ok) return held;
   const planned = planEdit(held.value, { set: [request] });
   if (!planned.ok) return planned;
-  const published = await publishSettings(call, held.value, planned.value, request);
+  const published = await publishOne(call, held.value, planned.value, request);
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   if (!after.ok) return published;
@@ -113,7 +115,21 @@ export async function unsetParam(
   const held = call.control.version();
   if (!held.ok) return held;
   const planned = planEdit(held.value, { unset: [{ name, on }] });
-  return planned.ok ? publishSettings(call, held.value, planned.value, options) : planned;
+  return planned.ok ? publishOne(call, held.value, planned.value, options) : planned;
+}
+
+/** For an edit of one place. A node that does not lead answers with the leader's name, whatever it knows of a trial. */
+async function publishOne(
+  call: Caller,
+  held: Payload,
+  planned: PlannedEdit,
+  options: SettingsOptions,
+): Promise<Verdict<Published, Refusal>> {
+  const { set = [], secrets = [], unset = [] } = planned.edit;
+  const places = byPlace<Place>([...set, ...secrets, ...unset]);
+  const leads = held.leader_fp === call.control.ownFingerprint;
+  const tried = leads ? refuseTried(held, (place) => places.has(placeKey(place))) : null;
+  return tried ?? publishSettings(call, held, planned, options);
 }
 
 // i[impl settings.overridden]

@@ -5,6 +5,7 @@ import type { Caller } from '../change.ts';
 import type { NodeControl } from '../control.ts';
 import { ownWords } from '../schema-words.ts';
 import { refuseShape } from '../schemas.ts';
+import type { TrialStatus } from '../trial-control.ts';
 import {
   applyParams,
   applySettings,
@@ -27,14 +28,24 @@ import {
   valuesParams,
 } from './read.ts';
 import { type RevertRequest, revertParams, revertSettings } from './revert.ts';
+import {
+  type ResumeRequest,
+  readTrial,
+  resumeParams,
+  stepParams,
+  type TrialStepRequest,
+  takeStep,
+} from './trial.ts';
 import type { GroupStatus, LevelParam, ParamPublished, Published, Reverted, ValueStatus } from './types.ts';
 
 export type {
   GroupRequest,
   ParamsRequest,
+  ResumeRequest,
   RevertRequest,
   SetRequest,
   SettingsRequest,
+  TrialStepRequest,
   UnsetRequest,
   ValuesRequest,
 };
@@ -64,6 +75,14 @@ export interface GroveSettings {
   removeFromGroup(request: GroupRequest, actor: RequestActor): Promise<Answer<Published>>;
   /** `/grove/revert` */
   revert(request: RevertRequest, actor: RequestActor): Promise<Answer<Reverted>>;
+  /** `/grove/trial`: the running trial, or else the last one that ended. */
+  trial(): Promise<Answer<{ readonly trial: TrialStatus | null }>>;
+  /** `/grove/trial/promote` */
+  promoteTrial(request: TrialStepRequest, actor: RequestActor): Promise<Answer<Published>>;
+  /** `/grove/trial/abort` */
+  abortTrial(request: TrialStepRequest, actor: RequestActor): Promise<Answer<Published>>;
+  /** `/grove/trial/resume` */
+  resumeTrial(request: ResumeRequest, actor: RequestActor): Promise<Answer<Published>>;
 }
 
 // i[impl settings.embedded]
@@ -100,6 +119,10 @@ export function settingsOf(control: NodeControl): GroveSettings {
     addToGroup: changing(groupParams, addToGroup),
     removeFromGroup: changing(groupParams, removeFromGroup),
     revert: changing(revertParams, revertSettings),
+    trial: () => readTrial({ control }),
+    promoteTrial: changing(stepParams, (call, request) => takeStep(call, 'promote', request)),
+    abortTrial: changing(stepParams, (call, request) => takeStep(call, 'abort', request)),
+    resumeTrial: changing(resumeParams, (call, request) => takeStep(call, 'resume', request)),
   };
 }
 

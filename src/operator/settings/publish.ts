@@ -62,7 +62,8 @@ export async function publishSettings(
   { edit, secretValues }: PlannedEdit,
   options: SettingsOptions,
 ): Promise<PublishVerdict> {
-  const refusal = refuseGroupEdits(call, edit) ?? refuseFirstSecret(call, held, edit, options);
+  const refusal =
+    refuseGuesses(call, edit) ?? refuseGroupEdits(call, edit) ?? refuseFirstSecret(call, held, edit, options);
   if (refusal !== null) return refusal;
   const wanted = { kind: 'settings' as const, ...edit };
   const { try_on, bake_secs: bakeSeconds = bakeSecondsDefault, promote: promotes = false } = options;
@@ -151,6 +152,12 @@ function describe(
   const changes = listChanges(diffPayloads(before, after));
   const notes = [...olderNotes(older, { before, after }, changes), ...formerReaderNotes(before, after)];
   return notes.length === 0 ? { changes } : { changes, notes };
+}
+
+// i[impl roles.preview]
+/** A dry run tells whether a secret is the present one, so a key that may only read could test guesses. */
+function refuseGuesses({ role = 'admin' }: Caller, { secrets = [] }: SettingsEdit): Refused | null {
+  return secrets.length === 0 ? null : refuseBelow('publish', role, 'comparing a secret');
 }
 
 // i[impl settings.groups-need-admin]

@@ -18,6 +18,7 @@ import { applyChangesMax } from '../limits.ts';
 import { hashSchema, paramNameSchema, seqSchema } from '../schemas.ts';
 import { editGroups } from './groups.ts';
 import { publishSettings, settingsOptions } from './publish.ts';
+import { refuseTried, trialNotes } from './trial.ts';
 import type { Reverted } from './types.ts';
 import { namedMember, sourceOf } from './views.ts';
 
@@ -62,6 +63,8 @@ export async function revertSettings(
   if (!earlier.ok) return earlier;
   const held = control.version();
   if (!held.ok) return held;
+  const tried = refuseTried(held.value, ({ name }) => names?.includes(name) === true);
+  if (tried !== null) return tried;
   const known = new Set([...allValues(earlier.value), ...allValues(held.value)].map(({ name }) => name));
   const unknown = names?.find((name) => !known.has(name));
   if (unknown !== undefined)
@@ -87,6 +90,10 @@ export async function revertSettings(
   const secretValues = restored.flatMap((secret) => opened.get(secret) ?? []);
 
   const isEmpty = Object.values(edit).every((list) => list.length === 0);
+  // Only the trial tells the two versions apart.
+  const isOfTrial = isEmpty && names === undefined && earlier.value.trial?.id !== held.value.trial?.id;
+  const futile = refuseTried(held.value, () => isOfTrial);
+  if (futile !== null) return futile;
   // Publishes only on top of the compared version, so that a simultaneous change is not half undone.
   const options = {
     ...request,
@@ -95,7 +102,11 @@ export async function revertSettings(
   };
   const published = await publishSettings(call, held.value, { edit, secretValues }, options);
   if (!published.ok) return published;
-  const notes = [...(published.value.notes ?? []), ...newcomerNotes(versions, wanted, names === undefined)];
+  const notes = [
+    ...(published.value.notes ?? []),
+    ...newcomerNotes(versions, wanted, names === undefined),
+    ...trialNotes(held.value),
+  ];
   const shown = (secrets: readonly Difference[]) =>
     secrets.map(({ place }) => ({ name: place.name, ...sourceOf(held.value, place) }));
   const value = {
