@@ -125,7 +125,9 @@ export function leaderHeard(context: DialContext): DialStep {
 
 /** Between rounds: dials some, or whoever waits, as far as links are missing. */
 export function dialWanted(context: DialContext, fingerprints: readonly string[] | null): DialStep {
-  return carryOut(context, planDials(context, fingerprints));
+  const plan = planDials(context, fingerprints);
+  // A plan for some members says nothing about the others that wait.
+  return carryOut(context, { ...plan, more: plan.more || (fingerprints !== null && context.more) });
 }
 
 // g[impl dial.report]

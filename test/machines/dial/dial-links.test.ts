@@ -178,6 +178,7 @@ it('dials the waiting members only after it has caught up with a peer that is ah
   loop.clock.advance(5);
   for (const { fingerprint, address } of loop.take('link.dialled'))
     loop.linkUp(Number.parseInt(fingerprint, 16), 'outbound', address, true);
+  loop.send({ type: 'dial.wanted', fingerprints: [] });
   expect(loop.network.dials).toHaveLength(4);
   loop.send({ type: 'membership.changed', members: loop.context().members });
   expect(loop.network.dials).toHaveLength(7);

@@ -365,9 +365,12 @@ function quiet(course: Course): Course {
   return { ...course, memory: { ...course.memory, more: false } };
 }
 
-/** Dials between two rounds. A node that seems to be revoked makes none. */
-function wants(course: Course, peers: readonly string[]): Course {
-  return course.memory.suspected ? course : plans(course, peers);
+/** Dials between two rounds, to some peers or to any. A node that seems to be revoked makes none. */
+function wants(course: Course, some: readonly string[] | null): Course {
+  const { suspected, peers, more } = course.memory;
+  if (suspected) return course;
+  const planned = plans(course, some ?? Object.keys(peers));
+  return some !== null && more ? { ...planned, memory: { ...planned.memory, more } } : planned;
 }
 
 function plans(course: Course, peers: readonly string[]): Course {
@@ -446,7 +449,7 @@ function fails(course: Course, peer: string): Course {
 
 /** A dial has ended, so a waiting peer may be dialled. */
 function goOn(course: Course): Course {
-  return course.memory.more ? wants(course, Object.keys(course.memory.peers)) : course;
+  return course.memory.more ? wants(course, null) : course;
 }
 
 function up(course: Course, peer: string, inbound: boolean): Course {
@@ -498,7 +501,7 @@ function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): 
     return { ...lost, memory: resting, rests: { [peer]: known.unsteady - 1 } };
   }
   const tooFew = counted(next).length < linksOf(memory).enough && !isMesh(memory) && known.unsteady === 0;
-  if (left === 0 || (tooFew && !error)) return wants(lost, Object.keys(next.peers));
+  if (left === 0 || (tooFew && !error)) return wants(lost, null);
   return error ? wants(lost, [peer]) : lost;
 }
 
@@ -519,7 +522,7 @@ function changes(course: Course, { members, leads = false }: MembershipChanged):
   const fresh = members.filter((peer) => peer !== 'us' && !(peer in memory.peers));
   const peers = Object.fromEntries([...kept, ...fresh.map((peer) => [peer, newcomer] as const)]);
   const next = { ...memory, peers, leads, size: members.length };
-  return wants({ ...course, memory: next }, memory.more ? Object.keys(peers) : fresh);
+  return wants({ ...course, memory: next }, memory.more ? null : fresh);
 }
 
 /** What an attempt failed with; null when it gave a link. */
