@@ -28,7 +28,7 @@ export interface Happening {
 export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   const concerns = (names: RegExp) => actors.some((name) => names.test(name));
   if (label.startsWith('xstate.after.') || (isOwn && /\.(due|over)$/.test(label))) return 'timer';
-  // A member that is off is dialled for as long as it is off.
+  // Failed dials repeat all day while a member is off, so they are routine and no failures.
   if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded|rolledBack/.test(label)) return 'failure';
   if (/^(hello|peers|link\.heard|standing\.changed|app\.happened|pending\.|grove\.payload-)/.test(label)) {

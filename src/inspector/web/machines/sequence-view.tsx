@@ -13,7 +13,8 @@ import { cursor, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
 import { detailOf, openFilter, type Row, type SequenceFilter, SequenceRows } from './sequence-model.ts';
 import { SequenceTools, Subjects } from './sequence-tools.tsx';
 
-const drawEveryMs = 100;
+/** A screen full of rows is costly to paint, and nobody reads rows that change faster. */
+const drawEveryMs = 300;
 const rowsMin = 2;
 /** `--time` of sequence.css. */
 const timeWidth = 96;
