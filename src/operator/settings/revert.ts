@@ -33,7 +33,7 @@ export const revertParams = () =>
 
 export type RevertRequest = z.infer<ReturnType<typeof revertParams>>;
 
-/** The two versions, and who is who in them. */
+/** The two versions, and how their members correspond. */
 interface Versions {
   readonly earlier: Payload;
   readonly held: Payload;

@@ -146,11 +146,7 @@ function editPlainValues(
 ): EditVerdict {
   const values = byPlace(allValues(current));
   let isChanged = unset.length > 0;
-  for (const place of unset) {
-    if (values.delete(placeKey(place))) continue;
-    const message = `the grove has no param ${describePlace(current, place)}: see \`grove params\``;
-    return refuse('not_found', message, { name: printable(place.name, 64) });
-  }
+  const [missing] = unset.filter((place) => !values.delete(placeKey(place)));
   for (const given of set) {
     const { kind } = given;
     const param = { ...placeOf(given), kind, value: plainValue(kind, given.value) };
@@ -163,6 +159,11 @@ function editPlainValues(
     if (misfit !== null) return misfit;
     values.set(placeKey(param), param);
     isChanged = true;
+  }
+  // A change that also has a wrong value is refused for that, with the code that scripts know.
+  if (missing !== undefined) {
+    const message = `the grove has no param ${describePlace(current, missing)}: see \`grove params\``;
+    return refuse('not_found', message, { name: printable(missing.name, 64) });
   }
   if (!isChanged) return { ok: true, value: null };
   const sorted = inPlaceOrder(values.values());

@@ -132,9 +132,7 @@ describe('a change that is good', () => {
     expect(one.told('OperationStarted')).toHaveLength(2);
   });
 
-  it('is promoted in a grove of 2,000 members, of which those outside the trial never answer', {
-    timeout: 60_000,
-  }, async () => {
+  it('is promoted in a grove of 2,000 members, of which those outside the trial never answer', async () => {
     await install();
     const newcomers = Array.from({ length: 1_996 }, (_, index) => ({
       fp: index.toString(16).padStart(64, '0'),

@@ -214,6 +214,11 @@ it('the level fields are built in canonical order, which keeps a large payload f
   expect(JSON.stringify(json)).toBe(new TextDecoder().decode(canonicalBytes(json)));
 });
 
+it('a change with a wrong value and a missing param is refused for the value, as in version 0.1.0', () => {
+  const change: Change = { kind: 'params', set: [text('motto', 'two\nlines')], unset: ['zone'] };
+  expect(new Grove().change(change)).toContain('has a line break');
+});
+
 describe('a change that cannot fit', () => {
   it('enrols no machine whose group would be one too many with those of its batch', () => {
     const grove = north();
