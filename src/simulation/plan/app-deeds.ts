@@ -19,7 +19,7 @@ export function carryOutOnApp(node: SimulatedNode, deed: AppDeed, world: World):
   if (deed.do === 'commands') node.manners.set(deed.app, mannerOf(deed));
   else if (deed.do === 'crash-in-change') crashInChange(node, deed, world);
   else {
-    if (deed.do === 'create-app' && deed.confirms === true) node.manners.set(deed.app, judgeByValue);
+    if (deed.do === 'create-app' && deed.confirms === true) node.judges.set(deed.app, judgeByValue);
     node.askApp(deed.app, askOf(deed));
   }
 }

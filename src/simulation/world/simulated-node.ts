@@ -114,6 +114,8 @@ export class SimulatedNode {
   /** Duration, exit code and output of simulated commands, by app name. `hookManner` applies to all other apps. */
   readonly manners = new Map<string, SimulatedHooks['manner']>();
   hookManner: SimulatedHooks['manner'] = () => ({});
+  /** As `manners`, for apps that fail on a bad value. That is no fault, so it does not end with the plan. */
+  readonly judges = new Map<string, SimulatedHooks['manner']>();
   /** What runs for its apps. */
   readonly programs: Programs;
   readonly files = new SimulatedFiles();
@@ -428,7 +430,10 @@ export class SimulatedNode {
       deliver: (action) => clock.whenFree(action),
     });
     hooks.files = this.files;
-    hooks.manner = (run) => (this.manners.get(run.environment.APP ?? '') ?? this.hookManner)(run);
+    hooks.manner = (run) => {
+      const app = run.environment.APP ?? '';
+      return (this.manners.get(app) ?? this.judges.get(app) ?? this.hookManner)(run);
+    };
     return hooks;
   }
 
