@@ -388,7 +388,10 @@ export const supervisorMachine = base
               target: 'member.leading',
               actions: ['startLeading', 'takeApplied', 'settleJoined', 'reportRecovered', 'actuate'],
             },
-            { target: 'member.following', actions: ['takeApplied', 'settleJoined', 'actuate'] },
+            {
+              target: 'member.following',
+              actions: ['takeApplied', 'settleJoined', 'actuate', 'retryTakeOver'],
+            },
           ],
           found: { actions: refuse('busy') },
           join: { actions: refuse('busy') },

@@ -1,6 +1,6 @@
-/** The smallest plans of faults that seeds of `everything-briefly` have found, in the network of their seed. */
+/** The smallest plans of faults that random plans have found. Those of `everything-briefly` run in the network of their seed. */
 import { expect, it } from 'vitest';
-import type { Plan } from '../../src/simulation/plan/index.ts';
+import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
@@ -45,4 +45,16 @@ it.each(found.map(({ title, ...options }) => [title, options] as const))('%s', (
   const { world, violations } = playScenario(everythingBriefly, options);
   world.close();
   expect(violations).toEqual([]);
+});
+
+// g[verify terms.hand-over]
+it('a member that joins with the payload that hands it the grove takes the lead', () => {
+  const plan = [
+    ...at(0, { do: 'leave', node: 2 }),
+    ...at(second, { do: 'hand-over', node: 2 }),
+    ...at(2 * second, { do: 'join', node: 2, through: [0] }),
+  ];
+  const { world, violations } = play({ seed: 1, nodes: 3, plan });
+  world.close();
+  expect([violations, world.leader.name]).toEqual([[], 'n2']);
 });
