@@ -15,6 +15,8 @@ const needed =
   'mount -t tmpfs own /run && ip netns add trial && nft add table ip trial && tc -V && python3 -V';
 /** `MemoryMax` of the service. */
 const unitMebibytes = 512;
+/** New nodes try to dial each other for this long. */
+const settledMs = 180_000;
 
 const rowsOf = {
   star: starRows,
@@ -71,11 +73,16 @@ function row(name, value, unit, atMost) {
   return [name, `${figure(value)}${unit}`, verdict(value, { atMost, unit })];
 }
 
-function idleRow(name, value, atMost) {
-  return row(`idle member ${name}`, value, ' MB a day', atMost);
+/** A short run counts the first dials and greetings, so its idle rows have no verdict. */
+function idleRowOf(busyMs) {
+  return (name, value, atMost) => {
+    const [text, measured, target] = row(`idle member ${name}`, value, ' MB a day', atMost);
+    return [text, measured, busyMs < settledMs ? '–' : target];
+  };
 }
 
-function starRows(star, { starSize, releasedSites, windowMs, delayMs }) {
+function starRows(star, { starSize, releasedSites, windowMs, busyMs, delayMs }) {
+  const idleRow = idleRowOf(busyMs);
   const grove = `${starSize} nodes, one hub, the leader behind NAT`;
   return [
     row(
@@ -115,7 +122,8 @@ function starRows(star, { starSize, releasedSites, windowMs, delayMs }) {
   ];
 }
 
-function meshRows({ idle, metered }, { meshSizes }) {
+function meshRows({ idle, metered }, { meshSizes, busyMs }) {
+  const idleRow = idleRowOf(busyMs);
   return [
     idleRow('with `metered`, where all reach all', metered, 2.5),
     ...meshSizes.map((size, index) => idleRow(`where all reach all, ${size} nodes`, idle[index], 15)),
@@ -147,7 +155,7 @@ function notesOf({ windowMs, busyMs, catchUp }) {
   return [
     'Each site has a NAT whose mappings expire after 20 s. Half of the NATs choose random ports, and half of the sites have no QUIC.',
     `Idle: IP bytes in and out, the mean of the members over ${figure((windowMs - busyMs) / 60_000)} minutes, scaled to a day.`,
-    'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes, and so misses those targets.',
+    'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes, and gives those rows no verdict.',
     'A link that times out counts as lost from the start of its silence.',
     `Copies: all IP bytes that a member receives after ${figure(catchUp.offMs / 1_000)} s off, with the handshakes and greetings of its links, over the bytes of the payload.`,
     'The hub of the last row leads its grove, whose members share two processes and one NAT.',
