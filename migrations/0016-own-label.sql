@@ -5,8 +5,3 @@ CREATE TABLE grove_facts (
   value TEXT NOT NULL,
   version_seq INTEGER NOT NULL
 ) STRICT;
-
-CREATE VIEW grove_followed AS
-  SELECT name, kind, value, version_seq FROM grove_params
-  UNION ALL
-  SELECT name, kind, value, version_seq FROM grove_facts;

@@ -122,7 +122,9 @@ function failureOf({ id, state, reason, text, members }: TrialAnswer): CtlError 
   const message = `trial ${id} ${state === 'aborted' ? 'was aborted' : 'is paused'}: ${safe(reason ?? text, sentenceCharactersMax)}`;
   const blamed = members.filter((member) => !['confirmed', 'waiting'].includes(member.state));
   const details = { trial: id, reason, members: blamed.map(({ label }) => label) };
-  return new CtlError(exitCodes.unfollowed, `trial_${state}`, message, { details });
+  return state === 'aborted'
+    ? new CtlError(exitCodes.unfollowed, 'trial_aborted', message, { details })
+    : new CtlError(exitCodes.unfollowed, 'trial_paused', message, { details });
 }
 
 /** One line for each step. On a terminal the bake time also counts down in place. */

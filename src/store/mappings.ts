@@ -39,9 +39,11 @@ const mappingColumns = `app_name AS app, app_param_name AS appParam, grove_param
   applied_seq AS appliedSeq, pending_seq AS pendingSeq, misfit`;
 const joined = 'grove_param_mappings JOIN grove_mapping_progress USING (app_name, app_param_name)';
 
-/** A column of what a mapping follows. For a join SQLite would copy the whole view, whereas a subquery uses the keys of its tables. */
+const followable = '(SELECT * FROM grove_params UNION ALL SELECT * FROM grove_facts) AS followed';
+
+/** A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their keys. */
 function followedColumn(column: 'name' | 'kind' | 'value' | 'version_seq'): string {
-  return `(SELECT followed.${column} FROM grove_followed AS followed WHERE followed.name = grove_param_name)`;
+  return `(SELECT followed.${column} FROM ${followable} WHERE followed.name = grove_param_name)`;
 }
 
 export function mappingsTable({ durable }: Connections): MappingsTable {
@@ -68,7 +70,7 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
   );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
   const groveParam = durable.prepare<Param & { readonly seq: number }>(
-    'SELECT name, kind, value, version_seq AS seq FROM grove_followed WHERE name = ?',
+    `SELECT name, kind, value, version_seq AS seq FROM ${followable} WHERE name = ?`,
   );
 
   return {
