@@ -10,7 +10,7 @@ const troublesMax = 5;
 const troubled: ReadonlySet<Stand> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
 
 export function createStanding(control: NodeControl): (rollout: Rollout) => Promise<GroveStanding> {
-  // Reading the history is slow, and it changes only with the version. So does a trial that has ended.
+  // The history and an ended trial are slow to read, and change only with the version.
   let known: {
     readonly version: string;
     readonly recent: Recent;

@@ -34,7 +34,7 @@ export function countWords(stand: Stand, count: number): string {
   return `${count.toLocaleString('en')} ${standWords[stand][count === 1 ? 0 : 1]}`;
 }
 
-/** The way of a version: those that have it first, and those that it cannot reach last. */
+/** Members that have the version come first, and unreachable members last. */
 const told: readonly Stand[] = [
   'follows',
   'probation',
