@@ -103,7 +103,7 @@ export const usual = {
     idleRounds: 0,
     publishes: 200,
     pages: [],
-    large: { ...long.inspector.large, idleMs: 40_000, views: ['overview', 'members'] },
+    large: { ...long.inspector.large, views: ['overview', 'members'] },
   },
 };
 

@@ -45,8 +45,8 @@ export const shownEntriesMax = 32;
 export const busyRoundMsMin = 250;
 export const idleRoundMsMin = 2_000;
 /** Longest time between two rounds. */
-export const roundMsMax = 12_000;
-/** The pause after a round is this many times as long as the round took: 10 % of a core after a change, and else 0.3 %. */
+export const roundMsMax = 30_000;
+/** The pause after a round is this many times the round's processor time: 10 % of a core after a change, and else 0.3 %. */
 export const busyPauseFactor = 10;
 export const idlePauseFactor = 300;
 /** Rounds are frequent for this long after a change. */

@@ -47,7 +47,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { fingerprint, supervisor, control, version } = node;
   const token = loadToken(dataDirectory);
   const failed = (error: unknown): void => options.log.error({ err: error }, 'the feed of the inspector');
-  const rounds = new Rounds({ node, clock, failed });
+  const rounds = new Rounds({ node, clock, processorMs, failed });
   const hub = new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed });
   const metrics = createMetrics({ node, clock, feeds: hub, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
@@ -133,6 +133,11 @@ function serve(
     const { answer } = await import('./http-server.ts');
     return answer({ ...options, subject, token, cookieOwner, certificate });
   });
+}
+
+function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
 }
 
 function writeUrlFile(path: string, text: string, log: InspectorLog): void {

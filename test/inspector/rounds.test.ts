@@ -23,7 +23,7 @@ function createNode(costMs: number) {
   };
   const node = { control: { subscribe }, answer } as unknown as RoundsOptions['node'];
   const clock = { now: Date.now, monotonicMs: Date.now, setTimeout, clearTimeout } as unknown as Clock;
-  const rounds = new Rounds({ node, clock, failed: expect.unreachable as () => void });
+  const rounds = new Rounds({ node, clock, processorMs: Date.now, failed: expect.unreachable as () => void });
   const open = (isFull = false) => {
     const frames: FeedFrame[] = [];
     const page = new PageQueries(rounds, {

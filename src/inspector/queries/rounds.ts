@@ -26,6 +26,8 @@ export interface RoundTaker {
 export interface RoundsOptions {
   readonly node: QueriedNode;
   readonly clock: Clock;
+  /** Processor time of the whole process so far. Unlike the clock, it leaves out the time that other programs take. */
+  readonly processorMs: () => number;
   readonly failed: (error: unknown) => void;
 }
 
@@ -106,10 +108,10 @@ export class Rounds {
   }
 
   async #run(): Promise<void> {
-    const { clock, failed } = this.#options;
+    const { clock, failed, processorMs } = this.#options;
     this.#isRunning = true;
     this.#dueMs = Number.POSITIVE_INFINITY;
-    const beganMs = clock.monotonicMs();
+    const usedMs = processorMs();
     const read = this.#beginRound();
     for (const taker of [...this.#takers]) {
       try {
@@ -120,7 +122,7 @@ export class Rounds {
       }
     }
     this.#endedMs = clock.monotonicMs();
-    this.#costMs = this.#endedMs - beganMs;
+    this.#costMs = processorMs() - usedMs;
     this.#isRunning = false;
     if (this.#takers.size > 0) this.#plan(this.#endedMs + this.#pauseMs());
   }
