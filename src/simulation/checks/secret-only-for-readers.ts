@@ -22,6 +22,7 @@ interface SecretValue {
 /** What the check knows of a signed payload. */
 interface Seen {
   readonly payload: Payload;
+  readonly parent: Seen | undefined;
   /** The secrets of the grove's level, by name. */
   readonly values: ReadonlyMap<string, SecretValue>;
   /** Fingerprints that this payload, or one that it builds on, removed. */
@@ -55,14 +56,15 @@ export function secretOnlyForReaders(): Check {
       const before = seen.get(previous?.version.hash ?? '');
       const removed = removedUpTo(payload, before);
       const values = new Map<string, SecretValue>();
-      seen.set(hash, { payload, values, removed });
+      const signed = { payload, parent: before, values, removed };
+      seen.set(hash, signed);
       const tried = payload.trial?.set ?? [];
       for (const secret of [...valuesOnLevels(payload), ...tried].filter(isSealed)) {
         const triedOn = tried.includes(secret) ? payload.trial?.members : undefined;
         const isOfGrove = secret.on === undefined && triedOn === undefined;
         for (const reader of world.nodes) {
           const triesOldKeys = !isOfGrove || removed.has(reader.fingerprint);
-          const value = known.get(keys.open(reader, payload, secret, triesOldKeys) ?? '');
+          const value = known.get(keys.open(reader, signed, secret, triesOldKeys) ?? '');
           if (value === undefined) continue;
           entitle(value, payload, before?.values.get(secret.name), triedOn);
           if (isOfGrove) values.set(secret.name, value);
@@ -114,22 +116,36 @@ function removedUpTo(payload: Payload, before: Seen | undefined): ReadonlySet<st
   return removed;
 }
 
+interface HeldKey {
+  readonly key: Uint8Array | null;
+  /** The first payload that had it. */
+  readonly from: Seen;
+}
+
 /** Every key that was ever wrapped for a node. */
 class KeyRings {
   /** By fingerprint, then by the wrapped key: unwrapping is slow, and most payloads repeat the keys of the one before. */
-  readonly #rings = new Map<string, Map<string, Uint8Array | null>>();
+  readonly #rings = new Map<string, Map<string, HeldKey>>();
 
   /** The value as `reader` can open it, or null. */
-  open({ signer }: SimulatedNode, payload: Payload, secret: Secret, triesOldKeys: boolean): string | null {
-    const ring = this.#rings.get(signer.fingerprint) ?? new Map<string, Uint8Array | null>();
+  open({ signer }: SimulatedNode, signed: Seen, secret: Secret, triesOldKeys: boolean): string | null {
+    const { payload } = signed;
+    const ring = this.#rings.get(signer.fingerprint) ?? new Map<string, HeldKey>();
     this.#rings.set(signer.fingerprint, ring);
     const wrapped = wrappedFor(payload, secret, signer.fingerprint);
     if (wrapped !== null && !ring.has(wrapped))
-      ring.set(wrapped, openKey(payload.grove_id, secret, wrapped, signer));
-    for (const key of triesOldKeys ? ring.values() : [ring.get(wrapped ?? '') ?? null]) {
+      ring.set(wrapped, { key: openKey(payload.grove_id, secret, wrapped, signer), from: signed });
+    // A takeover keeps the grove key, also if the side that is set aside gave it to a node: see the threat model.
+    const old = triesOldKeys ? [...ring.values()].filter(({ from }) => buildsOn(signed, from)) : [];
+    for (const { key } of [ring.get(wrapped ?? '') ?? { key: null }, ...old]) {
       const value = key === null ? null : openWith(payload.grove_id, secret, key);
       if (value !== null) return value;
     }
     return null;
   }
+}
+
+function buildsOn(later: Seen | undefined, earlier: Seen): boolean {
+  for (let step = later; step !== undefined; step = step.parent) if (step === earlier) return true;
+  return false;
 }
