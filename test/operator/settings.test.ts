@@ -514,6 +514,7 @@ describe('/grove/revert', () => {
     });
     const good = seq();
     await done('/grove/params/apply', {
+      dry_run: false,
       set: [
         secret('key', 'second', { on: 'north' }),
         secret('token', 'second', { for_all: true }),

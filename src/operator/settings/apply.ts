@@ -31,12 +31,12 @@ const valueShape = () => ({
   value: z.string(),
   for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
   for_all: z.boolean().optional(),
+  secret: z.boolean().optional(),
 });
 
 const listOf = <Entry extends z.ZodType>(entry: Entry) => z.array(entry).max(applyChangesMax);
 
-export const setParams = () =>
-  z.strictObject({ ...valueShape(), secret: z.boolean().optional(), ...settingsOptions });
+export const setParams = () => z.strictObject({ ...valueShape(), ...settingsOptions });
 
 export const unsetParams = () => z.strictObject({ ...placeShape(), ...settingsOptions });
 
@@ -56,7 +56,7 @@ export const applyParams = () =>
 export type SetRequest = z.infer<ReturnType<typeof setParams>>;
 export type UnsetRequest = z.infer<ReturnType<typeof unsetParams>>;
 export type SettingsRequest = z.infer<ReturnType<typeof applyParams>>;
-type GivenValue = NonNullable<SettingsRequest['set']>[number] & { readonly secret?: boolean | undefined };
+type GivenValue = NonNullable<SettingsRequest['set']>[number];
 
 // i[impl settings.apply]
 /** With `dry_run`, also when it is false, the request describes a state: what is so already is no error, on any node. */
@@ -66,6 +66,12 @@ export async function applySettings(
 ): Promise<Verdict<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
+  const unmarked = request.dry_run === undefined ? request.set?.find(isUnmarkedSecret) : undefined;
+  // Programs rely on the publisher's refusal of such an entry, and on its event.
+  if (unmarked?.kind !== undefined) {
+    const set = [{ name: unmarked.name, kind: unmarked.kind, value: '' }];
+    return publishSettings(call, held.value, { edit: { set }, secretValues: [] }, request);
+  }
   const planned = planEdit(held.value, request);
   if (!planned.ok) return planned;
   // What to remove was found by comparing with this version, and may be something else on top of another one.
@@ -238,6 +244,13 @@ function kindsOf(held: Payload, given: readonly GivenValue[]): ReadonlyMap<strin
     if (kind !== undefined && isParamKind(kind)) kinds.set(name, kind);
   }
   return kinds;
+}
+
+/** A secret of the grove in the form that `/grove/params/apply` has always refused. */
+function isUnmarkedSecret(value: GivenValue): boolean {
+  return (
+    value.kind !== undefined && isSecretKind(value.kind) && value.on === undefined && !isMarkedSecret(value)
+  );
 }
 
 function isMarkedSecret({ secret, for: readers, for_all }: GivenValue): boolean {

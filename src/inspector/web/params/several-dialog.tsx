@@ -38,7 +38,7 @@ export function SeveralDialog() {
     <Dialog title="Change several params" close={closeDialog}>
       <ActionForm<Published>
         method="/grove/params/apply"
-        params={() => ({ ...changesOf(filled), ...optionParams(options) })}
+        params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
         {...useBasis(filled.map(({ name }) => name.trim()))}
         submit={submitText(options)}
         disabled={isIncomplete(options)}
