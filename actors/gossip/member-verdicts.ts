@@ -43,7 +43,7 @@ export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: 
   };
   const { details, ...facts } = reporter.account(standing.version, degraded !== null);
   const book = bookOf(snapshot);
-  return judgeGrove({
+  const verdicts = judgeGrove({
     ownFingerprint: input.ownFingerprint,
     payload: held.payload,
     wanted: { newest, versions, needsFeatures: unknownParts(held.signed.payload).length > 0 },
@@ -60,6 +60,10 @@ export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: 
     newLeaderMs: newTerm?.sinceMs ?? null,
     nowMs,
   });
+  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
+  return snapshot.matches('stopping') || snapshot.status === 'done'
+    ? { ...verdicts, isThrough: false }
+    : verdicts;
 }
 
 /** Links that both sides greeted on. Of two links with one member, the one that stays. */

@@ -4,6 +4,7 @@ import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
+import { groupsAndTrials } from '../../src/simulation/scenarios/trials.ts';
 
 const found: readonly { title: string; seed: number; nodes: number; plan: Plan }[] = [
   {
@@ -57,4 +58,10 @@ it('a member that joins with the payload that hands it the grove takes the lead'
   const { world, violations } = play({ seed: 1, nodes: 3, plan });
   world.close();
   expect([violations, world.leader.name]).toEqual([[], 'n2']);
+});
+
+it('a leader that stops right after a publish ends no wait for it', () => {
+  const { world, violations } = playScenario(groupsAndTrials, { seed: 1503 });
+  world.close();
+  expect(violations).toEqual([]);
 });
