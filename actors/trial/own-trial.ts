@@ -3,7 +3,7 @@ import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 
-/** A trial as one of its members has it. */
+/** The part of a trial that concerns one member. */
 export interface OwnTrial {
   readonly id: number;
   /** Number of the payload that asked after the bake time; null before that. */

@@ -21,7 +21,7 @@ async function catchUpIn(machine, index, { kilobytes, kbits, offMs, afterMs }) {
   await member.start();
   const startMs = Date.now();
   await until(() => member.applied.has(seq), { limitMs: waitMsMax, what: 'the member has caught up' });
-  // Further copies may still be on their way.
+  // Other peers may still be sending the payload.
   await sleep(afterMs);
   const copies = (member.machine.bytes().received - before) / (room.bytes_max - room.bytes_left);
   return { copies, peers: member.links, seconds: (member.applied.get(seq) - startMs) / 1_000 };

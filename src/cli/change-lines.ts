@@ -23,7 +23,7 @@ export function sourceText(source: SourceAnswer): string {
   return `${levelText(source)}${source.tried === true ? ', on trial' : ''}`;
 }
 
-/** Whether the value is the grove's, and in force. Its source then goes without saying. */
+/** Whether the value is the grove's, and in force. The line then needs no level. */
 export function isOfGrove({ group, member, tried }: SourceAnswer): boolean {
   return group === undefined && member === undefined && tried !== true;
 }

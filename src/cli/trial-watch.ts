@@ -12,7 +12,7 @@ const lookEveryMs = 250;
 const stepSecondsDefault = 180;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
 const reconnectMs = 45_000;
-/** The last request before the time-out still gets this long. */
+/** The least time for a request, also just before the time-out. */
 const answerMsMin = 2_000;
 /** A log without a terminal gets a line this often, since CI services end silent jobs. */
 const repeatEveryMs = 60_000;

@@ -45,7 +45,7 @@ export interface SettingsFile extends Level {
 
 export interface ParsedSettings {
   readonly file: SettingsFile;
-  /** With any of these, the file must not be applied. */
+  /** A file with a problem must not be applied. */
   readonly problems: readonly FileProblem[];
   /** Values that the author may have meant differently. */
   readonly warnings: readonly FileProblem[];

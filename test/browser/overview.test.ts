@@ -97,7 +97,7 @@ describe('the overview', () => {
   });
 });
 
-describe('a page that does not know', () => {
+describe('a page without fresh data', () => {
   // w[verify view.silent] w[verify view.header]
   it.for(['SIGKILL', 'SIGSTOP'] as const)(
     'gives the age of its data and shows nothing green after %s of its node',

@@ -24,7 +24,7 @@ function sorted(value: Json): string {
 
 describe('a patch', () => {
   // w[verify feed.queries]
-  it('turns any answer into any other', () => {
+  it('turns any JSON answer into any other answer', () => {
     fc.assert(
       fc.property(json, json, (before, after) => {
         const patch = makePatch(before, after);

@@ -118,7 +118,7 @@ interface EndedTrial {
   /** The last stored payload that had the trial. */
   readonly payload: Payload;
   readonly trial: Trial;
-  /** Of the version that ended it. */
+  /** Of the version that ended the trial. */
   readonly entry: HistoryEntry;
   readonly isPromoted: boolean;
 }

@@ -72,7 +72,7 @@ function ofRemoved(sources: Sources, all: readonly Exposure[]): readonly Exposur
 }
 
 // g[impl secret.left-group]
-/** Newest first, one for each member. A member that is a reader again knows nothing that it should not. */
+/** Newest first, one for each member. A secret is not exposed to a member that is its reader again. */
 function ofLeavers(sources: Sources, all: readonly Exposure[]): readonly Exposure[] {
   const leavers = all.flatMap((exposure) =>
     exposure.leftAtSeq === undefined ? [] : [{ ...exposure, seq: exposure.leftAtSeq }],

@@ -72,9 +72,9 @@ export interface Reverted extends Published {
   /** The plain params of the grove's level. `changes` has all levels. */
   readonly set: readonly Param[];
   readonly unset: readonly string[];
-  /** Every secret that is not as it was in that version. */
+  /** The secrets that differ from those of the earlier version. */
   readonly secrets_changed: readonly SecretPlace[];
-  /** Those of them that were put back, or unset because that version lacks them. */
+  /** The changed secrets that were put back, or unset because the earlier version lacks them. */
   readonly secrets_restored: readonly SecretPlace[];
   /** Those that were asked for, and that this node cannot open. */
   readonly secrets_unreadable: readonly SecretPlace[];

@@ -136,7 +136,7 @@ function alikeMembers(payload: Payload): Iterable<{ readonly fp: string; readonl
   return sets.values();
 }
 
-/** Payloads and their lists never change, so what is computed from one is kept as long as it is. */
+/** Payloads and their lists are immutable, so results are cached by object. */
 function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const results = new WeakMap<Key, Result>();
   return (key) => {

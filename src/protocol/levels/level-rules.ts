@@ -99,7 +99,7 @@ export function tooManyParams(count: number): Refused {
   return refuse('requirements_invalid', message, { params_count: count, params_max: paramsMax });
 }
 
-/** A member without a value of its own may have one from only one of its groups. */
+/** Two groups of a member may set the same param only if the member has its own value of that param. */
 function conflictProblem(
   { members }: Payload,
   groups: readonly Group[],

@@ -68,7 +68,7 @@ export type DraftVerdict = Verdict<PayloadDraft, Refusal>;
 
 interface Content {
   readonly members: readonly Member[];
-  /** Each of these is as it was when it is absent. */
+  /** Absent levels, succession and leader stay those of the current payload. */
   readonly levels?: DraftLevels;
   readonly succession?: Succession;
   readonly leader_fp?: string;

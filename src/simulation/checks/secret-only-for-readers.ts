@@ -118,7 +118,7 @@ function removedUpTo(payload: Payload, before: Seen | undefined): ReadonlySet<st
 
 interface HeldKey {
   readonly key: Uint8Array | null;
-  /** The first payload that had it. */
+  /** The first payload with this secret. */
   readonly from: Seen;
 }
 

@@ -7,7 +7,7 @@ import { labelOf, lives } from '../surroundings.ts';
 type Step = 'ask' | 'promote' | 'abort';
 type Seen = Omit<Happening<unknown>, 'event' | 'planned'>;
 
-/** What is known of the trial since it began or was last resumed. */
+/** The oracle's record of the trial since its beginning or last resumption. */
 interface Facts {
   readonly isConfirmed: boolean;
   readonly isBaked: boolean;
