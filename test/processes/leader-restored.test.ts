@@ -40,7 +40,7 @@ describe('a leader restored from an old backup', () => {
     // Answered after the change was taken, which waits.
     expect(await codes(client)).toContain('holding');
     const back = await place.start('b', { listen: b.listening });
-    expect(await set).toEqual({ ok: true, value: { seq: 6 } });
+    expect(await set).toMatchObject({ ok: true, value: { seq: 6, changes: [{ old_value: 'third' }] } });
     expect(await codes(client)).not.toContain('holding');
 
     const watch = await back.follow('');

@@ -16,6 +16,7 @@ import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import type { Mistakes, SimulatedNode } from '../../src/simulation/world/simulated-node.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 import { openStore } from '../../src/store/index.ts';
+import { linkWith, withLinks } from './planted-links.ts';
 
 const publishes: Plan = [1, 2, 3].map((count) => ({ do: 'publish', value: `${count}`, at: count * 2_000 }));
 const noPorts: Mistakes['ports'] = (_node, ports) => ports;
@@ -44,27 +45,6 @@ function at(
   change: (ports: Parameters<Mistakes['ports']>[1], node: SimulatedNode) => ReturnType<Mistakes['ports']>,
 ): Partial<Mistakes> {
   return { ports: (node, ports) => (node.number === number ? change(ports, node) : ports) };
-}
-
-/** Links go through `change` on their way to whoever dialled or listens. */
-function withLinks(transport: LinkTransport, change: (link: Link) => Link): LinkTransport {
-  return {
-    addresses: () => transport.addresses(),
-    setTrust: (judge) => transport.setTrust(judge),
-    listen: (accept) => transport.listen((link) => accept(change(link))),
-    dial: (target, handler) =>
-      transport.dial(target, { ...handler, connected: (link) => handler.connected(change(link)) }),
-  };
-}
-
-/** A proxy of the link with some methods replaced. The original methods still run on the original link. */
-function linkWith(link: Link, changes: Partial<Link>): Link {
-  return new Proxy(link, {
-    get: (target, name) => {
-      const value = name in changes ? changes[name as keyof Link] : target[name as keyof Link];
-      return typeof value === 'function' ? (value as (...given: unknown[]) => unknown).bind(target) : value;
-    },
-  });
 }
 
 describe('the checks find nothing', () => {

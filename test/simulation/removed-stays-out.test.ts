@@ -4,17 +4,23 @@ import { providedSupervisor } from '../../actors/provide.ts';
 import { expectType } from '../../machines/changes.ts';
 import { welcomePeer } from '../../machines/supervisor/supervisor-links.ts';
 import { take } from '../../machines/supervisor/supervisor-machine.ts';
+import type { Link } from '../../src/ports/index.ts';
+import { closeCodes, encodeMessage } from '../../src/protocol/index.ts';
 import { play } from '../../src/simulation/plan/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { patientThief, removedAsksOn } from '../../src/simulation/scenarios/removals.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
 import { variations } from '../long-run.ts';
+import { linkWith, withLinks } from './planted-links.ts';
 
 /** What the check says of a grove whose supervisors do this when a peer greets. */
 function found(welcome: Parameters<typeof take>[0]): string {
   const supervisor = providedSupervisor.provide({ actions: { welcomePeer: take(welcome) } });
-  const mistakes: Mistakes = { ports: (_node, ports) => ports, supervisor };
+  return foundWith({ ports: (_node, ports) => ports, supervisor });
+}
+
+function foundWith(mistakes: Mistakes): string {
   const { world, violations } = playScenario(removedAsksOn, {
     seed: 1,
     nodes: 6,
@@ -49,11 +55,15 @@ it('finds a member that sends the payload in force to a removed node that lies',
 });
 
 it('finds a member that tells a removed node addresses', () => {
-  const details = found((context, event) => {
-    const greeted = expectType(event, 'peer.greeted');
-    const step = welcomePeer(context, greeted);
-    const say = { type: 'peer.say', message: { type: 'peers', entries: context.peerEntries } } as const;
-    return { ...step, effects: [...step.effects, { do: 'peer', linkId: greeted.linkId, event: say }] };
+  const talkative = (link: Link) =>
+    linkWith(link, {
+      close: (code, reason) => {
+        if (code === closeCodes.revoked) link.send(encodeMessage({ type: 'peers', entries: [] }));
+        link.close(code, reason);
+      },
+    });
+  const details = foundWith({
+    ports: (_node, ports) => ({ ...ports, transport: withLinks(ports.transport, talkative) }),
   });
   expect(details).toMatch(/sent peers to n[345]/);
 });

@@ -79,7 +79,8 @@ function subscription(channel: FeedChannel): FeedRequest {
 
 /** Lost without a connection: whoever needs it says it again after `hello`. */
 export function say(request: FeedRequest): void {
-  if (isGreeted) socket?.send(JSON.stringify(request));
+  // A socket that the node is closing has not told of its end yet.
+  if (isGreeted && socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(request));
 }
 
 function sayIfShown(request: FeedRequest): void {
