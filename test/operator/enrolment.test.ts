@@ -60,6 +60,17 @@ const members = async () =>
   ((await done('/grove/members')) as { label: string }[]).map(({ label }) => label).sort();
 
 describe('a token', () => {
+  // g[verify enrolment.same-way]
+  it('gives a machine an invite that begins with the address that answered, although the leader does not name it', async () => {
+    const { decoded } = await createToken();
+    const names = decoded.invite.inviters.map(({ address, fingerprint }) => ({
+      address: address.replace('127.0.0.1', 'localhost'),
+      fingerprint,
+    }));
+    const enrolled = await ask({ ...decoded, invite: { ...decoded.invite, names } });
+    expect(enrolled).toMatchObject({ value: { invite: { names: names.slice(0, 1) } } });
+  });
+
   // g[verify enrolment.once] g[verify enrolment.protocol] i[verify token.create] i[verify token.list]
   it('admits as many machines as its use count allows, and the token list names them', async () => {
     const { id, decoded } = await createToken({ uses: 1 });

@@ -12,6 +12,7 @@ import {
   invitersOf,
   isAnswerTo,
   natWaysOut,
+  parseNamedAddress,
   printable,
   sealEnrolment,
   utf8Bytes,
@@ -72,7 +73,7 @@ export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled,
     try {
       const answer = await (isLeader ? askAt(address, options) : askThrough(address, fingerprint, options));
       if (answer === null) continue;
-      if (answer.ok) return { ok: true, value: enrolledBy(answer.value, address, invite) };
+      if (answer.ok) return { ok: true, value: enrolledBy(answer.value, { address, fingerprint }, invite) };
       const { code, message } = answer.reason;
       return { ok: false, reason: { kind: code === 'unauthorized' ? 'refused' : 'later', message } };
     } catch (error) {
@@ -154,10 +155,22 @@ function paramsOf({ token, host, machineId }: AskOptions): { readonly [key: stri
   return { secret: token.secret, host: printable(host, enrolmentLimits.hostCharactersMax), ...machine };
 }
 
-function enrolledBy(answer: Json, address: string, { grove_id }: Invite): Enrolled {
+function enrolledBy(answer: Json, asked: Invite['inviters'][number], { grove_id }: Invite): Enrolled {
   const read = answerSchema.safeParse(answer);
   const invite = read.success ? decodeInvite(read.data.invite) : null;
   if (!read.success || invite?.ok !== true || invite.value.grove_id !== grove_id)
-    throw new OperatorError('bad_answer', `${address} answered with no invite to the token's grove`);
-  return { label: read.data.label, invite: invite.value };
+    throw new OperatorError('bad_answer', `${asked.address} answered with no invite to the token's grove`);
+  return { label: read.data.label, invite: beginningWith(asked, invite.value) };
+}
+
+// g[impl enrolment.same-way]
+/** The leader's invite names the members that the leader reaches, which can all be behind NAT for this machine. */
+function beginningWith(asked: Invite['inviters'][number], invite: Invite): Invite {
+  const first = (list: Invite['inviters'] = []) => [
+    asked,
+    ...list.filter(({ address }) => address !== asked.address),
+  ];
+  return parseNamedAddress(asked.address) === null
+    ? { ...invite, inviters: first(invite.inviters) }
+    : { ...invite, names: first(invite.names) };
 }
