@@ -110,8 +110,9 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
 
 /** Members with a way to the leader, which the leader knew to be running. */
 function heardNow(world: World, { members }: GroveVerdicts): Set<string> {
-  // A node that has left has links while it tries to join.
-  const inGrove = [...reachable(world)].filter(({ version }) => version !== null);
+  // A node that has left, or follows the grove that this one replaces, has links although it is only invited.
+  const groveId = world.leader.context?.standing?.groveId;
+  const inGrove = [...reachable(world)].filter(({ context }) => context?.standing?.groveId === groveId);
   const running = new Set(inGrove.map(({ fingerprint }) => fingerprint));
   const heard = members.filter(({ fp, evidence: { heard: report, link, loss, isAwaited } }) => {
     return running.has(fp) && (link !== null || (report !== null && loss === null && !isAwaited));
