@@ -23,35 +23,18 @@ import {
 import type { AppDefinition, AppParam } from './rules/app-types.ts';
 import {
   appParamsMax,
+  appStateFields,
   appValueProblem,
   candidateMark,
   definitionBytesMax,
   durationText,
+  paramStateFields,
   paramVariable,
   rendersMax,
 } from './rules/index.ts';
 import { templateProblem } from './template.ts';
 
-/** Fields that `apps show` adds to a definition. They are ignored, so that its output can be applied again. */
-export const appStateFields = [
-  'state',
-  'generation',
-  'created_at',
-  'failures',
-  'last_error',
-  'difference',
-  'operations',
-  'hold',
-] as const;
-export const paramStateFields = [
-  'value',
-  'is_set',
-  'grove_param',
-  'source',
-  'group',
-  'member',
-  'tried',
-] as const;
+export { appStateFields, paramStateFields };
 
 const ignored = z.unknown().optional();
 

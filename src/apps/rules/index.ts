@@ -11,4 +11,5 @@ export * from './hook-input.ts';
 export * from './line-diff.ts';
 export * from './operation-steps.ts';
 export * from './shared-targets.ts';
+export * from './state-fields.ts';
 export * from './template-helpers.ts';

@@ -1,18 +1,6 @@
 /** An app's definition as YAML for the editor. Strings are quoted as in JSON, and templates stand as blocks. */
+import { appStateFields, paramStateFields } from '../../../apps/rules/index.ts';
 import type { Json } from '../../contract.ts';
-
-/** What `/apps/show` says beside the definition. */
-const stateFields = [
-  'state',
-  'generation',
-  'created_at',
-  'failures',
-  'last_error',
-  'difference',
-  'hold',
-  'operations',
-];
-const paramStateFields = ['value', 'is_set', 'grove_param', 'source', 'group', 'member', 'tried'];
 
 type Fields = { readonly [field: string]: Json };
 
@@ -21,7 +9,7 @@ export function definitionText(shown: Fields): string {
     const defaults = ['required', 'description', 'secret'].filter((field) => !param[field]);
     return without(param, [...paramStateFields, ...defaults]);
   });
-  return `${linesOf({ ...without(shown, stateFields), params }).join('\n')}\n`;
+  return `${linesOf({ ...without(shown, appStateFields), params }).join('\n')}\n`;
 }
 
 function without(fields: Fields, names: readonly string[]): Fields {

@@ -1,0 +1,20 @@
+/** The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them. */
+export const appStateFields = [
+  'state',
+  'generation',
+  'created_at',
+  'failures',
+  'last_error',
+  'difference',
+  'operations',
+  'hold',
+] as const;
+export const paramStateFields = [
+  'value',
+  'is_set',
+  'grove_param',
+  'source',
+  'group',
+  'member',
+  'tried',
+] as const;
