@@ -8,6 +8,7 @@ import { digestPayload } from '../crypto/signing.ts';
 import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
 import { standbysMax, termsMax } from '../limits.ts';
 import { toJson } from '../payload/payload.ts';
+import { type Refused, refuse } from '../payload/refusal.ts';
 import type {
   FirstTerm,
   NextTerm,
@@ -286,7 +287,7 @@ function baseOf(current: Payload): Version {
   return { seq: current.seq, hash: digestPayload(toJson(current)).hash };
 }
 
-function candidateProblem(current: Payload, fingerprint: string): RefusalVerdict | null {
+function candidateProblem(current: Payload, fingerprint: string): Refused | null {
   if (fingerprint === current.leader_fp)
     return refuse('requirements_invalid', 'that is the leader itself: name another member');
   if (current.members.some(({ fp }) => fp === fingerprint)) return null;
@@ -303,7 +304,7 @@ function recoveryProblem(
   fingerprint: string,
   { number, grant }: { readonly number: number; readonly grant: string },
   signer: TermsSigner,
-): RefusalVerdict | null {
+): Refused | null {
   const { recovery_key, grove_id } = current;
   if (recovery_key === undefined)
     return refuse(
@@ -327,15 +328,6 @@ function kept(current: Payload, succession: Succession): SuccessionVerdict {
 
 function labelOf({ members }: Payload, fingerprint: string): string {
   return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
-}
-
-interface RefusalVerdict {
-  readonly ok: false;
-  readonly reason: Refusal;
-}
-
-function refuse(code: Refusal['code'], message: string): RefusalVerdict {
-  return { ok: false, reason: { code, message } };
 }
 
 const chainIsFull = refuse(
