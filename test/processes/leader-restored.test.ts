@@ -40,7 +40,14 @@ describe('a leader restored from an old backup', () => {
     // Answered after the change was taken, which waits.
     expect(await codes(client)).toContain('holding');
     const back = await place.start('b', { listen: b.listening });
-    expect(await set).toMatchObject({ ok: true, value: { seq: 6, changes: [{ old_value: 'third' }] } });
+    const changed = {
+      change: 'param-set',
+      name: 'greeting',
+      kind: 'text',
+      old_value: 'third',
+      new_value: 'after the restore',
+    };
+    expect(await set).toEqual({ ok: true, value: { seq: 6, changes: [changed] } });
     expect(await codes(client)).not.toContain('holding');
 
     const watch = await back.follow('');
