@@ -381,7 +381,7 @@ export interface GroveStanding {
     readonly text: string;
     readonly author: string | null;
   }[];
-  /** The newest version that changed params; null when none of the last few did. */
+  /** The newest version that changed params; null when no recent version changed a param. */
   readonly change: number | null;
   /** On the leader: the trial that runs, or that the newest version ended. */
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;

@@ -274,7 +274,7 @@ export interface Rollout {
   readonly up_to_date: number;
   /** In the order of the payload; those removed lately last. */
   readonly members: readonly MemberStanding[];
-  /** On the leader, while a trial runs. `is_through` is about the version then, which gives most members nothing new. */
+  /** On the leader, while a trial runs. `is_through` does not say whether the trial passed. */
   readonly trial?: { readonly id: number; readonly state: TrialState };
 }
 

@@ -1,4 +1,4 @@
-/** The first view, the header and the strip: what they say of a grove, and what they say when they do not know. */
+/** The overview, the header and the strip: the grove's state with fresh, stale and missing data. */
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { FeedFrame } from '../../src/inspector/contract.ts';
@@ -123,7 +123,7 @@ describe('a page without fresh data', () => {
   );
 
   // w[verify view.loaded]
-  it('says that it loads the members, and not that there are none', async ({ clinics, browser }) => {
+  it('shows the members as loading, never as an empty list', async ({ clinics, browser }) => {
     const page = await browser.open(clinics.leader, { view: 'members' });
     const release = await holdAnswers(page, ['/page/members', '/page/standing']);
     await page.reload();

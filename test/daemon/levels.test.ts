@@ -156,7 +156,7 @@ it('each of twelve nodes has its own values after a rename, a replacement, a cha
   ]);
 });
 
-/** A leader and two members of the group north, which has a value and a secret; the second has its own of both. */
+/** A leader and two members of the group north, which has a value and a secret; clinic-2 also has its own value and secret. */
 async function groveWithLevels(): Promise<Three> {
   const nodes = (await groveOf('clinic-1', 'clinic-2')) as Three;
   const [leader] = nodes;

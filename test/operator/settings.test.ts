@@ -114,7 +114,7 @@ describe('a group', () => {
   });
 
   // i[verify settings.group-remove]
-  it('goes with its last member, unless a value is on it', async () => {
+  it('is removed with its last member, unless the group has a value', async () => {
     await done('/grove/groups/add', { group: 'south', members: ['clinic-3'] });
     await set('ntp', 'n', { on: 'north' });
     await done('/grove/groups/remove', { group: 'south', members: ['clinic-3'] });

@@ -2,7 +2,7 @@
 import type { TrialState, TrialStatus } from '../../operator/index.ts';
 import type { Payload, Trial } from '../../protocol/types.ts';
 
-/** How far a trial has come. */
+/** The fields of a trial's status that its sentence is made from. */
 export type TrialCourse = Pick<TrialStatus, 'state' | 'verdict' | 'reason' | 'bake_left_secs'>;
 
 type Members = readonly Pick<TrialStatus['members'][number], 'label' | 'state'>[];

@@ -102,7 +102,7 @@ function ofLeavers(sources: Sources, all: readonly Exposure[]): readonly Exposur
   return [...members.values()];
 }
 
-/** The exposure with only these secrets; none when no secret is left. */
+/** The exposure with only these secrets; an empty list when `isKept` drops every secret. */
 function narrowed(exposure: Exposure, isKept: (key: string) => boolean): readonly Exposure[] {
   const couldRead = exposure.couldRead.filter(isKept);
   const mayHaveRead = exposure.mayHaveRead.filter(isKept);

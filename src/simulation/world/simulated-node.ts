@@ -114,7 +114,7 @@ export class SimulatedNode {
   /** Duration, exit code and output of simulated commands, by app name. `hookManner` applies to all other apps. */
   readonly manners = new Map<string, SimulatedHooks['manner']>();
   hookManner: SimulatedHooks['manner'] = () => ({});
-  /** As `manners`, for apps that fail on a bad value. That is no fault, so it does not end with the plan. */
+  /** As `manners`, for apps that fail on a bad value. These failures go on after the plan's faults have ended. */
   readonly judges = new Map<string, SimulatedHooks['manner']>();
   /** What runs for its apps. */
   readonly programs: Programs;
