@@ -65,3 +65,9 @@ it('a leader that stops right after a publish ends no wait for it', () => {
   world.close();
   expect(violations).toEqual([]);
 });
+
+it('a wait in a grove that was founded again does not count on a linked node of the old grove', () => {
+  const { world, violations } = playScenario(everythingBriefly, { seed: 232 });
+  world.close();
+  expect(violations).toEqual([]);
+});
