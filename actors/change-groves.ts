@@ -15,10 +15,14 @@ type Answer = (verdict: SettledRequest) => void;
 // g[impl membership.instead]
 /** A member that follows the invite's grove already only learns addresses from it. */
 export function joinInstead(system: GroveSystem, request: JoinRequest, answer: Answer): void {
-  const { standing, revoked, input } = system.supervisor.getSnapshot().context;
+  const snapshot = system.supervisor.getSnapshot();
+  const { standing, revoked, input } = snapshot.context;
+  const mayBeRemoved = revoked || snapshot.matches({ member: { following: 'suspectedRevoked' } });
   const { groveId, recoveryKey = null, leaderFingerprint } = request.pin;
   const followsAlready =
-    standing?.groveId === groveId && (standing.succession?.recoveryKey ?? null) === recoveryKey && !revoked;
+    standing?.groveId === groveId &&
+    (standing.succession?.recoveryKey ?? null) === recoveryKey &&
+    !mayBeRemoved;
   if (standing === null || followsAlready) {
     system.ask(request, answer);
     return;

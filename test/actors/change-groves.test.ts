@@ -37,6 +37,25 @@ function recover(node: TestNode, number = 0, from?: number | string) {
 
 // g[verify membership.instead]
 describe('join --instead', () => {
+  it('on a node that suspects its removal asks the leader, and succeeds only after a new invite', async () => {
+    const directory = grove.directory();
+    const [leader, member] = (await grove.formed(2, (number) => (number === 2 ? { directory } : {}))) as [
+      TestNode,
+      TestNode,
+    ];
+    await member.stop();
+    await leader.change({ kind: 'revoke', fp: member.fingerprint });
+    const again = grove.node(2, { directory });
+    grove.advance(10_000);
+    expect(again.state).toEqual({ member: { following: 'suspectedRevoked' } });
+    expect(await until(grove, instead(again, leader))).toMatchObject({ reason: { code: 'unauthorized' } });
+    await leader.change({ kind: 'invite', member: again.member });
+    expect(await until(grove, instead(again, leader))).toMatchObject({
+      ok: true,
+      value: { seq: leader.seq },
+    });
+  });
+
   it('leaves a leader its whole grove when the join fails, and the members follow it on', async () => {
     const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
     const other = grove.node(3);
