@@ -12,6 +12,7 @@ import { text as readText } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type AppAnswer, type Member, publish, request, settled, show, startGrove } from './apps-support.ts';
+import { copyDaemon } from './readable-daemon.ts';
 import { createPlace, type Place, within } from './support.ts';
 
 const nginxProgram = '/usr/sbin/nginx';
@@ -85,7 +86,7 @@ it.runIf(process.getuid?.() === 0)(
     writeFileSync(file, documentedExample(nginx, await startUpstream('default')));
     const identity = [`--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
     const through = ['setpriv', ...identity, `--inh-caps=${rights}`, `--ambient-caps=${rights}`, '--'];
-    const daemon = await place.start('a', { through });
+    const daemon = await place.start('a', { through, program: copyDaemon(place.directory('grove')) });
     const watch = await place.follow(daemon);
     expect(statSync(`/proc/${daemon.process.pid}`).uid).toBe(user);
     await daemon.ask('grove', 'init', '--label', 'a');

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { findAccount } from '../../src/helper/accounts.ts';
 import { createHelperClient } from '../../src/helper/index.ts';
+import { copyDaemon } from './readable-daemon.ts';
 import { createPlace, ctlProgram, daemonProgram, type Place } from './support.ts';
 
 const helperProgram = join(dirname(daemonProgram), '../helper/seedling-helper.js');
@@ -85,7 +86,11 @@ it.runIf(isRoot)(
     writeFileSync(join(apps, 'web.json'), JSON.stringify(definition), { mode: 0o600 });
     const { socket } = await startHelper();
     const through = ['setpriv', `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups', '--'];
-    await place.start('a', { through, env: { SEEDLING_HELPER: socket } });
+    await place.start('a', {
+      through,
+      program: copyDaemon(place.directory('grove')),
+      env: { SEEDLING_HELPER: socket },
+    });
     const ran = join(work, 'ran');
     await expect.poll(() => existsSync(ran) && readFileSync(ran, 'utf8')).toBe(`${name} ${name} 0022\n`);
     expect(statSync(join(work, 'web.conf')).uid).toBe(uid);
