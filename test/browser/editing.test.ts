@@ -168,8 +168,11 @@ describe('a dialog', () => {
     await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('resolvers');
     await page.getByLabel('Value', { exact: true }).fill(lines);
-    await page.evaluate(() => fetch('/session', { method: 'DELETE' }));
-    await page.getByRole('button', { name: 'Publish' }).click();
+    // One step, because the page also learns of the end from its feed, and then takes the dialog away.
+    await page.getByRole('button', { name: 'Publish' }).evaluate(async (publish: HTMLElement) => {
+      await fetch('/session', { method: 'DELETE' });
+      publish.click();
+    });
     await page.getByLabel('Token').fill(token);
     await page.getByRole('button', { name: 'Open' }).click();
     expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
