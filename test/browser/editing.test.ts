@@ -158,26 +158,26 @@ describe('a dialog', () => {
   });
 
   // w[verify view.typed]
-  it('has what was typed when a session ended meanwhile and another one began', async ({
+  // w[verify view.expects]
+  it('has what was typed after a new sign-in, and shows a change of the same param that came meanwhile', async ({
     clinics,
     browser,
   }) => {
     const { leader } = clinics;
     const page = await browser.open(leader, { view: 'params' });
-    const token = new URL(pageAddress(leader)).searchParams.get('token') ?? '';
     await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('resolvers');
     await page.getByLabel('Value', { exact: true }).fill(lines);
-    // One step, because the page also learns of the end from its feed, and then takes the dialog away.
-    await page.getByRole('button', { name: 'Publish' }).evaluate(async (publish: HTMLElement) => {
-      await fetch('/session', { method: 'DELETE' });
-      publish.click();
-    });
-    await page.getByLabel('Token').fill(token);
+    await page.evaluate(() => fetch('/session', { method: 'DELETE' }));
+    await page.getByLabel('Token').fill(new URL(pageAddress(leader)).searchParams.get('token') ?? '');
+    await leader.ask('grove', 'param', 'set', 'resolvers', 'from elsewhere');
     await page.getByRole('button', { name: 'Open' }).click();
     expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Publish' }).click();
-    await page.locator('[data-param="resolvers"]').waitFor();
+    await page.getByRole('alert').getByText('resolvers is “from elsewhere” now').waitFor();
+    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(await valuesOf(leader)).toMatchObject({ resolvers: lines });
     browser.forget(/401/);
   });
 

@@ -12,8 +12,8 @@ type Params = { readonly [name: string]: Json };
 export interface Basis {
   /** The grove version that the dialog displayed. */
   readonly seq: number;
-  /** Describes a change of the same params since then; null if there was none. */
-  readonly changed: () => string | null;
+  /** Describes a change of the same params since then, up to the node's `current` version; null if there was none. */
+  readonly changed: (current: number) => string | null;
 }
 
 export interface Waiting<Result> {
@@ -56,7 +56,7 @@ export function ask<Result>(method: string, params: Params, basis: Basis | null)
       const current = answer.ok ? undefined : answer.refusal.details?.current_seq;
       if (basis === null || typeof current !== 'number' || tries >= triesMax) return answer;
       await refresh();
-      const changed = basis.changed();
+      const changed = basis.changed(current);
       if (changed !== null) return { ok: false, refusal: cameFirst(changed, current) };
       expected = current;
     }

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Json, MemberRow } from '../../contract.ts';
-import type { Member } from '../data/node.ts';
+import { type Member, status } from '../data/node.ts';
 
 /** The dialogs of `dialogs-succession.tsx`. */
 export type SuccessionDialog =
@@ -37,6 +37,14 @@ export type OpenDialog =
   | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member };
 
 export const openDialog = signal<OpenDialog | null>(null);
+
+/** The version on the screen when the dialog opened. It is kept here, because a sign-in draws the dialog anew. */
+export const decidedOn = signal(0);
+
+openDialog.subscribe((open) => {
+  const shown = open === null ? null : status.peek();
+  decidedOn.value = shown?.is_member === true ? shown.current_seq : 0;
+});
 
 export function showDialog(dialog: JSX.Element): void {
   openDialog.value = { kind: 'given', dialog };

@@ -20,8 +20,8 @@ interface ActionFormProps<Result> {
   readonly disabled?: boolean;
   /** For changes of the grove: what the operator saw when deciding. */
   readonly basis?: Basis;
-  /** Another change came first: the next try is made on top of it. */
-  readonly cameFirst?: () => void;
+  /** Another change came first: the next try is made on top of it, which is version `current`. */
+  readonly cameFirst?: (current: number) => void;
   readonly done: (result: Result) => void;
   /** `isWaiting`: the request was already sent, so the typed text is kept for another attempt. */
   readonly cancel?: (isWaiting: boolean) => void;
@@ -62,7 +62,8 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
     else if (isGone.current) notify(endOf(answer.refusal), isWithdrawn(answer.refusal) ? 'done' : 'bad');
     else if (!isWithdrawn(answer.refusal)) setRefusal(answer.refusal);
     if (answer.ok) showAdvice(answer.value);
-    if (!answer.ok && answer.refusal.details?.came_first !== undefined) props.cameFirst?.();
+    const first = answer.ok ? undefined : answer.refusal.details?.came_first;
+    if (typeof first === 'number') props.cameFirst?.(first);
   }
 
   async function hurry(event: Event): Promise<void> {
