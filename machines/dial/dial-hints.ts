@@ -126,6 +126,11 @@ function isNews(
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  if (members.length <= peersEntriesMax) return hasMoved;
+  // The source of a link is told only once the member has named it.
+  if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
+}
+
+function sourcesOf(row: BookRow | undefined): number {
+  return row?.addresses.filter(({ reach }) => reach === 'source').length ?? 0;
 }

@@ -19,7 +19,7 @@ export function probeEnded(
   const ended: DialStep = { changes: { isProbing: false }, effects: [{ do: 'stop-probe' }] };
   const row = context.book[fingerprint];
   if (!isReached || row === undefined) return ended;
-  const addresses = proveAddress(row.addresses, address, 'outbound');
+  const addresses = proveAddress(row.addresses, address, 'probe');
   return join(
     ended,
     { changes: { book: changeRow(context.book, fingerprint, { addresses }) }, effects: [] },

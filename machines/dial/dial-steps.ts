@@ -453,7 +453,7 @@ function failed(context: DialContext, fingerprint: string, error: string, addres
   return join(rest(known, fingerprint, failures, restMaxMs), { changes: { failedDialsLeft }, effects: next });
 }
 
-/** A leader retries its hub quickly for this many failures, about ten minutes: its other links may lead nowhere. */
+/** A node retries its hub quickly for this many failures, about ten minutes, while its other links may lead nowhere. */
 const quickRetriesMax = 20;
 
 // g[impl dial.back-off] g[impl dial.worked]
@@ -461,8 +461,8 @@ const quickRetriesMax = 20;
 function restMaxOf(context: DialContext, fingerprint: string): number {
   const row = context.book[fingerprint] ?? emptyRow;
   if (!mayAnswer(row)) return dialDelays.restSilentMax;
-  const isUrgent =
-    isAlone(context) || (context.leads && !context.wasDialled && row.failures <= quickRetriesMax);
+  const mayBeApart = context.leads ? !context.wasDialled : context.isInDoubt;
+  const isUrgent = isAlone(context) || (mayBeApart && row.failures <= quickRetriesMax);
   return isUrgent && lastReached(context.book).includes(fingerprint)
     ? dialDelays.restAloneMax
     : dialDelays.restMax;

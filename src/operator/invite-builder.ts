@@ -18,8 +18,8 @@ const earlyMembersMax = 3;
 
 // i[impl grove.invite] g[impl enrolment.reachable]
 /**
- * In this order: the node's public addresses, linked members that a dial has reached, its private addresses, other linked
- * members, and reached members without a link. Members behind NAT and the `invited` one are left out.
+ * In this order: the node's public addresses, linked members that a dial has reached (at a public address first), its private
+ * addresses, other linked members, and reached members without a link. Members behind NAT and the `invited` one are left out.
  */
 export function buildInvite(
   node: Pick<MethodNode, 'control' | 'dialableAddresses'>,
@@ -43,7 +43,9 @@ export function buildInvite(
           (address) => (address === undefined ? [] : [{ address, fingerprint }]),
         ),
       );
-  const reached = members(true, true);
+  const reached = members(true, true).toSorted(
+    (left, right) => Number(isPrivateAddress(left.address)) - Number(isPrivateAddress(right.address)),
+  );
   const others = [...members(true, false), ...members(false, true)];
   const names = [...own, ...reached, ...others]
     .filter(({ address }) => isName(address))

@@ -18,6 +18,7 @@ import {
   encodeInvite,
   type Invite,
   isAnswerTo,
+  mayHavePassedNat,
   openEnrolment,
   parseMessage,
   sealEnrolment,
@@ -92,6 +93,18 @@ async function stranger() {
   onTestFinished(() => endpoint.close());
   return { endpoint, signer: createNodeSigner(identity), host: 'site' };
 }
+
+// i[verify nat.dialled]
+it.each([
+  { source: '203.0.113.7:7891', own: '192.168.1.2:7891', isDoubtful: true },
+  { source: '192.168.1.3:7891', own: '192.168.1.2:7891', isDoubtful: false },
+  { source: '203.0.113.7:7891', own: '203.0.113.8:7891', isDoubtful: false },
+])(
+  'a link from $source to $own may have passed a NAT mapping: $isDoubtful',
+  ({ source, own, isDoubtful }) => {
+    expect(mayHavePassedNat(source, [own])).toBe(isDoubtful);
+  },
+);
 
 describe('a leader that cannot be dialled', () => {
   // g[verify membership.join-dialled] i[verify nat.dialled]

@@ -376,6 +376,21 @@ describe('an invite', () => {
     expect(node.control.executed.at(-1)?.command).toMatchObject({ type: 'join', acceptRollback: true });
   });
 
+  // g[verify enrolment.reachable]
+  it('names a hub before the members that were reached in the same site', async () => {
+    await done('/grove/init', { label: 'clinic-1' });
+    const addresses = ['192.168.1.3:7891', '192.168.1.4:7891', '192.168.1.5:7891', '192.0.2.8:7891'];
+    node.control.linked = addresses.map((address, index) => ({
+      ...peer(`${index}`.repeat(64), true, [address]),
+      reached_at: address,
+    }));
+    const { invite } = (await done('/grove/invite', { fingerprint: other, label: 'clinic-7' })) as {
+      invite: string;
+    };
+    const decoded = decodeInvite(invite);
+    expect(decoded.ok && decoded.value.inviters[0]?.address).toBe('192.0.2.8:7891');
+  });
+
   // i[verify grove.join]
   it('can be said in three fields, and a damaged one never reaches the node', async () => {
     const parts = { address: '192.0.2.7:7891', inviter_fp: 'a'.repeat(64), leader_fp: 'b'.repeat(64) };

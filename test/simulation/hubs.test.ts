@@ -1,7 +1,8 @@
 /** Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand members. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { verdictsOf } from '../../actors/index.ts';
+import { bookOf, verdictsOf } from '../../actors/index.ts';
 import { waitingPayloadsMax } from '../../actors/links/send-slots.ts';
+import { hasAnswered } from '../../src/protocol/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { reachable } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { partition } from '../../src/simulation/world/conditions.ts';
@@ -47,6 +48,24 @@ describe('behind one hub', () => {
     expect(world.events.get('grove.peer-disconnected')).toBeUndefined();
     expect(Math.max(...[0, 2, 3, 4, 5, 6, 7].map(costOf))).toBeLessThan(3);
     expectChangeWithin(world, 6);
+  });
+
+  // g[verify hint.no-mappings]
+  it('only the hub counts as reached, also after its restart', () => {
+    const world = started({ nodes: 16, sites: { hubs: [1] } }, 5 * minute);
+    const reachedByAnybody = () => {
+      const books = world.running.flatMap(({ process }) =>
+        process === null ? [] : [bookOf(process.system.supervisor.getSnapshot())],
+      );
+      const reached = world.nodes.filter((node) => books.some((book) => hasAnswered(book[node.fingerprint])));
+      return reached.map(({ number }) => number);
+    };
+    expect(reachedByAnybody()).toEqual([1]);
+    world.node(1).crash();
+    world.run(1_000);
+    world.node(1).start();
+    world.run(5 * minute);
+    expect(reachedByAnybody()).toEqual([1]);
   });
 
   it('links break when the NAT forgets a mapping between two keep-alives', () => {

@@ -4,6 +4,7 @@ import {
   type BookRow,
   hasAnswered,
   isBehindNat,
+  mayHavePassedNat,
   natWaysOut,
   parseAddress,
   parseTimestamp,
@@ -22,7 +23,10 @@ export function wasDialled(parts: Pick<ControlSources, 'system'>): boolean {
   const dialLoop = parts.system.supervisor.getSnapshot().children['dialLoop']?.getSnapshot();
   const context = dialLoop !== undefined && 'context' in dialLoop ? dialLoop.context : {};
   if ('wasDialled' in context && context.wasDialled) return true;
-  return [...connectedPeers(parts).values()].some(({ direction }) => direction === 'inbound');
+  const { ownAddresses } = parts.system.supervisor.getSnapshot().context.input;
+  return [...connectedPeers(parts).values()].some(
+    ({ direction, address }) => direction === 'inbound' && !mayHavePassedNat(address, ownAddresses),
+  );
 }
 
 export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at' | 'behind_nat'> {

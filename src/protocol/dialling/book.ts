@@ -132,7 +132,7 @@ export function changeRow(book: Book, fingerprint: string, changes: Partial<Book
 export function proveAddress(
   known: readonly KnownAddress[],
   address: string,
-  direction?: 'inbound' | 'outbound',
+  direction?: 'inbound' | 'outbound' | 'probe',
 ): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
   if (canonical === null) return known;
@@ -146,27 +146,35 @@ export function proveAddress(
 }
 
 // g[impl dial.reach]
-/** A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other dials. */
+/**
+ * A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other dials. A probe comes
+ * from a new port, which no mapping lets in.
+ */
 function reachAfter(
   earlier: KnownAddress | undefined,
-  direction: 'inbound' | 'outbound',
+  direction: 'inbound' | 'outbound' | 'probe',
 ): AddressReach | undefined {
+  if (direction === 'probe') return 'dialled';
   if (direction === 'outbound') return earlier?.reach === 'source' ? 'source' : 'dialled';
   return earlier === undefined ? 'source' : earlier.reach;
 }
 
 // g[impl hint.marks]
 /**
- * Takes in what a hint says of known addresses. An address that the member names itself is no NAT mapping. Returns
- * `known` itself when nothing changes.
+ * Takes in what a hint says of known addresses. An address that the member names itself is no NAT mapping, and a proven one
+ * that it leaves out may be one. Returns `known` itself when nothing changes.
  */
 export function markAddresses(
   known: readonly KnownAddress[],
   hint: { readonly addresses: readonly string[]; readonly isThePeer: boolean; readonly dialled: boolean },
 ): readonly KnownAddress[] {
   const marked = known.map((candidate) => {
-    const { address, reach } = candidate;
-    if (reach === 'dialled' || reach === 'marked' || !hint.addresses.includes(address)) return candidate;
+    const { address, source, reach } = candidate;
+    if (reach === 'dialled' || reach === 'marked') return candidate;
+    if (!hint.addresses.includes(address)) {
+      const isLeftOut = hint.isThePeer && hint.addresses.length > 0 && source === 'verified';
+      return isLeftOut && reach === undefined ? withReach(candidate, 'source') : candidate;
+    }
     if (hint.dialled) return withReach(candidate, 'marked');
     return hint.isThePeer && reach === 'source' ? withReach(candidate, undefined) : candidate;
   });

@@ -88,8 +88,13 @@ function isName(text: string): boolean {
   return parseNamedAddress(text) !== null;
 }
 
+// g[impl hint.no-mappings]
+/** Without the mappings of NATs: two members that dial each other's mapping get a link, and take each other for hubs. */
 function provenAddresses(row: BookRow | undefined): readonly string[] {
-  return row?.addresses.flatMap(({ address, proven }) => (proven ? [address] : [])) ?? [];
+  return (
+    row?.addresses.flatMap(({ address, proven, reach }) => (proven && reach !== 'source' ? [address] : [])) ??
+    []
+  );
 }
 
 /**

@@ -3,6 +3,7 @@
  * and members behind NAT spend their few failed dials on each other. The hub probes such a peer and marks it for them.
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
+import { parseAddress } from './address.ts';
 import { type Book, type BookRow, hasReach, isMarkTold, mayAnswer } from './book.ts';
 import { parseNamedAddress } from './named-address.ts';
 import type { DialTarget } from './plan-round.ts';
@@ -26,21 +27,27 @@ export function isHub({ book, linked }: HubView): boolean {
 }
 
 // g[impl dial.find-hubs]
-/** Which of these linked peers a hub probes next, and where: the one that linked last. */
+/** Which of these linked peers a hub probes next, and where: the one that linked last, and those that name their address first. */
 export function nextProbe(view: HubView, among: readonly string[]): DialTarget | null {
-  const due = among.flatMap((fingerprint) => {
+  const unprobed = among.flatMap((fingerprint) => {
     const row = view.book[fingerprint];
-    if (row?.direction !== 'inbound' || row.isProbed || row.metered || isMarkTold(row)) return [];
-    const address = ownAddressOf(fingerprint, row);
-    return address === undefined ? [] : [{ fingerprint, address, at: row.lastConnectedAt ?? '' }];
+    const isDue = row?.direction === 'inbound' && !row.isProbed && !row.metered && !isMarkTold(row);
+    return isDue ? [{ fingerprint, row }] : [];
   });
+  const dueAt = (addressOf: typeof ownAddressOf) =>
+    unprobed.flatMap(({ fingerprint, row }) => {
+      const address = addressOf(row, fingerprint);
+      return address === undefined ? [] : [{ fingerprint, address, at: row.lastConnectedAt ?? '' }];
+    });
+  const named = dueAt(ownAddressOf);
+  const due = named.length > 0 ? named : dueAt(forwardedSourceOf);
   if (due.length === 0 || !isHub(view)) return null;
   const { fingerprint, address } = due.reduce((latest, next) => (next.at > latest.at ? next : latest));
   return { fingerprint, address };
 }
 
 /** An address that the member names itself: the one that its link comes from, or else a public one, as of a forwarded port. */
-function ownAddressOf(fingerprint: string, { addresses }: BookRow): string | undefined {
+function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
   const advertised = addresses.filter(
     ({ address, from }) =>
@@ -48,4 +55,15 @@ function ownAddressOf(fingerprint: string, { addresses }: BookRow): string | und
   );
   // Most machines behind NAT have a public IPv6 address behind a firewall.
   return (direct ?? advertised.find(({ address }) => !address.startsWith('[')) ?? advertised[0])?.address;
+}
+
+/** The source of the member's link, if that has the port on which the member listens: the port may be forwarded, as in a cloud. */
+function forwardedSourceOf({ addresses }: BookRow): string | undefined {
+  const portOf = (address: string) => parseAddress(address)?.port;
+  const source = addresses.find(({ reach }) => reach === 'source')?.address;
+  if (source === undefined) return undefined;
+  const listensThere = addresses.some(
+    ({ address, reach }) => reach !== 'source' && portOf(address) === portOf(source),
+  );
+  return listensThere ? source : undefined;
 }

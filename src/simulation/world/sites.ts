@@ -19,7 +19,7 @@ const mappingMsDefault = 20_000;
 export class Nat {
   readonly mappingMs: number;
   readonly #hubs: ReadonlySet<number> | null;
-  /** By `node>peer`, when the last link between them ended. */
+  /** By `node>peer`, when the node last dialled the peer, or their last link ended. */
   readonly #usedAt = new Map<string, number>();
 
   constructor({ hubs, mappingMs = mappingMsDefault }: Sites) {

@@ -154,6 +154,8 @@ export class VirtualNetwork {
     };
     const host = this.#hosts.get(target.address);
     const latencyMs = this.#latency();
+    // An unanswered dial opens a mapping too, so two nodes behind NAT that dial each other get a link.
+    if (host !== undefined) this.nat.used(from.node, host.node, this.time.now);
     if (host === undefined || !this.#reaches(from, host)) {
       this.#bytes.failedDial(from.node);
       from.later(handshakeTimeoutMs, () => fail(noAnswer));

@@ -143,12 +143,12 @@ describe('the dial loop', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(told(loop)).toEqual([{ entries: [own], news: [own] }]);
-    loop.linkUp(1);
-    loop.linkUp(2);
+    loop.linkUp(1, 'outbound');
+    loop.linkUp(2, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: membersUpTo(2) }]);
     loop.linkDown(1, true);
-    loop.linkUp(1);
+    loop.linkUp(1, 'outbound');
     loop.clock.advance(120_000);
     expect(told(loop)).toEqual([]);
     loop.clock.advance(3_600_000 - 120_000);
@@ -162,11 +162,11 @@ describe('the dial loop', () => {
   it('sends peers the full address list when it is due at the same time as changed addresses', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     expect(loop.context().untold).toEqual({ everything: true, members: [] });
-    loop.linkUp(1);
+    loop.linkUp(1, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(told(loop)).toEqual([{ entries: membersUpTo(1), news: membersUpTo(1) }]);
     expect(loop.context().untold).toBeNull();
-    loop.linkUp(2);
+    loop.linkUp(2, 'outbound');
     const waiting = { ...loop.context(), roundsSinceTelling: roundsBetweenTellings };
     expect(waiting.untold).toEqual({ everything: false, members: [fingerprintOf(2)] });
     const { changes, effects } = haveRound(waiting);
@@ -177,9 +177,9 @@ describe('the dial loop', () => {
   // g[verify hint.when]
   it('sends linked peers changes of our own addresses only, and leaves removed members out for new links', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
-    loop.linkUp(1);
-    loop.linkUp(2);
-    loop.linkUp(3);
+    loop.linkUp(1, 'outbound');
+    loop.linkUp(2, 'outbound');
+    loop.linkUp(3, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
     loop.take('peers.changed');
     loop.send({ type: 'membership.changed', members: membersUpTo(2) });

@@ -89,6 +89,20 @@ it('a node without a report of the leader for 15 minutes dials again, although i
   expect(loop.network.dials.length).toBeGreaterThan(before);
 });
 
+// g[verify dial.worked]
+it('a node that keeps only the link to its neighbour retries the lost hub within every minute, for ten minutes', () => {
+  const loop = behindHub(20);
+  loop.linkUp(2, 'inbound');
+  hearLeader(loop, 5 * minute);
+  loop.linkDown(1, true);
+  loop.clock.advance(6 * minute);
+  const before = dialsOf(loop, 1).length;
+  loop.clock.advance(2 * minute);
+  expect(dialsOf(loop, 1).length).toBeGreaterThanOrEqual(before + 2);
+  loop.clock.advance(60 * minute);
+  expect(dialsOf(loop, 1).length).toBeLessThan(45);
+});
+
 describe('a node without a link', () => {
   // g[verify dial.worked] g[verify dial.back-off]
   it.each([false, true])(
@@ -184,6 +198,35 @@ describe('a hub', () => {
     const told = loop.take('peers.changed').flatMap(({ news }) => news);
     const marked = told.filter(({ dialled, fingerprint }) => dialled && fingerprint !== own);
     expect(new Set(marked.map(({ addresses }) => addresses[0]))).toEqual(new Set([open, forwarded]));
+  });
+
+  // g[verify hint.no-mappings] g[verify dial.find-hubs]
+  it('tells the source of a link only when the peer names it or a probe reaches it', () => {
+    const [named, forwarded, mapped, upgraded] = [
+      '192.0.2.1:7891',
+      '192.0.2.2:7891',
+      '192.0.2.3:7891',
+      '192.0.2.4:7891',
+    ];
+    // Version 0.1.0 saved the source of a link like any other proven address.
+    const addresses = [{ address: upgraded, source: 'verified' as const }];
+    const rows = [{ fingerprint: fingerprintOf(4), addresses, lastConnectedAt: null, lastSeenAt: null }];
+    const loop = startLoop(inputFor(4, { rows }));
+    loop.network.answers.set(forwarded, { afterMs: 5 });
+    const toldSources = () => {
+      const told = loop.take('peers.changed').flatMap(({ news }) => news.flatMap((one) => one.addresses));
+      return [named, forwarded, mapped, upgraded].filter((source) => told.includes(source));
+    };
+    for (const [index, source] of [named, forwarded, mapped].entries())
+      loop.linkUp(index + 1, 'inbound', source);
+    loop.clock.advance(dialDelays.tellPeersDelay);
+    expect(toldSources()).toEqual([]);
+    loop.linkUp(4, 'inbound', upgraded);
+    hint(loop, 1, entry(1, { addresses: [named] }));
+    for (const index of [2, 3, 4])
+      hint(loop, index, entry(index, { addresses: [`192.168.0.${index}:7891`] }));
+    loop.clock.advance(2 * minute);
+    expect(toldSources()).toEqual([named, forwarded]);
   });
 
   // g[verify hint.marks]

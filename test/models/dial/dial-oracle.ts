@@ -430,7 +430,8 @@ function ended(course: Course, peer: string, failures: readonly AddressFailure[]
 function longestRest(memory: DialMemory, peer: string): number {
   const known = memory.peers[peer] ?? newcomer;
   if (!mayAnswer(known)) return rests.silentMs;
-  const isUrgent = linked(memory).length === 0 || (memory.leads && !memory.wasDialled && known.failures < 20);
+  const mayBeApart = memory.leads ? !memory.wasDialled : memory.doubts;
+  const isUrgent = linked(memory).length === 0 || (mayBeApart && known.failures < 20);
   return isUrgent && hubs(memory).includes(peer) ? rests.aloneMs : rests.mostMs;
 }
 
