@@ -44,6 +44,7 @@ const partCharactersMax = 64;
 
 /** Results by payload object, which never changes: the status asks each time it is read. */
 const listed = new WeakMap<JsonObject, readonly string[]>();
+const listedOfLists = new WeakMap<readonly Json[], ReadonlySet<string>>();
 
 // g[impl payload.upgrade-needed]
 /** The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all is known. */
@@ -53,13 +54,7 @@ export function unknownParts(payload: JsonObject): readonly string[] {
   const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));
   for (const [list, fields] of Object.entries(entryFields)) {
     const entries = payload[list];
-    if (!Array.isArray(entries)) continue;
-    for (const entry of entries as readonly Json[]) {
-      if (!isObject(entry)) continue;
-      for (const field of unknownFields(entry, fields)) parts.add(`field ${field} of ${list}`);
-      if (list === 'params' && typeof entry.kind === 'string' && !isParamKind(entry.kind))
-        parts.add(`kind ${entry.kind}`);
-    }
+    if (Array.isArray(entries)) for (const part of unknownOfList(list, entries, fields)) parts.add(part);
   }
   for (const part of unknownSecrets(payload)) parts.add(part);
   if (levelFields.some((field) => field in payload))
@@ -73,6 +68,25 @@ export function unknownParts(payload: JsonObject): readonly string[] {
 export function describeUnknownParts(parts: readonly string[]): string {
   const named = parts.slice(0, namedMax).join(', ');
   return parts.length > namedMax ? `${named} and ${parts.length - namedMax} more` : named;
+}
+
+/** A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all members. */
+function unknownOfList(
+  list: string,
+  entries: readonly Json[],
+  fields: readonly string[],
+): ReadonlySet<string> {
+  const known = listedOfLists.get(entries);
+  if (known !== undefined) return known;
+  const parts = new Set<string>();
+  for (const entry of entries) {
+    if (!isObject(entry)) continue;
+    for (const field of unknownFields(entry, fields)) parts.add(`field ${field} of ${list}`);
+    if (list === 'params' && typeof entry.kind === 'string' && !isParamKind(entry.kind))
+      parts.add(`kind ${entry.kind}`);
+  }
+  listedOfLists.set(entries, parts);
+  return parts;
 }
 
 function unknownSecrets({ secrets, members }: JsonObject): readonly string[] {
