@@ -189,13 +189,20 @@ function membersAtEnd(parts: TrialSources, ended: EndedTrial): TrialStatus['memb
   const now = (verdictsOf(system, clock)?.members ?? []).filter(({ fp }) => chosen.has(fp));
   return now.map((member) => {
     const { fp: fingerprint, label } = member;
-    const { state = 'no-evidence', text = 'its reports from the trial are not kept' } =
-      atEnd.get(fingerprint) ?? {};
+    const last = atEnd.get(fingerprint);
+    const state = last?.state ?? 'no-evidence';
+    const text = last === undefined ? 'its reports from the trial are not kept' : textAtEnd(last, ended);
     if (machine === undefined || !keepsTriedValues(parts, member, ended))
       return { fingerprint, label, state, text };
     const away = 'has not been heard since the abort, and has the tried values until it is back';
     return { fingerprint, label, state, text: away, has_tried_values: true };
   });
+}
+
+// g[impl trial.shown]
+/** A failure, and a confirmation of promoted values, stay true. Anything else would be read as how the member stands now. */
+function textAtEnd({ state, text }: TrialStatus['members'][number], { isPromoted }: EndedTrial): string {
+  return state === 'failed' || (state === 'confirmed' && isPromoted) ? text : `when the trial ended: ${text}`;
 }
 
 // g[impl trial.shown]

@@ -239,6 +239,18 @@ describe('a change that is bad', () => {
     expect(await status(started(leader))).toMatchObject({ state: 'aborted', verdict: 'failed', reason });
   });
 
+  // g[verify trial.shown]
+  it('is not said to run on a member after the abort', async () => {
+    await install();
+    const id = await tryRelease('1.6');
+    grove.advance(1_500);
+    await step('abort', id);
+    grove.advance(20_000);
+    expect(await seen(one)).toMatchObject({
+      text: expect.stringMatching(/^when the trial ended: .*probation/),
+    });
+  });
+
   it('is aborted when an app without a health check fails with it, or cannot take it', async () => {
     const { confirm: _confirm, ...unguarded } = shop({ params: [paramOf('release', { pattern: '[^!]*' })] });
     await install(unguarded);
