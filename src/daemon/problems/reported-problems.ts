@@ -1,6 +1,7 @@
 /** What the reports of members show beside their state: followed params that do not exist, copied keys, full hubs, and who follows a param. */
 import type { ParamStatus, Problem } from '../../operator/index.ts';
 import {
+  allValues,
   conflictsOf,
   countFollowers,
   detailsOf,
@@ -27,11 +28,19 @@ export function reportedProblems(parts: ControlSources): readonly Problem[] {
 }
 
 // g[impl report.missing]
-function missingHere({ store: { apps } }: ControlSources): readonly Problem[] {
-  return apps.missingFollows().map(({ app, appParam, groveParam }) => ({
-    code: 'param-missing',
-    message: `${appParam} of ${app} follows ${groveParam}, which the grove does not have. Set ${groveParam} on the leader, correct the name in the app's definition, or run \`grove unmap ${app} ${appParam}\``,
-  }));
+function missingHere(parts: ControlSources): readonly Problem[] {
+  const missing = parts.store.apps.missingFollows().slice(0, problemsMax);
+  return missing.map(({ app, appParam, groveParam }) => {
+    const why = isOnSomeLevel(currentPayload(parts), groveParam)
+      ? `which only other members have. Set ${groveParam} on the leader, for the grove or with --on for this member or its group`
+      : `which the grove does not have. Set ${groveParam} on the leader, correct the name in the app's definition`;
+    const message = `${appParam} of ${app} follows ${groveParam}, ${why}, or run \`grove unmap ${app} ${appParam}\``;
+    return { code: 'param-missing', message };
+  });
+}
+
+function isOnSomeLevel(payload: Payload | null, name: string): boolean {
+  return payload !== null && allValues(payload).some((value) => value.name === name);
 }
 
 // g[impl report.missing]
@@ -56,7 +65,9 @@ function missingElsewhere(
   return [...followers].map(([name, members]) => {
     const more = members.size > labelsMax ? ` and ${members.size - labelsMax} more` : '';
     const who = `${[...members].slice(0, labelsMax).map(labelOf).join(', ')}${more}`;
-    const message = `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
+    const message = isOnSomeLevel(payload, name)
+      ? `apps on ${who} follow ${name}, which only other members have. Run \`grove param set ${name}\`, for the grove or with --on for these members or their groups`
+      : `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
     return { code: 'param-missing', message };
   });
 }

@@ -127,6 +127,16 @@ it('an app that follows a name which the grove lacks is a problem on the member 
   expect([rollout(leader).is_through, problemsOf(leader), problemsOf(member)]).toEqual([true, [], []]);
 });
 
+// g[verify report.missing]
+it('a param that only other members have is not called unknown, and the advice names --on', async () => {
+  const [leader, member] = await withShop(2);
+  const own = { name: 'greeting', kind: 'text', value: 'hello', on: leader.fingerprint } as const;
+  await leader.change({ kind: 'settings', set: [own], unset: [{ name: 'greeting' }] });
+  grove.advance(5_000);
+  const message = expect.stringMatching(/greeting, which only other members have\..*--on/);
+  expect([problemsOf(member), problemsOf(leader)]).toMatchObject([[{ message }], [{ message }]]);
+});
+
 // g[verify report.apps] g[verify report.details]
 it('the leader names the app that fails, with the step and its exit code, and learns no output and no value', async () => {
   const [leader, member] = await withShop(2);
