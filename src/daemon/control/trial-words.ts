@@ -36,7 +36,9 @@ export function describeTrial(
     passed: [`has passed; ${others} yet`, trial.promotes ? null : promoteOrAbort],
     paused: [
       `is paused: ${reason}`,
-      'run `seedling-ctl grove trial resume` to bake it again, or `seedling-ctl grove trial promote` or `seedling-ctl grove trial abort`',
+      trial.members.length === 0
+        ? 'run `seedling-ctl grove trial abort`, and try the change on other members'
+        : 'run `seedling-ctl grove trial resume` to bake it again, or `seedling-ctl grove trial promote` or `seedling-ctl grove trial abort`',
     ],
     promoted: ['was promoted', null],
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],

@@ -11,9 +11,13 @@ export function pausedTrial(parts: ControlSources): readonly Problem[] {
   const payload = currentPayload(parts);
   if (course?.state !== 'paused' || payload?.trial === undefined) return [];
   const subject = `the trial of ${trialSubject(payload, payload.trial)}`;
+  const advice =
+    payload.trial.members.length === 0
+      ? '`grove trial abort`, and try the change on other members'
+      : '`grove trial resume`, `grove trial promote` or `grove trial abort`';
   const message =
     course.verdict === 'failed'
       ? `${subject} has failed, and is not aborted yet: ${course.reason}. The leader keeps trying`
-      : `${subject} is paused: ${course.reason}. Run \`grove trial resume\`, \`grove trial promote\` or \`grove trial abort\``;
+      : `${subject} is paused: ${course.reason}. Run ${advice}`;
   return [{ code: 'trial-paused', message }];
 }

@@ -361,6 +361,14 @@ describe('a trial in doubt', () => {
     await leader.change({ kind: 'revoke', fp: two.fingerprint });
     grove.advance(2 * bakeMs);
     expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('removed') });
+
+    // A trial without members cannot be resumed.
+    await leader.change({ kind: 'revoke', fp: one.fingerprint });
+    const advice = [
+      (await status()).next,
+      problemsOf(leader).find(({ code }) => code === 'trial-paused')?.message,
+    ];
+    expect(advice).toEqual(Array(2).fill(expect.stringMatching(/^(?!.*resume).*trial abort/)));
   });
 
   it('is paused when its machine fails and is replaced', async () => {
