@@ -6,6 +6,7 @@ import type { PublishDone, PublishInput, PublishRequest } from '../../machines/p
 import {
   assert,
   draftPayload,
+  exposesGroveKey,
   formatTimestamp,
   type InitChange,
   isLater,
@@ -45,11 +46,14 @@ export function publishChange(needs: PublishNeeds) {
     if (isBehindLost && !request.force) return { type: 'draft.refused', refusal: lacksNewest(lost, current) };
     const now = ports.clock.now();
     const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
+    const isKeyExposed =
+      before !== null &&
+      ports.store.replacedPayloads().some(({ undone }) => exposesGroveKey(undone, before.payload));
     const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
       now,
       signer: ports.signer,
       limits: needs.work.limits,
-      leavesOut: base.leavesOut,
+      leavesOut: base.leavesOut === true || isKeyExposed,
       sealer: { prepared: keys, ...createSealer(ports, base.payload, [], needs.reportedKey) },
       secretValues: [value].flat(),
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),

@@ -3,7 +3,16 @@ import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { namedVersion } from '../../actors/index.ts';
 import { dismissUndone, undoneVersions } from '../../src/daemon/problems/changes-undone.ts';
-import { parseMessage, shortHash } from '../../src/protocol/index.ts';
+import {
+  openKey,
+  openWith,
+  parseMessage,
+  payloadView,
+  secretsOf,
+  shortHash,
+  wrappedFor,
+} from '../../src/protocol/index.ts';
+import { groveKeyName } from '../../src/protocol/secrets/secret-values.ts';
 import { forged, HandMadePeer } from './hand-made-peer.ts';
 import { problemsOf, signerOf, TestGrove, type TestNode } from './test-grove.ts';
 
@@ -21,6 +30,10 @@ function sources({ system, store, clock, fingerprint: ownFingerprint }: TestNode
 }
 
 const undoneOn = (node: TestNode) => undoneVersions(sources(node));
+
+function dismiss(node: TestNode, name: string) {
+  return dismissUndone(sources(node), name, (change) => node.change(change));
+}
 
 function setSecret(node: TestNode, readers: readonly string[] | null = null) {
   const change = { kind: 'secret', name: 'vault', secretKind: 'password', for: readers } as const;
@@ -93,13 +106,51 @@ describe('after a takeover by a standby that was behind', () => {
     ['does not name what was dismissed', true, 0],
   ])('the next leader %s', async (_title, dismisses, count) => {
     const { leader, member, lost } = await afterBlindTakeOver();
-    if (dismisses) expect(dismissUndone(sources(leader), shortHash(lost.hash))).toMatchObject({ ok: true });
+    if (dismisses) expect(await dismiss(leader, shortHash(lost.hash))).toMatchObject({ ok: true });
     grove.advance(1_000);
     await leader.change({ kind: 'hand-over', fp: member.fingerprint }, force);
     grove.advance(60_000);
     expect(member.state).toEqual({ member: 'leading' });
     expect(undoneOn(member)).toHaveLength(count);
     expect((await setSecret(member)).ok).toBe(dismisses);
+  });
+});
+
+// g[verify undone.new-key]
+describe('after a takeover that missed an invitation', () => {
+  const invited = { fp: signerOf(8).fingerprint, label: 'invited' };
+
+  /** `opens`: whether the grove key of the lost version, which the invited node may have, opens the secret in force. */
+  async function takenOver() {
+    const { leader, member, lost } = await afterBlindTakeOver({
+      before: (old) => setSecret(old),
+      lost: (old) => old.change({ kind: 'invite', member: invited }),
+    });
+    const aside = payloadView(leader.store.setAsideAt(lost.hash)?.signed.payload ?? {});
+    const wrapped = wrappedFor(aside, {}, member.fingerprint) ?? '';
+    const key = openKey(aside.grove_id, { name: groveKeyName }, wrapped, member.signer) ?? new Uint8Array();
+    const opens = () =>
+      secretsOf(inForce(leader)).some((secret) => openWith(aside.grove_id, secret, key) !== null);
+    expect(opens()).toBe(true);
+    return { leader, member, lost, opens };
+  }
+
+  const inForce = ({ store, seq }: TestNode) => payloadView(store.payloadAt(seq)?.signed.payload ?? {});
+
+  it('the next secret has a new key, which the members get and later versions keep', async () => {
+    const { leader, member, opens } = await takenOver();
+    await setSecret(leader);
+    expect(opens()).toBe(false);
+    const { secrets } = inForce(leader);
+    await leader.set('motd', 'later');
+    expect(inForce(leader).secrets).toEqual(secrets);
+    expect(member.system.unreadableSecrets(inForce(leader))).toEqual([]);
+  });
+
+  it('a dismissal publishes the new key first', async () => {
+    const { leader, lost, opens } = await takenOver();
+    expect(await dismiss(leader, lost.hash)).toMatchObject({ value: { dismissed: true } });
+    expect(opens()).toBe(false);
   });
 });
 
@@ -207,7 +258,7 @@ it('a word without a payload of a leader raises the problem and blocks nothing',
   expect(undoneOn(leader)).toMatchObject([{ hash, is_verified: false, heard_from: { label: 'liar' } }]);
   expect(leader.store.setAside()).toEqual([]);
   expect(await setSecret(leader)).toMatchObject({ ok: true });
-  dismissUndone(sources(leader), hash);
+  await dismiss(leader, hash);
   expect(undoneOn(leader)).toEqual([]);
 });
 

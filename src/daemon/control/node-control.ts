@@ -188,8 +188,10 @@ async function execute(
         foundAgain(parts, actor, command),
       );
     case 'dismiss':
-      return audited('dismiss', `dismiss the undone version ${command.hash}`, async () =>
-        dismissUndone(parts, command.hash),
+      return audited('dismiss', `dismiss the undone version ${command.hash}`, () =>
+        dismissUndone(parts, command.hash, (change) =>
+          execute(parts, { type: 'change', change }, requestId, actor),
+        ),
       );
     case 'leave':
       return audited('leave', 'leave the grove', () =>

@@ -1,8 +1,14 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 import type { Problem, UndoneVersion } from '../../operator/index.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
-import { parseTimestamp, shortFingerprint, shortHash, type UndoneValue } from '../../protocol/index.ts';
-import type { Json, Member, Refusal, Verdict } from '../../protocol/types.ts';
+import {
+  exposesGroveKey,
+  parseTimestamp,
+  shortFingerprint,
+  shortHash,
+  type UndoneValue,
+} from '../../protocol/index.ts';
+import type { Change, Json, Member, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
 
@@ -105,10 +111,12 @@ function listed(names: readonly string[]): string {
 
 // g[impl undone.ends]
 /** `name`: the beginning of a hash. Dismissing a version twice is no mistake. */
-export function dismissUndone(
-  { system, store }: ControlSources,
+export async function dismissUndone(
+  parts: ControlSources,
   name: string,
-): Verdict<{ readonly [key: string]: Json }, Refusal> {
+  publish: (change: Change) => Promise<Verdict<unknown, Refusal>>,
+): Promise<Verdict<{ readonly [key: string]: Json }, Refusal>> {
+  const { system, store } = parts;
   const { standing } = system;
   if (standing !== null && standing.role !== 'leader') {
     const message = 'not the leader: undone changes are listed and dismissed on the leader';
@@ -127,6 +135,13 @@ export function dismissUndone(
       return { ok: true, value: { seq: aside.seq, hash: aside.hash, dismissed: false } };
     const message = `no undone version has the hash ${name}: see \`grove undone\``;
     return { ok: false, reason: { code: 'not_found', message } };
+  }
+  // g[impl undone.new-key]
+  // Without the row, no later publish would know that it has to make a new key.
+  const payload = currentPayload(parts);
+  if (payload !== null && exposesGroveKey(row.undone, payload)) {
+    const published = await publish({ kind: 'share-keys' });
+    if (!published.ok) return published;
   }
   store.noteReplaced({ ...row, state: 'closed', undone: null });
   system.tellDismissed();

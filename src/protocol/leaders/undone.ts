@@ -8,6 +8,7 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { allValues, byPlace, isSealed, placeKey, placeOf } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { diffPayloads } from '../payload/payload-diff.ts';
+import { wrappedFor } from '../secrets/secrets.ts';
 import type { Member, Payload, Place, Secret, Trial, Value } from '../types.ts';
 import { branchedFrom, lineOf } from './terms.ts';
 
@@ -75,6 +76,8 @@ export interface UndoneChanges {
   readonly trials: readonly UndoneTrial[];
   /** New secrets are refused that a member could open because it came back, to the grove or to a group. */
   readonly blocksSecrets: boolean;
+  /** The grove key in force when the loss was noticed, as it is wrapped for the leader; absent without one. */
+  readonly groveKey?: string;
 }
 
 // g[impl undone.named]
@@ -90,6 +93,7 @@ export function undoneChanges(replaced: Payload, base: Payload | null, inForce: 
     replaced.members.filter(({ fp }) => known.has(fp)).map(({ fp, label }) => [fp, label]),
   );
   const sides = { before, replaced, inForce, members };
+  const groveKey = wrappedFor(inForce, {}, inForce.leader_fp);
   return {
     membersBack: inForce.members.filter(({ fp }) => removed.has(fp)),
     membersLost: notListed([...made.membersAdded, ...relabelled], inForce),
@@ -97,6 +101,7 @@ export function undoneChanges(replaced: Payload, base: Payload | null, inForce: 
     groups: undoneGroupings(sides),
     trials: undoneTrials(sides),
     blocksSecrets: !isOfThief(replaced, inForce),
+    ...(groveKey === null ? {} : { groveKey }),
   };
 }
 
@@ -194,6 +199,14 @@ export function countUndone({
     (sum, { length }) => sum + length,
     0,
   );
+}
+
+// g[impl undone.new-key]
+/** Whether a node whose invitation was undone may have the grove key of `payload`. */
+export function exposesGroveKey(undone: UndoneChanges | null, payload: Payload): boolean {
+  if (undone === null || undone.groveKey !== wrappedFor(payload, {}, payload.leader_fp)) return false;
+  const listed = new Set(payload.members.map(({ fp }) => fp));
+  return undone.membersLost.some(({ fp }) => !listed.has(fp));
 }
 
 /** The secrets that `next` sets, tries or promotes. */

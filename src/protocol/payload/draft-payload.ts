@@ -88,7 +88,7 @@ export interface DraftOptions {
   readonly limits?: PayloadLimits;
   /** The sequence number of the new payload also exceeds this number. */
   readonly seqAbove?: number;
-  /** `current` is an earlier version, which lacks members that may have its grove key. */
+  /** Nodes that `current` does not list may have its grove key, so the payload gets a new one. */
   readonly leavesOut?: boolean | undefined;
 }
 /** The changed content; null when the change has no effect. */
@@ -121,7 +121,8 @@ export function draftPayload(
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last version number');
-  const next = { ...changed.value, seq, created_at: formatTimestamp(now) };
+  const dated = { ...changed.value, seq, created_at: formatTimestamp(now) };
+  const next = options.leavesOut === true ? withNewGroveKey(dated, options.sealer) : dated;
   const size = { current, isUrgent: isUrgent(change, current, next), limits };
   const draft = keysProblem(next, size) ?? measured(withReaders(next, options.sealer), size);
   const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
@@ -180,14 +181,19 @@ function withContent(
     succession = successionOf(current),
     ...content
   }: Content,
-  { seq, sealer, leavesOut }: DraftOptions & { readonly seq: number },
+  { seq, sealer }: DraftOptions & { readonly seq: number },
 ): Payload {
   const members = ascending(content.members, 'fp');
-  const readers = { members, leader_fp, standby: succession.standby ?? [], seq, leavesOut };
+  const readers = { members, leader_fp, standby: succession.standby ?? [], seq };
   const secrets = draftSecrets(current, readers, sealer);
   const { grove_id, created_at, params } = current;
   const payload = { grove_id, seq, created_at, leader_fp, members, params, secrets, ...succession };
   return withLevels<Payload>(payload, levelsOfMembers(levels, members));
+}
+
+function withNewGroveKey(payload: Payload, sealer: SecretSealer | undefined): Payload {
+  const readers = { ...payload, standby: payload.standby ?? [], leavesOut: true };
+  return { ...payload, secrets: draftSecrets(payload, readers, sealer) };
 }
 
 // g[impl payload.removal-fits]

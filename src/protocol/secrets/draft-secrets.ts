@@ -54,7 +54,7 @@ export interface NextReaders {
   readonly leader_fp: string;
   readonly standby: readonly Standby[];
   readonly seq: number;
-  /** It removes members that the payload on which it builds does not list. */
+  /** Nodes that the payload on which it builds does not list may have the grove key. */
   readonly leavesOut?: boolean | undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Checks that the value of a secret opens only for the nodes that the operator meant. Every key of the world tries each signed
  * payload, and a removed member also tries the keys that it had before. So does every node with the secret of a group, a member or a trial.
+ * A node whose invitation the leader names as undone tries the keys of set-aside payloads too.
  */
 import { isSealed, openKey, openWith, payloadView, secretsOf, wrappedFor } from '../../protocol/index.ts';
 import type { Payload, Secret } from '../../protocol/types.ts';
@@ -58,13 +59,16 @@ export function secretOnlyForReaders(): Check {
       const values = new Map<string, SecretValue>();
       const signed = { payload, parent: before, values, removed };
       seen.set(hash, signed);
+      const uninvited = undoneInvitations(node, payload);
       const tried = payload.trial?.set ?? [];
       for (const secret of [...valuesOnLevels(payload), ...tried].filter(isSealed)) {
         const triedOn = tried.includes(secret) ? payload.trial?.members : undefined;
         const isOfGrove = secret.on === undefined && triedOn === undefined;
         for (const reader of world.nodes) {
           const triesOldKeys = !isOfGrove || removed.has(reader.fingerprint);
-          const value = known.get(keys.open(reader, signed, secret, triesOldKeys) ?? '');
+          const isTried = (from: Seen) =>
+            uninvited.has(reader.fingerprint) || (triesOldKeys && buildsOn(signed, from));
+          const value = known.get(keys.open(reader, signed, secret, isTried) ?? '');
           if (value === undefined) continue;
           entitle(value, payload, before?.values.get(secret.name), triedOn);
           if (isOfGrove) values.set(secret.name, value);
@@ -74,6 +78,12 @@ export function secretOnlyForReaders(): Check {
       }
     },
   };
+}
+
+/** Fingerprints. Until the leader knows of such an invitation, the node may have the grove key: see the threat model. */
+function undoneInvitations({ store }: SimulatedNode, { members }: Payload): ReadonlySet<string> {
+  const lost = store.replacedPayloads().flatMap(({ undone }) => undone?.membersLost ?? []);
+  return new Set(lost.map(({ fp }) => fp).filter((fp) => !members.some((member) => member.fp === fp)));
 }
 
 /** The leader and the standbys can read every secret. `triedOn`: the members of the trial that the value is part of. */
@@ -127,16 +137,20 @@ class KeyRings {
   /** By fingerprint, then by the wrapped key: unwrapping is slow, and most payloads repeat the keys of the one before. */
   readonly #rings = new Map<string, Map<string, HeldKey>>();
 
-  /** The value as `reader` can open it, or null. */
-  open({ signer }: SimulatedNode, signed: Seen, secret: Secret, triesOldKeys: boolean): string | null {
+  /** The value as `reader` can open it, or null. `isTried` chooses earlier keys by the payload that they came from. */
+  open(
+    { signer }: SimulatedNode,
+    signed: Seen,
+    secret: Secret,
+    isTried: (from: Seen) => boolean,
+  ): string | null {
     const { payload } = signed;
     const ring = this.#rings.get(signer.fingerprint) ?? new Map<string, HeldKey>();
     this.#rings.set(signer.fingerprint, ring);
     const wrapped = wrappedFor(payload, secret, signer.fingerprint);
     if (wrapped !== null && !ring.has(wrapped))
       ring.set(wrapped, { key: openKey(payload.grove_id, secret, wrapped, signer), from: signed });
-    // A takeover keeps the grove key, also if the side that is set aside gave it to a node: see the threat model.
-    const old = triesOldKeys ? [...ring.values()].filter(({ from }) => buildsOn(signed, from)) : [];
+    const old = [...ring.values()].filter(({ from }) => isTried(from));
     for (const { key } of [ring.get(wrapped ?? '') ?? { key: null }, ...old]) {
       const value = key === null ? null : openWith(payload.grove_id, secret, key);
       if (value !== null) return value;
