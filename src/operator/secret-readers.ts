@@ -1,8 +1,11 @@
-/** Tells an operator which secrets need a new value after a member has gone, has left a group, or no longer leads. */
+/** Tells an operator who reads a secret, and which secrets need a new value after a member has gone, has left a group, or no longer leads. */
 import {
+  describePlace,
   describeSecretKey,
   groupExposuresOf,
+  isSealed,
   levelSecrets,
+  newSecrets,
   secretsByKey,
   secretsOf,
 } from '../protocol/index.ts';
@@ -37,8 +40,26 @@ function payloadInForce(control: NodeControl): Payload | null {
   return held.ok ? held.value : null;
 }
 
-/** Members that one note names. */
-const formerReadersNamedMax = 10;
+/** Members that one note names, and secrets that get a note. */
+const namedMax = 10;
+
+function someOf(labels: readonly string[]): string {
+  const more = labels.length > namedMax ? ` and ${labels.length - namedMax} more` : '';
+  return `${labels.toSorted().slice(0, namedMax).join(', ')}${more}`;
+}
+
+// g[impl secret.readers-named]
+/** One sentence for each secret that the change sets, tries or promotes. A revert or a file may give it other readers. */
+export function readerNotes(before: Payload, after: Payload): readonly string[] {
+  const secrets = newSecrets(before, after).filter(isSealed);
+  if (secrets.length === 0) return [];
+  const labels = new Map(after.members.map(({ fp, label }) => [fp, label]));
+  const notes = secrets.slice(0, namedMax).map((secret) => {
+    const readers = secret.for?.map(({ fp }) => labels.get(fp) ?? fp);
+    return `${describePlace(after, secret)} can be read by ${readers === undefined ? 'every member' : someOf(readers)}.`;
+  });
+  return secrets.length > namedMax ? [...notes, '`grove params --all` shows the other secrets.'] : notes;
+}
 
 // g[impl secret.left-group]
 /** One sentence for each set of secrets that members could read until they left a group with this change. */
@@ -52,10 +73,10 @@ export function formerReaderNotes(before: Payload, after: Payload): readonly str
     const names = lost.map((key) => describeSecretKey(after, key)).join(', ');
     if (names !== '') labels.set(names, [...(labels.get(names) ?? []), label]);
   }
-  return [...labels].map(([names, who]) => {
-    const more = who.length > formerReadersNamedMax ? ` and ${who.length - formerReadersNamedMax} more` : '';
-    return `${who.sort().slice(0, formerReadersNamedMax).join(', ')}${more} could read ${names}: set new values, and change them where they are used.`;
-  });
+  return [...labels].map(
+    ([names, who]) =>
+      `${someOf(who)} could read ${names}: set new values, and change them where they are used.`,
+  );
 }
 
 // g[impl secret.exposed]

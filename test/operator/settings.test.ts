@@ -374,7 +374,10 @@ describe('/grove/params/apply', () => {
     expect(published).toMatchObject({
       seq: 6,
       changes: dry.changes,
-      notes: [expect.stringMatching(/^1 member does not get.*banner/)],
+      notes: [
+        'tls-key on south can be read by office.',
+        expect.stringMatching(/^1 member does not get.*banner/),
+      ],
     });
     expect(await done('/grove/params/apply', file)).toEqual({ seq: 6, changes: [] });
     expect(await done('/grove/values', { name: 'banner' })).toMatchObject([
@@ -495,6 +498,19 @@ describe('/grove/revert', () => {
       },
     });
     expect(opened('key', 'north')).toBe('second');
+  });
+
+  // g[verify secret.readers-named]
+  it('names the readers that a secret gets back, as a file and a dry run do', async () => {
+    expect(await set('token', 'first', { kind: 'password' })).not.toHaveProperty('notes');
+    const good = seq();
+    const named = { notes: ['token can be read by office.'] };
+    expect(await set('token', 'second', { for: ['office'], dry_run: true })).toMatchObject(named);
+    const entry = { name: 'token', value: 'second', for: ['office'] };
+    expect(await done('/grove/params/apply', { set: [entry] })).toMatchObject(named);
+    expect(await done('/grove/revert', { seq: good, secrets: true })).toMatchObject({
+      notes: ['token can be read by every member.'],
+    });
   });
 
   // i[verify settings.revert-secrets]

@@ -38,6 +38,7 @@ import {
   named,
   type Output,
   safe,
+  showNotes,
   showWarnings,
   table,
   terminalText,
@@ -404,10 +405,11 @@ function onLevel(on: string | undefined): string {
 }
 
 function showPreview(output: Output, answer: Json, warnings: readonly string[]): void {
-  const { changes } = read(publishedAnswer, answer);
+  const { changes, notes } = read(publishedAnswer, answer);
   output.result(withWarnings(answer, warnings));
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs');
+  showNotes(output, notes);
   showWarnings(output, warnings);
 }
 

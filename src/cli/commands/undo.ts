@@ -1,12 +1,12 @@
 /** `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 import type { Command } from 'commander';
 import * as z from 'zod';
-import { paramsAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
+import { paramsAnswer, publishedAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, type Output, safe, showWarnings } from '../output.ts';
+import { count, type Output, safe, showNotes, showWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { finishPublish } from './rollout.ts';
@@ -73,7 +73,10 @@ async function revertParams(
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
   else showApplied(output, changes, current);
   showSecretsLeft(output, reverted, version);
-  if (options.dryRun === true) return output.result(answer);
+  if (options.dryRun === true) {
+    showNotes(output, read(publishedAnswer, answer).notes);
+    return output.result(answer);
+  }
   const published =
     changes?.filter(({ change }) => !change.startsWith('trial-')).length ?? set.length + unset.length;
   if (published > 0) output.line(`published ${count(published, 'change')} as version ${seq}`);

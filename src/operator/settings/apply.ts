@@ -98,7 +98,10 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Verdi
   if (!held.ok) return held;
   const planned = planEdit(held.value, { set: [request] });
   if (!planned.ok) return planned;
-  const published = await publishOne(call, held.value, planned.value, request);
+  const published = await publishOne(call, held.value, planned.value, {
+    ...request,
+    showsReaders: request.dry_run !== true,
+  });
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   if (!after.ok) return published;

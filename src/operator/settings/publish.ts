@@ -18,7 +18,7 @@ import { applyChangesMax, bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { countSchema, nameSchema } from '../schemas.ts';
-import { formerReaderNotes } from '../secret-readers.ts';
+import { formerReaderNotes, readerNotes } from '../secret-readers.ts';
 import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
@@ -38,6 +38,8 @@ export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions,
 
 export interface PublishOptions extends ChangeOptions {
   readonly dry_run?: boolean | undefined;
+  /** The caller answers with the readers of its secret, so no note has to name them. */
+  readonly showsReaders?: boolean;
 }
 
 export interface SettingsOptions extends PublishOptions {
@@ -108,7 +110,7 @@ export async function publishChange(
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
     if (!after.ok) return after;
-    const told = after.value === null ? { changes: [] } : describe(held.value, after.value, older);
+    const told = after.value === null ? { changes: [] } : describe(held.value, after.value, older, options);
     const refusal = isGuarded && after.value !== null ? refuseOlder(older, after.value, told.changes) : null;
     if (refusal !== null) return refusal;
     if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
@@ -125,7 +127,10 @@ export async function publishChange(
   const before = previous.ok ? previous : held;
   if (!before.ok) return before;
   const trial = after.value.trial?.id === seq ? { trial: seq } : {};
-  return { ok: true, value: { ...fields, seq, ...trial, ...describe(before.value, after.value, older) } };
+  return {
+    ok: true,
+    value: { ...fields, seq, ...trial, ...describe(before.value, after.value, older, options) },
+  };
 }
 
 // i[impl settings.dry-run]
@@ -148,9 +153,14 @@ function describe(
   before: Payload,
   after: Payload,
   older: readonly NamedMember[],
+  { showsReaders = false }: PublishOptions,
 ): { readonly changes: readonly HistoryChange[]; readonly notes?: readonly string[] } {
   const changes = listChanges(diffPayloads(before, after));
-  const notes = [...olderNotes(older, { before, after }, changes), ...formerReaderNotes(before, after)];
+  const notes = [
+    ...olderNotes(older, { before, after }, changes),
+    ...(showsReaders ? [] : readerNotes(before, after)),
+    ...formerReaderNotes(before, after),
+  ];
   return notes.length === 0 ? { changes } : { changes, notes };
 }
 
