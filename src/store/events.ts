@@ -86,12 +86,16 @@ export function eventsTable(
 }
 
 // g[impl store.publishers]
+/** A node that came back to the grove that it left, as after a failed `join --instead`, keeps its publishers. */
 function publishersOf(connection: Writer, damage: DamageReport): GroveStore['publishers'] {
   const select = connection.prepare<Pick<EventColumns, 'id' | 'actor_json'> & { readonly seq: number }>(
     `SELECT id, json_extract(data_json, '$.seq') AS seq, actor_json FROM node_events
      WHERE type = 'grove.payload-applied' AND actor_json IS NOT NULL AND json_valid(data_json)
        AND seq BETWEEN ? AND ?
-       AND id > (SELECT coalesce(max(id), '') FROM node_events WHERE type = 'grove.left')
+       AND id > (SELECT coalesce(max(id), '') FROM node_events AS gone WHERE type = 'grove.left' AND NOT EXISTS (
+         SELECT 1 FROM node_events AS back
+         WHERE back.id > gone.id AND back.type = 'grove.joined' AND json_valid(back.data_json) AND json_valid(gone.data_json)
+           AND json_extract(back.data_json, '$.grove_id') = json_extract(gone.data_json, '$.grove_id')))
      ORDER BY id`,
   );
   return (fromSeq, toSeq) =>

@@ -215,6 +215,10 @@ export function eventsAndAudit(store: () => GroveStore): void {
     expect(names(2, 2)).toEqual([]);
     store().appendEvents([event(4, { type: 'grove.left' }), applied(5, 1, 'ana')]);
     expect(names(1, 3)).toEqual([[1, 'ana']]);
+    // As after a failed `join --instead`.
+    const data = { grove_id: 'the same' };
+    store().appendEvents([event(6, { type: 'grove.left', data }), event(7, { type: 'grove.joined', data })]);
+    expect(names(1, 3)).toEqual([[1, 'ana']]);
   });
 
   // g[verify store.events]
