@@ -40,7 +40,7 @@ export function troubleWords(trouble: AppTrouble): { readonly reason: string; re
       return { reason: `the health check of ${app} has failed ${count} times in a row`, next: show };
     case 'param-missing':
       return {
-        reason: `${app} follows ${names}, which the grove does not have`,
+        reason: `${app} follows ${names}, which the grove does not have for this member`,
         next: `set the param on the leader, or correct the name that ${app} follows on it`,
       };
     case 'mapping-incompatible':

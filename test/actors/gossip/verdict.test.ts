@@ -116,7 +116,7 @@ it('an app that follows a name which the grove lacks is a problem on the member 
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({
     state: 'failing',
-    text: 'shop follows greeting, which the grove does not have',
+    text: 'shop follows greeting, which the grove does not have for this member',
   });
   expect([problemsOf(member), problemsOf(leader)]).toMatchObject([
     [{ code: 'param-missing', message: expect.stringContaining('greeting of shop follows greeting') }],
