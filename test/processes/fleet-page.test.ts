@@ -163,7 +163,7 @@ describe('in the grove of that page', () => {
     expect((await revert()).stderr).toContain('the secret tls-key of the member clinic-3 changed since');
     expect(await revert('--secrets')).toMatchObject({
       stdout: expect.stringContaining('published 1 change'),
-      stderr: '',
+      stderr: 'note: tls-key on clinic-3 can be read by clinic-3, head-office.\n',
     });
   });
 
