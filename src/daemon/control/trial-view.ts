@@ -200,7 +200,7 @@ function membersAtEnd(parts: TrialSources, ended: EndedTrial): TrialStatus['memb
 }
 
 // g[impl trial.shown]
-/** A failure, and a confirmation of promoted values, stay true. Anything else would be read as how the member stands now. */
+/** A failure, and a confirmation of promoted values, stay true. Other texts get a prefix, or operators would take them for the member's present state. */
 function textAtEnd({ state, text }: TrialStatus['members'][number], { isPromoted }: EndedTrial): string {
   return state === 'failed' || (state === 'confirmed' && isPromoted) ? text : `when the trial ended: ${text}`;
 }

@@ -161,7 +161,7 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Takes in what a hint says of known addresses. An address that the member names itself is no NAT mapping, and a proven one
+ * Updates the `reach` of known addresses from a hint. An address that the member names itself is no NAT mapping, and a proven one
  * that it leaves out may be one. Returns `known` itself when nothing changes.
  */
 export function markAddresses(

@@ -79,7 +79,7 @@ function subscription(channel: FeedChannel): FeedRequest {
 
 /** Lost without a connection: whoever needs it says it again after `hello`. */
 export function say(request: FeedRequest): void {
-  // A socket that the node is closing has not told of its end yet.
+  // While the node closes the WebSocket, `onclose` has not run yet and `send` would log an error.
   if (isGreeted && socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(request));
 }
 

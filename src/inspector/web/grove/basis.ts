@@ -27,7 +27,7 @@ export function useBasis(names: readonly string[] | null = null): {
   return { basis: { seq, changed }, cameFirst };
 }
 
-/** Where the history does not cover every version between the two, any of them may have changed the param. */
+/** A version between `seen` and `current` that the loaded history lacks counts as a change of the param. */
 function changeBetween(
   seen: number,
   current: number,
