@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { unusedPort } from '../unused-port.ts';
 import { type AppAnswer, type Member, publish, request, settled, show, startGrove } from './apps-support.ts';
 import { copyDaemon } from './readable-daemon.ts';
 import { createPlace, type Place, within } from './support.ts';
@@ -265,7 +266,7 @@ async function startNginx(): Promise<Nginx> {
     'nginx',
     () => said,
   );
-  const port = await freePort();
+  const port = await unusedPort();
   return {
     port,
     site: join(folder, 'conf.d/site.conf'),
@@ -314,13 +315,6 @@ async function startUpstream(word: string): Promise<string> {
 }
 
 /** One that nobody had a moment ago: nginx cannot be asked to choose. */
-async function freePort(): Promise<number> {
-  const server = await listening(() => {});
-  const port = portOf(server);
-  await closed(server);
-  return port;
-}
-
 async function listening(answer: Parameters<typeof createServer>[1]): Promise<Server> {
   const server = createServer(answer);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

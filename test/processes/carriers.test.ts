@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { copyInstallation } from '../../scripts/copy-installation.mjs';
+import { unusedPort } from '../unused-port.ts';
 import { formGrove, publishTo } from './publishing.ts';
 import { createPlace, type Place } from './support.ts';
 
@@ -58,9 +59,9 @@ describe('a grove of nodes with different carriers', () => {
   ])('spreads payloads from a leader on %s to a member on %s, through one that has both', async (...used) => {
     const [, , leaderOption, memberOption] = used;
     const [leader, both, member] = [
-      await place.start('leader', { argv: [leaderOption] }),
+      await place.start('leader', { argv: [leaderOption], listen: [`127.0.0.1:${await unusedPort()}`] }),
       await place.start('both'),
-      await place.start('member', { argv: [memberOption] }),
+      await place.start('member', { argv: [memberOption], listen: [`127.0.0.1:${await unusedPort()}`] }),
     ];
     await formGrove(place, leader, both);
     const invited = (await leader.ask('grove', 'invite', member.fingerprint, 'member')) as {
@@ -79,9 +80,8 @@ describe('a grove of nodes with different carriers', () => {
   // t[verify carrier.told]
   it('has a node whose TCP port is taken, on QUIC alone, and its status says so', async () => {
     const taken = createServer();
-    await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
-    const address = taken.address();
-    const port = typeof address === 'object' ? address?.port : 0;
+    const port = await unusedPort();
+    await new Promise<void>((resolve) => taken.listen(port, '127.0.0.1', resolve));
     try {
       const node = await place.start('node', { listen: [`127.0.0.1:${port}`] });
       const { problems } = (await node.ask('grove', 'status')) as unknown as Status;

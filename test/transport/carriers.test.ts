@@ -1,7 +1,8 @@
 /** Endpoints with QUIC and TCP, and endpoints with only one of them. */
 import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
+import { createEndpoint, createEphemeralIdentity, type EndpointOptions } from '../../src/transport/index.ts';
+import { unusedPort } from '../unused-port.ts';
 import {
   afterThisTest,
   dial,
@@ -15,6 +16,11 @@ import {
 const both = { quic: true, tcp: true };
 const quicOnly = { quic: true, tcp: false };
 const tcpOnly = { quic: false, tcp: true };
+
+/** For an endpoint that leaves its port number free on one carrier, where no other test may answer. */
+async function startOnUnusedPort(options: Partial<EndpointOptions>) {
+  return startEndpoint({ ...options, listen: [`127.0.0.1:${await unusedPort()}`] });
+}
 
 describe('an endpoint with both carriers', () => {
   // t[verify listen.tcp]
@@ -46,7 +52,7 @@ describe('an endpoint with both carriers', () => {
     await connections.next();
 
     const hasty = await startEndpoint({ ...both, limits: { secondCarrierMs: 50 } });
-    const deaf = await startEndpoint(tcpOnly);
+    const deaf = await startOnUnusedPort(tcpOnly);
     serve(deaf);
     expect((await dial(hasty, deaf)).carrier).toBe('tcp');
     expect((await dial(hasty, deaf)).carrier).toBe('tcp');
@@ -56,7 +62,7 @@ describe('an endpoint with both carriers', () => {
   // t[verify dial.carriers]
   it('reports the errors of both carriers when a dial fails', async () => {
     const client = await startEndpoint(both);
-    const gone = await startEndpoint(both);
+    const gone = await startOnUnusedPort(both);
     const address = firstAddress(gone);
     await gone.close();
     const failure = await dialFailure(client, gone, { address, timeoutMs: 600 });
@@ -69,7 +75,7 @@ describe('an endpoint with both carriers', () => {
   // t[verify dial.carriers]
   it('ends a dial at the first answer of a node, right or wrong', async () => {
     const client = await startEndpoint(both);
-    const server = await startEndpoint(tcpOnly);
+    const server = await startOnUnusedPort(tcpOnly);
     serve(server);
     const fingerprint = createEphemeralIdentity().fingerprint;
     expect(await dialFailure(client, server, { fingerprint })).toMatchObject({ kind: 'wrong_fingerprint' });
@@ -78,10 +84,9 @@ describe('an endpoint with both carriers', () => {
   // t[verify listen.tcp]
   it('uses the same free port for both carriers, and works without TCP when the requested port is taken', async () => {
     const taken = createServer();
-    await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
+    const port = await unusedPort();
+    await new Promise<void>((resolve) => taken.listen(port, '127.0.0.1', resolve));
     afterThisTest(() => new Promise<void>((resolve) => taken.close(() => resolve())));
-    const address = taken.address();
-    const port = typeof address === 'object' ? address?.port : 0;
     const server = await startEndpoint({ ...both, listen: [`127.0.0.1:${port}`] });
     serve(server);
     expect(server.missing).toEqual([
@@ -96,8 +101,8 @@ describe('an endpoint with both carriers', () => {
 
   // t[verify listen.tcp]
   it('opens no TCP port when it only dials', async () => {
-    const client = await startEndpoint({ ...both, dialsOnly: true });
-    const server = await startEndpoint(tcpOnly);
+    const client = await startOnUnusedPort({ ...both, dialsOnly: true });
+    const server = await startOnUnusedPort(tcpOnly);
     const { connections } = serve(server);
     expect((await dial(client, server)).carrier).toBe('tcp');
     await connections.next();
