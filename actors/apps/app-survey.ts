@@ -22,7 +22,7 @@ import {
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { readApp } from './app-values.ts';
+import { knownSecrets, readApp } from './app-values.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 export interface FileDifference {
@@ -68,7 +68,7 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
     difference: (row) => differenceOf(ports, row),
     preview: (definition) => previewOf(ports, definition),
     // The copy was stored without secrets, unless an earlier release made it.
-    withoutSecrets: (row, text) => hideSecrets(text, secretValuesOf(readApp({ ports }, row))),
+    withoutSecrets: (row, text) => hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
     shared: (rows) =>
       sharedTargets(
         rows.map(({ definition }) => definition),
@@ -198,7 +198,7 @@ async function compare(
       if (!outcome.ok) return { target, state: 'unknown', detail: outcome.failure.message, diff: null };
       if (outcome.result.state === 'same') return { target, state: 'same', detail: null, diff: null };
       const diff = hiddenDiff(outcome.result.found, outcome.result.wanted, [
-        ...secretValuesOf(held),
+        ...knownSecrets({ ports }, held),
         ...earlierSecrets,
       ]);
       return { target, state: 'differs', detail: outcome.result.how, diff };

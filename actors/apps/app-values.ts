@@ -9,6 +9,7 @@ import {
   type HeldValue,
   type HookNews,
   missingValues,
+  secretValuesOf,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
@@ -61,6 +62,17 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
   const mappings: readonly MappingRow[] = store.apps.mappingsOf(app);
   const isPutBack = row.safety.undone !== null && row.hasGoodValues && keepsGoodFiles(row);
   return { definition, installed, generation, toldGeneration, attempts, owed, isPutBack, values, mappings };
+}
+
+// i[impl app.replaced-secrets]
+/** Every secret of the app that the node knows, in use or replaced. One that a lost key sealed cannot be known. */
+export function knownSecrets({ ports }: WithPorts<'store' | 'secrets'>, held: HeldApp): readonly string[] {
+  const app = held.definition.name;
+  const replaced = ports.store.apps.replacedSecrets(app).flatMap(({ name, value }) => {
+    const opened = ports.secrets.open(value, { app, param: name });
+    return opened.ok ? [opened.value] : [];
+  });
+  return [...new Set([...secretValuesOf(held), ...replaced])];
 }
 
 /**

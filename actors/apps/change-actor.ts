@@ -239,11 +239,13 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
   if (!values.ok) return unusable(parts, app, values.reason, failed);
   const operation = operationOf(parts, decided);
   const owed = kept?.what === 'run' ? 'run' : redefinition?.owed;
+  const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const id = ports.store.apps.changeApp({
     app,
     at: formatTimestamp(ports.clock.now()),
     map: plan.map,
     values: values.value,
+    replacedSecrets: [...replaced].filter((name) => isSecret(row.definition, name)),
     generation: plan.generation,
     told: plan.told,
     progress: plan.progress,

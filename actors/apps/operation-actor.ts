@@ -21,7 +21,16 @@ import { assert } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
-import { goodStampOf, goodValues, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import {
+  goodStampOf,
+  goodValues,
+  knownSecrets,
+  lostSecret,
+  newsOf,
+  readApp,
+  stampOf,
+  storedApp,
+} from './app-values.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
@@ -235,7 +244,12 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   const held = readApp({ ports }, row);
   const lost = lostSecret(held);
   if (lost !== null) return lost;
-  const news = { ...newsOf(held, newest), id: taskId(id), definition };
+  const news = {
+    ...newsOf(held, newest),
+    id: taskId(id),
+    definition,
+    knownSecrets: knownSecrets({ ports }, held),
+  };
   if (newest.reason !== 'undo') {
     const isAfterFailure = newest.attempt > 1 || hasFailed(before);
     return ports.changes.change(

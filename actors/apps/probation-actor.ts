@@ -13,7 +13,7 @@ import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { courseOf, readApp, storedApp } from './app-values.ts';
+import { courseOf, knownSecrets, readApp, storedApp } from './app-values.ts';
 import { cancelledDetail } from './operation-actor.ts';
 import { paramsApplied } from './operator-events.ts';
 
@@ -36,7 +36,12 @@ export function probeChangeActor({
     const { definition } = row;
     const { for_ms: forMs = 0, within_ms: withinMs = 0, link: probesLink = false } = definition.confirm ?? {};
     const link = probesLink ? (row.safety.trial?.link ?? null) : null;
-    const values = effectiveValues(definition, readApp({ ports }, row).values);
+    const held = readApp({ ports }, row);
+    const request = {
+      definition,
+      values: effectiveValues(definition, held.values),
+      knownSecrets: knownSecrets({ ports }, held),
+    };
     const operation = ports.store.apps.operations(app, 1)[0]?.id ?? 0;
     const { probation } = pace.of(app);
     assert(probation !== undefined, 'a probation has its clock');
@@ -57,7 +62,7 @@ export function probeChangeActor({
       probation.probes += 1;
       const id = `probe-${operation}-${probation.probes}`;
       cancelCommand = ports.changes.confirm(
-        { id, definition, values, step: 'probe' },
+        { ...request, id, step: 'probe' },
         {
           done: ({ failure, exitCode, output }) => {
             if (failure !== null) {

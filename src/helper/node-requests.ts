@@ -1,5 +1,5 @@
 /**
- * What a node may say to the helper: the name of an app, values, and why they changed. A request has no field for a path,
+ * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
  * a template, a command or a variable. The helper makes a call of it with the definition that root installed.
  */
 import * as z from 'zod';
@@ -10,6 +10,7 @@ import {
   appParamsMax,
   appValueProblem,
   type HookReason,
+  replacedSecretsMax,
 } from '../apps/rules/index.ts';
 import type { ChangeNews } from '../ports/index.ts';
 import type { Call } from './calls.ts';
@@ -28,7 +29,14 @@ const reasons: { readonly [Reason in HookReason]: Reason } = {
 };
 
 export function nodeRequestSchema() {
-  const task = { id: z.string().regex(/^[A-Za-z0-9_-]{1,48}$/), app: nameField };
+  const task = {
+    id: z.string().regex(/^[A-Za-z0-9_-]{1,48}$/),
+    app: nameField,
+    knownSecrets: z
+      .array(z.string())
+      .max(2 * appParamsMax + replacedSecretsMax)
+      .default([]),
+  };
   const values = z.record(nameField, z.string().nullable());
   const news = {
     reason: z.enum(reasons),
@@ -59,7 +67,8 @@ export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' }>;
 
 /** In the node: leaves out what the helper does not take. */
 export function requestOf(call: Call): AppRequest {
-  const task = { id: call.request.id, app: call.request.definition.name };
+  const { id, definition, knownSecrets = [] } = call.request;
+  const task = { id, app: definition.name, knownSecrets: [...knownSecrets] };
   const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
     reason,
     groveSeq,
@@ -84,7 +93,7 @@ export function requestOf(call: Call): AppRequest {
 // i[impl helper.values]
 /** In the helper. A text says why the request is refused, and shows no value. */
 export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
-  const task = { id: request.id, definition };
+  const task = { id: request.id, definition, knownSecrets: request.knownSecrets };
   if (!('values' in request)) return { method: request.method, request: task };
   const given = request.values ?? {};
   const values = Object.fromEntries(

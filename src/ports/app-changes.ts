@@ -21,6 +21,8 @@ export interface AppTask {
   /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
   readonly id: string;
   readonly definition: AppDefinition;
+  /** Hidden in the output of commands, besides the secrets among the values of the task. */
+  readonly knownSecrets?: readonly string[];
 }
 
 /** What the commands of a change are told besides the values. */

@@ -38,6 +38,12 @@ export interface AppRow {
   readonly inherited: readonly string[] | null;
 }
 
+/** A value that a secret param had before, encrypted. */
+export interface ReplacedSecretRow {
+  readonly name: string;
+  readonly value: string;
+}
+
 /** A step of a trial or a hold. What is absent stays as it is. */
 export interface SafetyChange {
   readonly safety: AppSafety;
@@ -158,6 +164,8 @@ export interface AppChange extends Omit<AppPlan, 'values' | 'run'> {
   readonly at: string;
   /** The changed values, with secrets encrypted; null removes a value. */
   readonly values: AppPlan['values'];
+  /** The secret params whose stored values this change replaces or drops. Absent: none. */
+  readonly replacedSecrets?: readonly string[];
   readonly operation: NewOperation | null;
   /** Absent: the stored reason stays. A successful operation clears it. */
   readonly owed?: OwedReason;
@@ -202,6 +210,8 @@ export interface AppStore {
   appsCount(): number;
   /** Values that were ever set, ascending by name. */
   values(app: string): readonly AppParamRow[];
+  /** The last `replacedSecretsMax`, oldest first. */
+  replacedSecrets(app: string): readonly ReplacedSecretRow[];
   /** Durable. Throws when an app has this name. */
   createApp(row: NewAppRow): void;
   /** Its values, operations and mappings go with it. Durable. */

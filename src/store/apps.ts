@@ -17,6 +17,7 @@ import { safetyTable, safetyWriter } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { type MappingsTable, progressWriter } from './mappings.ts';
+import { replacedSecretsTable, replacedSecretsWriter } from './replaced-secrets.ts';
 
 interface AppColumns {
   readonly definition_json: string;
@@ -79,6 +80,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     ...readApps(durable),
     ...operationsTable(connections),
     ...safetyTable(connections),
+    ...replacedSecretsTable(durable),
     ...mappingReads,
     ...filesTable(relaxed),
     createApp: (row) => {
@@ -180,6 +182,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
      WHERE name = ?`,
   );
   const tellValues = connection.prepare('UPDATE app_params SET told_value = value WHERE app_name = ?');
+  const keepSecrets = replacedSecretsWriter(connection);
   const redefine = redefinitionWriter(connection);
   const writeProgress = progressWriter(connection);
   const begin = operationWriter(connection);
@@ -188,6 +191,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
   return (change) =>
     connection.write(() => {
       const { app, generation, values, told, operation, at, owed = null } = change;
+      keepSecrets(app, change.replacedSecrets ?? []);
       redefine(change);
       writeProgress({ ...change, ...change.redefined });
       for (const { name, value } of values) setValue.run({ app, name, value, generation });

@@ -70,12 +70,46 @@ it('no answer, event, log line or stored byte has a password in any form that a 
     for (const command of ['params', 'history', 'status', 'payload']) await ask('grove', command);
 
     expect(heard.splice(0).filter((text) => words.test(text))).toEqual([]);
-    const stored = readdirSync(node.dataDir, { recursive: true, encoding: 'utf8' }).map((name) =>
-      join(node.dataDir, name),
-    );
-    expect(
-      stored.filter((path) => statSync(path).isFile() && words.test(readFileSync(path, 'latin1'))),
-    ).toEqual([]);
+    expect(filesWithPassword(node.dataDir)).toEqual([]);
   });
   await fc.assert(property, { ...runs, endOnFailure: true });
 });
+
+// i[verify app.replaced-secrets]
+it('hides a password that was replaced or dropped, when a command prints its own copy of it', async () => {
+  const node = await operatedNode();
+  const work = temporaryDirectory();
+  const [target, file] = [join(work, 'shop.conf'), join(work, 'app.json')];
+  const printsAllVersions = ['/bin/sh', '-c', 'cat "$0" >> "$0.all"; cat "$0.all"', target];
+  const apply = (template: string, params: readonly object[]) => {
+    const app = { app: 'shop', params, render: [{ target, template }], on_change: printsAllVersions };
+    writeFileSync(file, JSON.stringify(app));
+    return node.run('apps', 'apply', file);
+  };
+  const printedLines = async (count: number) => {
+    const printed = async () => (await node.run('apps', 'logs', 'shop')).split('key=').length - 1;
+    await expect.poll(printed, { interval: 10 }).toBe(count);
+    await expect.poll(() => node.control.apps.list()[0]?.state).toBe('idle');
+  };
+
+  await apply('key={{word | json}}\n', [{ name: 'word', kind: 'password', required: true }]);
+  let lines = 0;
+  for (const [index, word] of ['Kereru"1', 'Totara"2', 'Rimu"3'].entries()) {
+    await node.run('apps', 'param', 'set', 'shop', 'word', word);
+    lines += index + 1;
+    await printedLines(lines);
+  }
+  await apply('key=none\n', []);
+  await printedLines(lines + 4);
+
+  expect(readFileSync(`${target}.all`, 'utf8')).toMatch(words);
+  expect(await node.run('apps', 'logs', 'shop')).not.toMatch(words);
+  expect(await node.run('--json', 'apps', 'show', 'shop')).not.toMatch(words);
+  expect(filesWithPassword(node.dataDir)).toEqual([]);
+});
+
+function filesWithPassword(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => join(directory, name))
+    .filter((path) => statSync(path).isFile() && words.test(readFileSync(path, 'latin1')));
+}

@@ -73,6 +73,7 @@ export class TaskRun {
   /** The secret values that the task was told of; null before it was told any values, as in a recovery. */
   secrets: readonly string[] | null;
   readonly #id: string;
+  readonly #knownSecrets: readonly string[];
   readonly #begins: ChangeHandler['begins'];
   #output = '';
   #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
@@ -80,11 +81,13 @@ export class TaskRun {
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
 
-  constructor(parts: AppChangesParts, { id, definition }: AppTask, begins?: ChangeHandler['begins']) {
+  constructor(parts: AppChangesParts, task: AppTask, begins?: ChangeHandler['begins']) {
+    const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
     this.secrets = definition.params.some(({ secret }) => secret) ? null : [];
     this.#id = id;
+    this.#knownSecrets = knownSecrets;
     this.#begins = begins;
   }
 
@@ -164,7 +167,7 @@ export class TaskRun {
       stdin: new TextEncoder().encode(hookInput(news)),
       timeoutMs: timeout_ms,
       workingDirectory: working_directory,
-      secrets: [...(this.secrets ?? []), ...secretsIn(this.definition, news)],
+      secrets: [...this.#knownSecrets, ...(this.secrets ?? []), ...secretsIn(this.definition, news)],
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
     };
     const end = yield* this.#program<HookEnd | string>((resume) =>

@@ -40,6 +40,8 @@ export const hookKillGraceMs = 2_000;
 export const hookDrainMs = 250;
 /** Longer output is shortened: this many bytes remain at the beginning, and as many at the end. */
 export const hookOutputBytesMax = 65_536;
+/** Earlier values of an app's secret params that are still hidden in the output of its commands. */
+export const replacedSecretsMax = 32;
 export const hookRunIdPattern = /^[A-Za-z0-9_-]{1,64}$/;
 /** A longer value is only on standard input. */
 export const hookVariableBytesMax = 4_096;
