@@ -326,6 +326,7 @@ async function renameMember(
   output.line(
     `renamed ${named(member)} to ${safe(plainLabel(label))}, version ${read(countedAnswer, answer).seq}`,
   );
+  showNotes(output, read(publishedAnswer, answer).notes);
 }
 
 async function join(

@@ -66,12 +66,14 @@ const inviteMethod = defineMethod(
     }
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
+    const leading = leadingMembers(call);
     const outcome =
       groups.length === 0
         ? await change(call, wanted, options, counted)
         : await publishChange(call, { ...wanted, groups }, options, { answered: counted });
     if (!outcome.ok) return outcome;
-    return asJson({ ok: true, value: { ...outcome.value, invite: await inviteText(call, fingerprint, at) } });
+    const invite = await inviteText(call, fingerprint, at);
+    return asJson({ ok: true, value: { ...withKeyNotes(call, leading, outcome.value), invite } });
   },
 );
 
@@ -94,6 +96,28 @@ function replacing(replace: boolean | undefined): { readonly replace?: true } {
   return replace === true ? { replace } : {};
 }
 
+/** The members whose key can take the grove without a grant of its leader. */
+function leadingMembers({ control }: MethodCall): readonly string[] {
+  return control.leadingKeys().flatMap(({ fingerprint, is_member }) => (is_member ? [fingerprint] : []));
+}
+
+// g[impl removal.replace]
+/** Adds a note for each of `leading` that the change has revoked. */
+function withKeyNotes<Answer extends object>(
+  { control }: MethodCall,
+  leading: readonly string[],
+  answer: Answer & { readonly notes?: readonly string[] },
+): Answer {
+  const notes = control
+    .leadingKeys()
+    .filter(({ fingerprint, is_member }) => !is_member && leading.includes(fingerprint))
+    .map(
+      ({ fingerprint }) =>
+        `the key of the replaced machine can still take the grove: run \`grove revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
+    );
+  return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
+}
+
 const renameMethod = defineMethod(
   '/grove/rename',
   () =>
@@ -111,9 +135,11 @@ const renameMethod = defineMethod(
     const held = call.control.version();
     // The member gets the groups and own values of the one that it replaces.
     const mayInherit = replace === true && held.ok && usesLevels(held.value);
-    return mayInherit
-      ? asJson(await publishChange(call, wanted, options, { answered: counted }))
-      : change(call, wanted, options, counted);
+    const leading = leadingMembers(call);
+    const outcome = mayInherit
+      ? await publishChange(call, wanted, options, { answered: counted })
+      : await change(call, wanted, options, counted);
+    return outcome.ok ? asJson({ ok: true, value: withKeyNotes(call, leading, outcome.value) }) : outcome;
   },
 );
 
