@@ -44,7 +44,7 @@ export interface FoundAgain {
 }
 
 // g[impl membership.found-again]
-/** The answer names what the new grove lacks: members, unknown parts, and secrets that the operator has to set anew. */
+/** The answer names what the new grove lacks: members, unknown parts, a trial, and secrets that the operator has to set anew. */
 export function foundGroveAgain(
   system: GroveSystem,
   store: GroveStore,
@@ -90,10 +90,12 @@ function planGrove(
   const named = (fingerprint: string) => {
     return { fingerprint, label: payload.members.find(({ fp }) => fp === fingerprint)?.label ?? null };
   };
+  const { set = [], unset = [] } = payload.trial ?? {};
   const told = {
     from_seq: version.seq,
     left_out: gone.filter((gone) => payload.members.some(({ fp }) => fp === gone)).map(named),
     dropped_parts: unknown,
+    dropped_trial: [...new Set([...set, ...unset].map(({ name }) => name))],
     secrets_to_set: toSet.map(({ name, kind, on, for: readers, isCarried: is_carried }) => {
       const level = on === undefined ? {} : isFingerprint(on) ? { member: named(on) } : { group: on };
       return { name, kind, ...level, for: readers?.map(named) ?? null, is_carried };

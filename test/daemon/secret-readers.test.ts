@@ -110,6 +110,32 @@ it('found-again advises a new value for each secret that the lost leader could r
   expect(printed).not.toContain('param set greeting');
 });
 
+// i[verify grove.recovery-answer]
+it('found-again names the trial that it ends, and shows a secret that it could not carry as unreadable', async () => {
+  const [leader, next] = (await groveOf('clinic-1')) as Three;
+  await leader.run('grove', 'param', 'set', 'own-key', 'one', '--kind', 'password', '--on', 'office');
+  const { seq } = await leader.json('grove', 'param', 'set', 'release', '2', '--try-on', 'clinic-1');
+  await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
+  expect(await next.run('grove', 'found-again', '--force', '--keep-leader')).toMatch(
+    /the trial has ended, .*: release\n/,
+  );
+  expect(await next.run('grove', 'params', '--all')).toContain('secret that no member can read');
+});
+
+// g[verify removal.replace]
+it.each(['invite', 'rename'])(
+  '%s --replace says that the key of a former leader can still lead',
+  async (command) => {
+    const [founder, next, other] = (await groveOf('clinic-1', 'clinic-2')) as Three;
+    await founder.run('grove', 'hand-over', 'clinic-1');
+    await expect.poll(() => next.control.status()).toMatchObject({ role: 'leader' });
+    const { fingerprint } = command === 'invite' ? await operatedNode() : other;
+    expect(await next.run('grove', command, fingerprint, 'office', '--replace')).toContain(
+      `can still take the grove: run \`grove revoke ${founder.fingerprint}\``,
+    );
+  },
+);
+
 // g[verify terms.heard]
 it('standby add waits for a member whose first link is a moment away', async () => {
   const [leader] = (await groveOf()) as Three;

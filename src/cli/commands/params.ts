@@ -252,9 +252,9 @@ function sourceCell(source: SourceAnswer): string {
 
 function valueCell(param: ValueAnswer): string {
   const { readers, value } = param;
-  return readers === undefined
-    ? value
-    : `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
+  if (readers === undefined) return value;
+  if (readers.length === 0) return 'secret that no member can read';
+  return `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
 }
 
 function readersEnding({ for_all, reader_labels }: ValueAnswer): string {

@@ -51,6 +51,7 @@ const trustAnswer = () =>
     members_back: namedMembers(),
     left_out: namedMembers(),
     dropped_parts: z.array(z.string()).default([]),
+    dropped_trial: z.array(z.string()).default([]),
     unreviewed: historyAnswer().default([]),
   });
 
@@ -155,6 +156,10 @@ function showTrusted(output: CommandContext['output'], answer: Json): void {
     ['no standbys any more', names(told.dropped_standbys)],
     ['still standbys', names(told.standbys)],
     ['dropped, because this program does not know them', told.dropped_parts.map((part) => safe(part))],
+    [
+      'the trial has ended, and its members go back to the values before it',
+      told.dropped_trial.map((name) => safe(name)),
+    ],
   ];
   for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
 }

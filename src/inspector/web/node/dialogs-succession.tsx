@@ -255,6 +255,8 @@ interface Founded {
   readonly invite: string | null;
   /** Secrets that the new grove lacks, or that some members cannot read in it. */
   readonly secrets_to_set: readonly { readonly name: string }[];
+  /** The params of a trial that the new grove goes on without. */
+  readonly dropped_trial: readonly string[];
 }
 
 function FoundAgainDialog() {
@@ -282,11 +284,19 @@ function FoundAgainDialog() {
   );
 }
 
-function FoundedDialog({ members_count: count, invite, secrets_to_set: secrets }: Founded) {
+function FoundedDialog({
+  members_count: count,
+  invite,
+  secrets_to_set: secrets,
+  dropped_trial: tried,
+}: Founded) {
   const command = `seedling-ctl grove join --instead ${invite}`;
   return (
     <Dialog title="This node leads the new grove" close={closeDialog}>
       <p>It has {count} members and all params. The other members have to join it.</p>
+      {tried.length > 0 && (
+        <p>The trial of {tried.join(', ')} has ended, and its members go back to the values before it.</p>
+      )}
       {secrets.length > 0 && (
         <p class="warning">
           When they have, set these secrets anew, because this node could not pass them on to all of their
