@@ -69,6 +69,9 @@ export const reportProblemsMax = 8;
 /** Reports in one line. */
 export const reportsEntriesMax = 16;
 export const reportRankMax = 0xff_ff_ff_ff;
+/** The most that a line with a batch of reports has besides them. */
+export const reportsEnvelopeBytes =
+  `{"type":"reports","rank":${reportRankMax},"entries":[],"batch":${integerMax}}`.length;
 /** Lines of reports that a node hands on at once: a payload may come behind them. */
 export const reportsLinesMax = 16;
 
@@ -147,7 +150,10 @@ assert(linkBufferedBytesMax >= 2 * (lineBytesMax + 1), 'a link holds the line be
 assert(announceFirstBytesMax < payloadBytesLeaderMax, 'small payloads are pushed, large ones announced');
 const reportOwnBytesMax = 640 + reportLostMax * (64 + timestampCharactersMax + 20) + reportProblemsMax * 35;
 assert(reportOwnBytesMax <= reportBytesMax, 'a report with everything a member may say keeps its bound');
-assert(2 * reportBytesMax + 64 <= shortLineBytesMax, 'two reports of full length fit a line');
+assert(
+  2 * (reportBytesMax + 1) + reportsEnvelopeBytes <= shortLineBytesMax,
+  'two reports of full length fit a line',
+);
 const inviteBytesMax = 300 + inviteInvitersMax * 160 + inviteNamesMax * (namedAddressCharactersMax + 100);
 assert((inviteBytesMax * 4) / 3 <= inviteCharactersMax, 'a full invite fits its bound');
 

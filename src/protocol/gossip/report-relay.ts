@@ -6,7 +6,13 @@
 
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { utf8Length } from '../encoding/bytes.ts';
-import { reportLostMax, reportsEntriesMax, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
+import {
+  reportLostMax,
+  reportsEntriesMax,
+  reportsEnvelopeBytes,
+  reportsLinesMax,
+  shortLineBytesMax,
+} from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import type { Report, ReportsMessage, Version, Writable } from '../types.ts';
 import { judgeBoot } from '../wire/judge-boot.ts';
@@ -946,12 +952,10 @@ function withMore(some: readonly string[], more: readonly string[]): readonly st
   return [...new Set([...some, ...more])];
 }
 
-const envelopeBytes = '{"type":"reports","rank":4294967295,"entries":[]}'.length;
-
 /** As many as fit one line; the first always does. */
 function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
   const entries: Report[] = [];
-  let bytes = envelopeBytes;
+  let bytes = reportsEnvelopeBytes;
   for (const report of reports) {
     if (report === undefined) continue;
     bytes += utf8Length(reportText(report)) + 1;

@@ -5,12 +5,14 @@ import {
   ByFingerprint,
   conflictsOf,
   createPureSigner,
+  encodeMessage,
   handleInRelay,
   initialRelay,
   type RelayEvent,
   type RelayOutput,
   type RelayState,
   relayTimes,
+  shortLineBytesMax,
   signReport,
 } from '../../../src/protocol/index.ts';
 import type { Report } from '../../../src/protocol/types.ts';
@@ -153,6 +155,28 @@ describe('reports of members', () => {
     );
     const { outputs } = run(state, reportsFrom('a', one, far), { type: 'relay.due' });
     expect(sent(outputs)).toEqual([['b', ['one', 'far']]]);
+  });
+
+  // g[verify report.relay]
+  it('leave room in a full line for the number of the batch', () => {
+    const linked = run(member, greeted('a', one), leaderFrom('a', 1)).state;
+    const state = { ...linked, links: linked.links.map((link) => ({ ...link, batches: 2 ** 52 })) };
+    const short = [one, other, far].map((fingerprint) => ({ fingerprint, report: reportOf(fingerprint, 5) }));
+    const lineCounts = new Set<number>();
+    for (let bytes = 800; bytes < 1_100; bytes += 1) {
+      const problems = ['x'.repeat(bytes)];
+      const reports = short.map(({ fingerprint, report }) => ({
+        fingerprint,
+        report: { ...report, problems },
+      }));
+      const { outputs } = run(state, numbersFrom('a', { reports }), { type: 'relay.due' });
+      const lines = outputs.flatMap((output) =>
+        output.do === 'send' ? [encodeMessage(output.message)] : [],
+      );
+      for (const line of lines) expect(line.length).toBeLessThanOrEqual(shortLineBytesMax);
+      lineCounts.add(lines.length);
+    }
+    expect([...lineCounts]).toEqual([1, 2]);
   });
 
   // g[verify report.rank]
