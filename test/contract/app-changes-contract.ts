@@ -175,6 +175,15 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(await confirm('probe', '2')).toMatchObject({ failure: { step: 'confirm' } });
     });
 
+    // i[verify app.replaced-secrets]
+    it('hides the secrets that the node knows in the output of a command', async () => {
+      define({ on_change: shell('echo was Kereru') });
+      const asked = { ...request('1'), knownSecrets: ['Kereru'] };
+      expect((await ended((handler) => harness.changes.change(asked, handler))).output).toBe(
+        'was [secret]\n',
+      );
+    });
+
     it('tells a file that somebody wrote from one that is right', async () => {
       define();
       await change('1');
