@@ -10,6 +10,7 @@ import {
   isSameLine,
   memberFingerprints,
   pinsOf,
+  roleExposuresOf,
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
@@ -99,6 +100,7 @@ function prepare(
   if (leaves !== null) commit.leaves = leaves;
   if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
   if (before?.payload.groups !== undefined) commit.groupExposures = groupExposuresOf(before.payload, payload);
+  if (before !== null) commit.roleExposures = roleExposuresOf(before.payload, payload);
   const committed: Writable<Committed> = {
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),

@@ -1,4 +1,4 @@
-/** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role. */
+/** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role, or a next leader is named. */
 import type { Json } from '../protocol/types.ts';
 import type { CommandContext } from './context.ts';
 import { safe } from './output.ts';

@@ -16,13 +16,15 @@ type Fields = { readonly [key: string]: Json };
 
 /**
  * Call it before a change, and the result after it: that gives the field `secret_advice` of the answer, when the change
- * removed a member or ended the role of a leader or standby that could read secrets.
+ * removed a member, ended the role of a leader or standby that could read secrets, or named a next leader.
  */
 export function watchReaders(control: NodeControl, change: Change): () => Fields {
   const isReplacing = 'replace' in change && change.replace === true;
   const mayDrop =
     isReplacing || ['revoke', 'standby', 'no-standby', 'hand-over', 'take-over'].includes(change.kind);
   const before = mayDrop ? payloadInForce(control) : null;
+  // After a hand-over this node may be a follower already, whose status has no such advice.
+  const forNext = before === null ? [] : forNextLeader(control, change, before);
   return () => {
     const after = before === null ? null : payloadInForce(control);
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
@@ -30,6 +32,7 @@ export function watchReaders(control: NodeControl, change: Change): () => Fields
       ...ofRemoved(control, before, after),
       ...ofOwnSecrets(before, after),
       ...ofFormerLeaders(change, before, after),
+      ...forNext,
     ];
     return advice.length === 0 ? {} : { secret_advice: advice };
   };
@@ -59,6 +62,24 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
     return `${describePlace(after, secret)} can be read by ${readers === undefined ? 'every member' : someOf(readers)}.`;
   });
   return secrets.length > namedMax ? [...notes, '`grove params --all` shows the other secrets.'] : notes;
+}
+
+// g[impl secret.first-for-all]
+/** A warning for each secret that may lack its `--on` by mistake. No refusal: the same command gives all other members a value. */
+export function firstForAllNotes(before: Payload, change: Change, isDryRun: boolean): readonly string[] {
+  const secrets = change.kind === 'settings' ? (change.secrets ?? []) : [];
+  const isFirstForAll = (name: string) =>
+    secrets.every((given) => given.name !== name || (given.on === undefined && given.for === undefined)) &&
+    before.values?.some((value) => value.name === name && isSealed(value)) === true &&
+    !secretsOf(before).some((secret) => secret.name === name);
+  return secrets
+    .filter(({ name }) => isFirstForAll(name))
+    .map(({ name }) => {
+      const remedy = isDryRun
+        ? 'Name its readers with --on or --for, or confirm with --for-all.'
+        : `Unless that is meant, run \`grove param unset ${name}\` and set another value with --on or --for.`;
+      return `${name} had values only for some members, but this value is for every member. ${remedy}`;
+    });
 }
 
 // g[impl secret.left-group]
@@ -102,10 +123,24 @@ function isReader(secret: Secret, fingerprint: string): boolean {
 function ofRemoved(control: NodeControl, before: Payload, after: Payload): readonly Fields[] {
   const removed = new Set(before.members.map(({ fp }) => fp));
   for (const { fp } of after.members) removed.delete(fp);
-  const status = removed.size === 0 ? null : control.status();
-  const advice = status?.is_member === true ? (status.advice ?? []) : [];
-  return advice
-    .filter(({ code, fingerprint }) => code === 'secrets-exposed' && removed.has(fingerprint ?? ''))
+  return removed.size === 0 ? [] : exposedInStatus(control, (fingerprint) => removed.has(fingerprint));
+}
+
+// g[impl secret.next-leader]
+/** Each node has its own record of removals, and no payload tells a member of those before it joined. */
+function forNextLeader(control: NodeControl, change: Change, held: Payload): readonly Fields[] {
+  if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
+  const exposed = exposedInStatus(control, () => true);
+  if (exposed.length === 0) return [];
+  const label = held.members.find(({ fp }) => fp === change.fp)?.label ?? change.fp;
+  const message = `if ${label} joined after that, its status will not name these secrets when it leads: keep this list until they have new values`;
+  return [...exposed, { code: 'next-leader-may-not-know', message, commands: [] }];
+}
+
+function exposedInStatus(control: NodeControl, isAbout: (fingerprint: string) => boolean): readonly Fields[] {
+  const status = control.status();
+  return (status.is_member ? (status.advice ?? []) : [])
+    .filter(({ code, fingerprint }) => code === 'secrets-exposed' && isAbout(fingerprint ?? ''))
     .map(({ code, message }) => ({ code, message, commands: [] }));
 }
 

@@ -74,6 +74,8 @@ export interface PayloadCommit extends FollowedRows {
   readonly exposures?: readonly Exposure[];
   /** The same for members that this payload takes out of groups. */
   readonly groupExposures?: readonly Exposure[];
+  /** The same for leaders and standbys whose role this payload ends. */
+  readonly roleExposures?: readonly Exposure[];
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
   /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
@@ -248,7 +250,7 @@ export interface GroveStore extends ReplacedStore {
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
-  /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group. */
+  /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group or lost a role. */
   exposures(): readonly Exposure[];
   /** Newest first. `beforeSeq` is exclusive. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];

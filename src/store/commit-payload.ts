@@ -118,8 +118,9 @@ export function projectParams(
 
 /** What stands in the tables for the members is written again only when they changed. */
 function followMembers(tables: GroveTables, commit: PayloadCommit): void {
-  const { members, removedFingerprints, version, revokesUs, exposures, groupExposures = [] } = commit;
-  tables.formerMembers.noteLeavers(groupExposures);
+  const { members, removedFingerprints, version, revokesUs, exposures } = commit;
+  const { groupExposures = [], roleExposures = [] } = commit;
+  tables.formerMembers.noteFormerReaders([...groupExposures, ...roleExposures]);
   if (removedFingerprints.length === 0 && isSameList(tables.listed.members, members)) return;
   const fingerprints = members.map(({ fp }) => fp);
   tables.formerMembers.update({

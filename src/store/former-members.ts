@@ -1,6 +1,6 @@
 /**
  * `grove_former_members`: removed members, with the number of the payload that removed each and the secrets that it could read.
- * `grove_former_readers`: the secrets that members could read until they left a group.
+ * `grove_former_readers`: the secrets that members could read until they left a group, or ceased to be the leader or a standby.
  */
 import type { GroveStore } from '../ports/store.ts';
 import type { Exposure } from '../protocol/index.ts';
@@ -20,8 +20,8 @@ export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | '
     seq: number;
     exposures?: readonly Exposure[] | undefined;
   }): void;
-  /** Remembers what members knew when they left a group. */
-  noteLeavers(exposures: readonly Exposure[]): void;
+  /** Remembers what members knew when they left a group or lost a role. */
+  noteFormerReaders(exposures: readonly Exposure[]): void;
   clear(): void;
 }
 
@@ -47,11 +47,11 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
        ORDER BY removed_at_seq DESC, fingerprint DESC LIMIT -1 OFFSET ${formerMembersMax})`,
   );
   const clear = connection.prepare('DELETE FROM grove_former_members');
-  const rememberLeaver = connection.prepare('INSERT INTO grove_former_readers (exposure) VALUES (?)');
-  const pruneLeavers = connection.prepare(
+  const rememberReader = connection.prepare('INSERT INTO grove_former_readers (exposure) VALUES (?)');
+  const pruneReaders = connection.prepare(
     `DELETE FROM grove_former_readers WHERE id <= (SELECT max(id) FROM grove_former_readers) - ${formerReadersMax}`,
   );
-  const clearLeavers = connection.prepare('DELETE FROM grove_former_readers');
+  const clearReaders = connection.prepare('DELETE FROM grove_former_readers');
 
   return {
     formerMembers: () => select.all(),
@@ -67,14 +67,14 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
       forgetListed.run(JSON.stringify(members));
       if (removed.length > 0) prune.run();
     },
-    // g[impl secret.left-group]
-    noteLeavers: (exposures) => {
-      for (const exposure of exposures) rememberLeaver.run(JSON.stringify(exposure));
-      if (exposures.length > 0) pruneLeavers.run();
+    // g[impl secret.left-group] g[impl secret.former-roles]
+    noteFormerReaders: (exposures) => {
+      for (const exposure of exposures) rememberReader.run(JSON.stringify(exposure));
+      if (exposures.length > 0) pruneReaders.run();
     },
     clear: () => {
       clear.run();
-      clearLeavers.run();
+      clearReaders.run();
     },
   };
 }

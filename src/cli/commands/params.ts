@@ -380,7 +380,7 @@ async function setParam(
     kind,
     value,
     on,
-    ...(isSecret && on === undefined ? wantedReaders(options, known.find(isOfGrove)) : {}),
+    ...(isSecret && on === undefined ? wantedReaders(options, known) : {}),
     dry_run: dryRun,
     ...publishing,
   });
@@ -415,11 +415,11 @@ function showPreview(output: Output, answer: Json, warnings: readonly string[]):
 
 // g[impl secret.keeps-readers]
 /** A node of an earlier release, whose list has no labels, opens a secret to all unless its readers are named again. */
-function wantedReaders(
-  options: SetOptions,
-  present: ValueAnswer | undefined,
-): { readonly [key: string]: Json } {
+function wantedReaders(options: SetOptions, known: readonly ValueAnswer[]): { readonly [key: string]: Json } {
   if (options.for !== undefined) return { for: [...options.for] };
+  // A node with values of groups or members knows `for_all`, and warns without it.
+  if (options.forAll === true && !known.every(isOfGrove)) return { for_all: true };
+  const present = known.find(isOfGrove);
   if (present?.for_all !== false) return {};
   if (present.reader_labels !== undefined) return options.forAll === true ? { for_all: true } : {};
   return options.forAll === true ? {} : { for: present.readers ?? [] };

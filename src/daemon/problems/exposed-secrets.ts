@@ -52,23 +52,51 @@ export function exposedSecrets(
 
 /** Newest removal first, each with the secrets that have got no new value since. */
 function ofRemoved(sources: Sources, all: readonly Exposure[]): readonly Exposure[] {
-  const { store } = sources;
-  const ofRemovals = all.filter(({ leftAtSeq }) => leftAtSeq === undefined);
-  const recorded = new Map(ofRemovals.map((exposure) => [exposure.fingerprint, exposure]));
-  return store
+  const byMember = (some: readonly Exposure[]) => new Map(some.map((one) => [one.fingerprint, one]));
+  const removals = byMember(
+    all.filter(({ leftAtSeq, role }) => leftAtSeq === undefined && role === undefined),
+  );
+  // The last role of a member covers its earlier ones.
+  const roles = byMember(all.filter(({ role }) => role !== undefined));
+  return sources.store
     .formerMembers()
     .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
-    .flatMap(({ fingerprint, removedAtSeq: seq }, index) => {
+    .flatMap((former, index) => {
       const isNamed = index < namedRemovalsMax;
-      const older = [...sources.secrets.keys()].filter(unchangedSince(sources, seq, isNamed));
-      if (older.length === 0) return [];
-      const exposure =
-        recorded.get(fingerprint) ?? (isNamed ? fromHistory(store, fingerprint, seq) : undefined);
-      if (exposure === undefined)
-        return [{ fingerprint, label: shortFingerprint(fingerprint), couldRead: [], mayHaveRead: older }];
-      const isOlder = new Set(older);
-      return narrowed(exposure, (key) => isOlder.has(key));
+      const parts = [
+        ...atRemoval(sources, former, removals.get(former.fingerprint), isNamed),
+        ...inRole(sources, roles.get(former.fingerprint), isNamed),
+      ];
+      const couldRead = parts.flatMap((part) => part.couldRead);
+      const mayHaveRead = parts.flatMap((part) => part.mayHaveRead);
+      return parts[0] === undefined ? [] : [{ ...parts[0], couldRead, mayHaveRead }];
     });
+}
+
+function atRemoval(
+  sources: Sources,
+  { fingerprint, removedAtSeq: seq }: { readonly fingerprint: string; readonly removedAtSeq: number },
+  recorded: Exposure | undefined,
+  isNamed: boolean,
+): readonly Exposure[] {
+  const older = [...sources.secrets.keys()].filter(unchangedSince(sources, seq, isNamed));
+  if (older.length === 0) return [];
+  const exposure = recorded ?? (isNamed ? fromHistory(sources.store, fingerprint, seq) : undefined);
+  if (exposure === undefined)
+    return [{ fingerprint, label: shortFingerprint(fingerprint), couldRead: [], mayHaveRead: older }];
+  const isOlder = new Set(older);
+  return narrowed(exposure, (key) => isOlder.has(key));
+}
+
+// g[impl secret.former-roles]
+/** A leader or standby knows every value of its time, although its keys to some were gone before its removal. */
+function inRole(sources: Sources, recorded: Exposure | undefined, isNamed: boolean): readonly Exposure[] {
+  if (recorded?.role === undefined) return [];
+  const { heldAtSeq, endedAtSeq } = recorded.role;
+  const keys = [...sources.secrets.keys()];
+  const couldRead = keys.filter((key) => sources.secrets.get(key)?.some(({ seq }) => seq <= heldAtSeq));
+  const mayHaveRead = keys.filter((key) => !couldRead.includes(key));
+  return narrowed({ ...recorded, couldRead, mayHaveRead }, unchangedSince(sources, endedAtSeq, isNamed));
 }
 
 // g[impl secret.left-group]

@@ -18,7 +18,7 @@ import { applyChangesMax, bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { countSchema, nameSchema } from '../schemas.ts';
-import { formerReaderNotes, readerNotes } from '../secret-readers.ts';
+import { firstForAllNotes, formerReaderNotes, readerNotes } from '../secret-readers.ts';
 import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
@@ -110,7 +110,8 @@ export async function publishChange(
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
     if (!after.ok) return after;
-    const told = after.value === null ? { changes: [] } : describe(held.value, after.value, older, options);
+    const told =
+      after.value === null ? { changes: [] } : describe(wanted, held.value, after.value, older, options);
     const refusal = isGuarded && after.value !== null ? refuseOlder(older, after.value, told.changes) : null;
     if (refusal !== null) return refusal;
     if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
@@ -129,7 +130,7 @@ export async function publishChange(
   const trial = after.value.trial?.id === seq ? { trial: seq } : {};
   return {
     ok: true,
-    value: { ...fields, seq, ...trial, ...describe(before.value, after.value, older, options) },
+    value: { ...fields, seq, ...trial, ...describe(wanted, before.value, after.value, older, options) },
   };
 }
 
@@ -150,15 +151,17 @@ function preview(
 }
 
 function describe(
+  wanted: Change,
   before: Payload,
   after: Payload,
   older: readonly NamedMember[],
-  { showsReaders = false }: PublishOptions,
+  { showsReaders = false, dry_run = false }: PublishOptions,
 ): { readonly changes: readonly HistoryChange[]; readonly notes?: readonly string[] } {
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
+    ...firstForAllNotes(before, wanted, dry_run),
     ...formerReaderNotes(before, after),
   ];
   return notes.length === 0 ? { changes } : { changes, notes };

@@ -1,6 +1,6 @@
 /**
- * Which secrets a member could read before it was removed or left a group. Sealing them anew does not help: the member may have
- * written the values down.
+ * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a standby. Sealing them
+ * anew does not help: the member may have written the values down.
  */
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
@@ -18,6 +18,8 @@ export interface Exposure {
   readonly mayHaveRead: readonly string[];
   /** For a member that stays: the number of the payload with which it left a group. */
   readonly leftAtSeq?: number;
+  /** For a former leader or standby, in place of the two lists: this node's last payload with that role, and its first without. */
+  readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
 
 /** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
@@ -64,6 +66,25 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
       return { ...exposureOf(member, ofGroups), leftAtSeq: after.seq };
     })
     .filter(({ couldRead, mayHaveRead }) => couldRead.length + mayHaveRead.length > 0);
+}
+
+// g[impl secret.former-roles]
+/**
+ * For each leader or standby of `before` that is neither in `after`. The role opens every secret, so the record has numbers and
+ * no names: a stolen leader could unset a secret that a recovery brings back.
+ */
+export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
+  const staying = leaderAndStandbys(after);
+  const ended = leaderAndStandbys(before).filter((fp) => !staying.includes(fp));
+  if (ended.length === 0) return [];
+  const role = { heldAtSeq: before.seq, endedAtSeq: after.seq };
+  return before.members
+    .filter(({ fp }) => ended.includes(fp))
+    .map(({ fp, label }) => ({ fingerprint: fp, label, couldRead: [], mayHaveRead: [], role }));
+}
+
+function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
+  return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 
 interface JudgedSecret {
