@@ -211,15 +211,19 @@ export function secretForReturned(store: GroveStore, before: Payload, drafted: P
   for (const { seq, hash, undone } of store.replacedPayloads()) {
     if (undone === null) continue;
     for (const secret of newSecrets(before, drafted)) {
-      const readers = returnedReaders(undone, drafted, secret);
-      if (readers.length === 0) continue;
+      const returned = returnedReaders(undone, drafted, secret);
+      if (returned === null) continue;
+      const readers = returned.members;
       const labels = readers.slice(0, readersNamedMax).map(({ label }) => label);
       const more = readers.length > labels.length ? ` and ${readers.length - labels.length} more` : '';
-      const isOfGroup = !undone.membersBack.some(({ fp }) => fp === readers[0]?.fp);
-      const [from, command] = isOfGroup ? [` from ${secret.on}`, 'grove group remove'] : ['', 'grove revoke'];
+      const { from, command, kept } = {
+        grove: { from: '', command: 'grove revoke', kept: 'membership' },
+        group: { from: ` from ${secret.on}`, command: 'grove group remove', kept: 'membership' },
+        standbys: { from: ' from the standbys', command: 'grove standby remove', kept: 'standbys' },
+      }[returned.to];
       return {
         code: 'requirements_invalid',
-        message: `${labels.join(', ')}${more} could open ${secret.name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'}${from} before it was undone: run \`${command}\` again, or confirm the membership with \`grove dismiss ${shortHash(hash)}\``,
+        message: `${labels.join(', ')}${more} could open ${secret.name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'}${from} before it was undone: run \`${command}\` again, or confirm the ${kept} with \`grove dismiss ${shortHash(hash)}\``,
         details: { changes_undone: hash, members: readers.map(({ fp }) => fp) },
       };
     }

@@ -324,6 +324,10 @@ export interface UndoneVersion {
   readonly members_back: readonly NamedMember[];
   /** It had invited or renamed them. */
   readonly members_lost: readonly NamedMember[];
+  /** It had removed them as standbys, and they are standbys again or lead. */
+  readonly standbys_back: readonly NamedMember[];
+  /** It had added them as standbys. */
+  readonly standbys_lost: readonly NamedMember[];
   /** Names, on whatever level. */
   readonly params: readonly string[];
   readonly secrets: readonly string[];

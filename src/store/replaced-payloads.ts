@@ -42,7 +42,10 @@ export function replacedTable(connection: Connection, damage: DamageReport): Rep
 
   function toRow({ undoneJson, ...row }: ReplacedColumns): ReplacedRow {
     try {
-      return { ...row, undone: undoneJson === null ? null : (JSON.parse(undoneJson) as UndoneChanges) };
+      if (undoneJson === null) return { ...row, undone: null };
+      // Rows that an earlier program stored have no lists of standbys.
+      const undone: UndoneChanges = { standbysBack: [], standbysLost: [], ...JSON.parse(undoneJson) };
+      return { ...row, undone };
     } catch {
       throw damagedRow(connection.path, 'the undone changes are not JSON');
     }

@@ -10,6 +10,7 @@ import {
   payloadView,
   secretsOf,
   shortHash,
+  type UndoneChanges,
   wrappedFor,
 } from '../../src/protocol/index.ts';
 import { groveKeyName } from '../../src/protocol/secrets/secret-values.ts';
@@ -207,6 +208,93 @@ describe('after a takeover that missed changes of groups, of their values and of
       { values: [{ source: 'member' }], groups: [{ change: 'joined' }] },
     ]);
     expect(await leader.change(vault('north'), secret)).toMatchObject({ ok: true });
+  });
+});
+
+// g[verify undone.standbys]
+describe('after a takeover that missed changes of standbys', () => {
+  const standby = (fp: string, add: boolean) => ({ kind: 'standby', add, fp }) as const;
+
+  /** Nodes 2, 3 and 4 are standbys. Node 3 takes over and makes the `lost` change. Then node 2 takes over alone, and wins. */
+  async function afterTwoTakeOvers(lost: (second: TestNode) => Promise<unknown>) {
+    const directories = [1, 2, 3, 4].map(() => grove.directory());
+    const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
+    const nodes = await grove.formed(4, options);
+    const [old, first, second, third] = nodes as [TestNode, TestNode, TestNode, TestNode];
+    for (const { fingerprint } of [first, second, third]) await old.change(standby(fingerprint, true));
+    grove.advance(60_000);
+    for (const node of [first, old, third]) await node.stop();
+    await second.change({ kind: 'take-over' }, force);
+    await lost(second);
+    await second.stop();
+    const leader = grove.node(2, options(2));
+    await leader.change({ kind: 'take-over' }, force);
+    const member = grove.node(3, options(3));
+    grove.advance(60_000);
+    expect(member.hash).toBe(leader.hash);
+    return { leader, member };
+  }
+
+  // g[verify undone.no-secrets] g[verify undone.ends]
+  it('a standby that came back is named, and only secrets that it reads as a member are set until it is removed', async () => {
+    const fp = signerOf(4).fingerprint;
+    const { leader, member } = await afterTwoTakeOvers((second) => second.change(standby(fp, false), force));
+    expect(undoneOn(leader)).toMatchObject([
+      { standbys_back: [{ fingerprint: fp }], standbys_lost: [], blocks_secrets: true },
+    ]);
+    expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toContain(
+      'grove standby remove',
+    );
+    const setOn = (on: string) =>
+      leader.change(
+        { kind: 'settings', secrets: [{ name: 'own', kind: 'password', on }] },
+        { secretValue: 'hunter2', force: true },
+      );
+    const refused = {
+      reason: { message: expect.stringContaining('grove standby remove'), details: { members: [fp] } },
+    };
+    expect(await setSecret(leader, [member.fingerprint])).toMatchObject(refused);
+    expect(await setOn(member.fingerprint)).toMatchObject(refused);
+    expect(await setOn(fp)).toMatchObject({ ok: true });
+    expect(await setSecret(leader)).toMatchObject({ ok: true });
+    await leader.change(standby(fp, false), force);
+    expect(undoneOn(leader)).toEqual([]);
+    expect(await setSecret(leader, [member.fingerprint])).toMatchObject({ ok: true });
+  });
+
+  it('a removed standby that leads is named, and blocks nothing', async () => {
+    const fingerprint = signerOf(2).fingerprint;
+    const { leader } = await afterTwoTakeOvers((second) => second.change(standby(fingerprint, false), force));
+    expect(undoneOn(leader)).toMatchObject([{ standbys_back: [{ fingerprint }], blocks_secrets: false }]);
+  });
+
+  it('the takeovers themselves are not named', async () => {
+    const { leader } = await afterTwoTakeOvers(async () => {});
+    expect(undoneOn(leader)).toEqual([]);
+  });
+
+  it.each([
+    ['added again', standby(gone.fp, true)],
+    ['revoked', { kind: 'revoke', fp: gone.fp } as const],
+  ])('a lost standby is named until it is %s', async (_how, change) => {
+    const { leader } = await afterBlindTakeOver({ lost: (old) => old.change(standby(gone.fp, true), force) });
+    expect(undoneOn(leader)).toMatchObject([
+      { standbys_back: [], standbys_lost: [{ label: 'gone' }], blocks_secrets: false },
+    ]);
+    await leader.change(change, force);
+    expect(undoneOn(leader)).toEqual([]);
+  });
+
+  it('a row without lists of standbys, as an earlier program stored it, is still named', async () => {
+    const { leader } = await afterBlindTakeOver();
+    for (const row of leader.store.replacedPayloads()) {
+      const { standbysBack: _back, standbysLost: _lost, ...earlier } = row.undone as UndoneChanges;
+      leader.store.noteReplaced({ ...row, undone: earlier as UndoneChanges });
+    }
+    await leader.set('motd', 'another');
+    expect(undoneOn(leader)).toMatchObject([
+      { members_back: [{ label: 'gone' }], standbys_back: [], params: [] },
+    ]);
   });
 });
 

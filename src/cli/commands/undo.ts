@@ -118,6 +118,8 @@ const undoneAnswer = () =>
       is_verified: z.boolean(),
       members_back: labelled(),
       members_lost: labelled(),
+      standbys_back: labelled().default([]),
+      standbys_lost: labelled().default([]),
       values: z.array(
         z.object({
           name: z.string(),
@@ -137,11 +139,14 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const versions = read(undoneAnswer, answer);
   if (versions.length === 0) output.line('no change is known to be undone');
-  for (const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } of versions) {
+  for (const version of versions) {
+    const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } = version;
     output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
     if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
     for (const label of members_back) output.line(`  removed, and a member again: ${safe(label)}`);
     for (const label of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
+    for (const label of version.standbys_back) output.line(`  removed as a standby: ${safe(label)}`);
+    for (const label of version.standbys_lost) output.line(`  added as a standby: ${safe(label)}`);
     for (const { name, secret, member, group = member?.label } of values)
       output.line(
         `  ${secret ? 'secret' : 'param'} ${safe(name)}${group === undefined ? '' : ` on ${safe(group)}`}`,

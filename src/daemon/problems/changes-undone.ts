@@ -39,6 +39,8 @@ export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] 
       is_verified: undone !== null,
       members_back: named(undone?.membersBack),
       members_lost: named(undone?.membersLost),
+      standbys_back: named(undone?.standbysBack),
+      standbys_lost: named(undone?.standbysLost),
       params: namesOf(undone?.params),
       secrets: namesOf(undone?.secrets),
       values: [...placesOf(undone?.params, false), ...placesOf(undone?.secrets, true)],
@@ -46,7 +48,9 @@ export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] 
       trials: (undone?.trials ?? []).map(({ id, change }) => ({ trial: id, change })),
       blocks_secrets:
         undone?.blocksSecrets === true &&
-        (undone.membersBack.length > 0 || undone.groups.some(({ change }) => change === 'left')),
+        (undone.membersBack.length > 0 ||
+          undone.standbysBack.some(({ fp }) => fp !== parts.ownFingerprint) ||
+          undone.groups.some(({ change }) => change === 'left')),
     }));
 }
 
@@ -64,10 +68,13 @@ function placesOf(values: readonly UndoneValue[] = [], secret: boolean): UndoneV
 
 // g[impl undone.named]
 export function changesUndone(parts: ControlSources): readonly Problem[] {
-  return undoneVersions(parts).map((version) => ({ code: 'changes-undone', message: describe(version) }));
+  return undoneVersions(parts).map((version) => ({
+    code: 'changes-undone',
+    message: describe(version, parts.ownFingerprint),
+  }));
 }
 
-function describe(version: UndoneVersion): string {
+function describe(version: UndoneVersion, leader: string): string {
   const { seq, heard_from, members_back, members_lost, values, groups, trials, blocks_secrets } = version;
   const hash = shortHash(version.hash);
   if (!version.is_verified) {
@@ -84,9 +91,25 @@ function describe(version: UndoneVersion): string {
     groups.filter(({ change }) => change === wanted).map(({ label, group }) => `${label} in ${group}`);
   const tried = (wanted: string) =>
     trials.filter(({ change }) => change === wanted).map(({ trial }) => `${trial}`);
+  const standbysBack = (leads: boolean) =>
+    labels(version.standbys_back.filter(({ fingerprint }) => (fingerprint === leader) === leads));
+  const refusedAsStandby = blocks_secrets
+    ? '; until then new secrets that they could open as standbys are refused'
+    : '';
   const kinds: readonly (readonly [what: string, names: readonly string[], remedy: string])[] = [
     ['Removed there and members again', labels(members_back), `\`grove revoke\` them again${refused}`],
     ['Invited or renamed there', labels(members_lost), 'do that again'],
+    [
+      'Removed as standbys there and standbys again',
+      standbysBack(false),
+      `\`grove standby remove\` them again${refusedAsStandby}`,
+    ],
+    [
+      'Removed as a standby there and the leader now',
+      standbysBack(true),
+      '`grove hand-over` gives the grove to another member',
+    ],
+    ['Added as standbys there', labels(version.standbys_lost), 'add them again: `grove standby add`'],
     ['Params', places(false), `\`grove revert ${hash} NAME\` brings one back`],
     ['Secrets', places(true), 'set or unset them again'],
     [

@@ -3,6 +3,7 @@
  * not name their predecessors, so only their terms, numbers and dates can tell.
  */
 import { sha256Hex } from '../crypto/hash.ts';
+import { fingerprintOfKey } from '../crypto/keys.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { allValues, byPlace, isSealed, placeKey, placeOf } from '../levels/places.ts';
@@ -30,8 +31,7 @@ export function judgeDescent(held: Payload, heldHash: string, next: Payload): De
 export function lastSharedSeq(held: Payload, next: Payload): number | null {
   if (lineOf(held) === lineOf(next)) return null;
   // A recovery has none of the earlier terms in its chain, whatever it builds on.
-  const isRecovery = next.terms?.[0].grant !== held.terms?.[0].grant;
-  const ended = isRecovery
+  const ended = isAcrossRecovery(held, next)
     ? undefined
     : held.terms?.find((term, index) => term.grant !== next.terms?.[index]?.grant);
   const seqs = [branchedFrom(held, next)?.seq, ended?.after?.seq].filter((seq) => seq !== undefined);
@@ -70,11 +70,15 @@ export interface UndoneChanges {
   readonly membersBack: readonly Member[];
   /** They were invited or renamed, and are not listed under this label. */
   readonly membersLost: readonly Member[];
+  /** They were removed as standbys, and are standbys again or lead. */
+  readonly standbysBack: readonly Member[];
+  /** They were added as standbys, and are none. */
+  readonly standbysLost: readonly Member[];
   readonly params: readonly UndoneValue[];
   readonly secrets: readonly UndoneValue[];
   readonly groups: readonly UndoneGrouping[];
   readonly trials: readonly UndoneTrial[];
-  /** New secrets are refused that a member could open because it came back, to the grove or to a group. */
+  /** New secrets are refused that a member could open because it came back: to the grove, to a group or as a standby. */
   readonly blocksSecrets: boolean;
   /** The grove key in force when the loss was noticed, as it is wrapped for the leader; absent without one. */
   readonly groveKey?: string;
@@ -87,7 +91,7 @@ export function undoneChanges(replaced: Payload, base: Payload | null, inForce: 
   const made = diffPayloads(before, replaced);
   const relabelled = made.membersRelabelled.map(({ fp, newLabel: label }) => ({ fp, label }));
   const removed = new Set(made.membersRemoved.map(({ fp }) => fp));
-  // A removal on either side takes the member's own values and groups with it, so those are not named apart.
+  // A removal on either side takes the member's own values, groups and grant with it, so those are not named apart.
   const known = new Set([...made.membersAdded, ...inForce.members].map(({ fp }) => fp));
   const members = new Map(
     replaced.members.filter(({ fp }) => known.has(fp)).map(({ fp, label }) => [fp, label]),
@@ -97,6 +101,7 @@ export function undoneChanges(replaced: Payload, base: Payload | null, inForce: 
   return {
     membersBack: inForce.members.filter(({ fp }) => removed.has(fp)),
     membersLost: notListed([...made.membersAdded, ...relabelled], inForce),
+    ...undoneStandbys(sides),
     ...undoneValues(sides),
     groups: undoneGroupings(sides),
     trials: undoneTrials(sides),
@@ -109,8 +114,48 @@ interface Sides {
   readonly before: Payload;
   readonly replaced: Payload;
   readonly inForce: Payload;
-  /** Labels by fingerprint, of the members whose own values and groups count. */
+  /** Labels by fingerprint, of the members whose own values, groups and grants count. */
   readonly members: ReadonlyMap<string, string>;
+}
+
+// g[impl undone.standbys]
+/** Changes of leaders also change the list of standbys, and those differences are no changes of an operator. */
+function undoneStandbys(sides: Sides): Pick<UndoneChanges, 'standbysBack' | 'standbysLost'> {
+  const { before, replaced, inForce, members } = sides;
+  const missing = (from: Payload, to: Payload) => {
+    // A standby leaves the list when it takes over. Rank 0 is a pending hand-over, which every takeover ends.
+    const kept = [...leaderAndStandbys(to), ...leadersSince(from, to)];
+    return (from.standby ?? []).flatMap(({ rank, leader_fp: fp }) => {
+      const label = members.get(fp);
+      return rank === 0 || label === undefined || kept.includes(fp) ? [] : [{ fp, label }];
+    });
+  };
+  // A recovery drops all standbys, unless the sitting leader makes it.
+  const areDropped =
+    isAcrossRecovery(before, replaced) && leadersSince(before, replaced)[0] !== before.leader_fp;
+  const removed = areDropped ? [] : missing(before, replaced);
+  // The key that a recovery ended may have added them.
+  const added = isAcrossRecovery(replaced, inForce) ? [] : missing(replaced, inForce);
+  const [earlier, present] = [before.standby ?? [], leaderAndStandbys(inForce)];
+  return {
+    standbysBack: removed.filter(({ fp }) => present.includes(fp)),
+    standbysLost: added.filter(({ fp }) => !earlier.some(({ leader_fp }) => leader_fp === fp)),
+  };
+}
+
+function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
+  return [leader_fp, ...standby.map((next) => next.leader_fp)];
+}
+
+/** Fingerprints of the leaders whose terms `to` has and `from` does not, oldest first. */
+function leadersSince(from: Payload, to: Payload): readonly string[] {
+  return (to.terms ?? [])
+    .filter(({ grant }, index) => grant !== from.terms?.[index]?.grant)
+    .map(({ leader_key }) => fingerprintOfKey(leader_key));
+}
+
+function isAcrossRecovery(one: Payload, other: Payload): boolean {
+  return one.terms?.[0].grant !== other.terms?.[0].grant;
 }
 
 function undoneValues(sides: Sides): Pick<UndoneChanges, 'params' | 'secrets'> {
@@ -165,21 +210,25 @@ function contentOf({ id, set, unset }: Trial): string {
 }
 
 /** The payload removed the member that then recovered the grove: its removals must not delay the new secrets. */
-function isOfThief(replaced: Payload, { terms, leader_fp }: Payload): boolean {
-  const isEnded = terms?.[0].grant !== replaced.terms?.[0].grant;
-  return isEnded && !replaced.members.some(({ fp }) => fp === leader_fp);
+function isOfThief(replaced: Payload, inForce: Payload): boolean {
+  return isAcrossRecovery(replaced, inForce) && !replaced.members.some(({ fp }) => fp === inForce.leader_fp);
 }
 
 // g[impl undone.ends]
-/** Leaves out what the operator has removed, invited, set, grouped or tried since. */
+/** Leaves out what the operator has removed, invited, added, set, grouped or tried since. */
 export function stillUndone(undone: UndoneChanges, inForce: Payload): UndoneChanges {
   const listed = new Set(inForce.members.map(({ fp }) => fp));
   const values = valuesIn(inForce);
   const isAsNoticed = (value: UndoneValue) => markOf(values.get(placeKey(value))) === value.instead;
+  const leaders = leaderAndStandbys(inForce);
+  const isRevoked = (member: string) =>
+    !listed.has(member) && !undone.membersLost.some(({ fp }) => fp === member);
   return {
     ...undone,
     membersBack: undone.membersBack.filter(({ fp }) => listed.has(fp)),
     membersLost: notListed(undone.membersLost, inForce),
+    standbysBack: undone.standbysBack.filter(({ fp }) => leaders.includes(fp)),
+    standbysLost: undone.standbysLost.filter(({ fp }) => !leaders.includes(fp) && !isRevoked(fp)),
     params: undone.params.filter(isAsNoticed),
     secrets: undone.secrets.filter(isAsNoticed),
     groups: notInForce(undone.groups, inForce),
@@ -190,12 +239,14 @@ export function stillUndone(undone: UndoneChanges, inForce: Payload): UndoneChan
 export function countUndone({
   membersBack,
   membersLost,
+  standbysBack,
+  standbysLost,
   params,
   secrets,
   groups,
   trials,
 }: UndoneChanges): number {
-  return [membersBack, membersLost, params, secrets, groups, trials].reduce(
+  return [membersBack, membersLost, standbysBack, standbysLost, params, secrets, groups, trials].reduce(
     (sum, { length }) => sum + length,
     0,
   );
@@ -217,21 +268,43 @@ export function newSecrets(previous: Payload, next: Payload): readonly Value[] {
   return [...set, ...tried].filter(isSealed);
 }
 
+/** Members whose removal from the grove, from a secret's group or from the standbys was undone. */
+export interface ReturnedReaders {
+  readonly to: 'grove' | 'group' | 'standbys';
+  readonly members: readonly Member[];
+}
+
 // g[impl undone.no-secrets]
 /**
- * The members that came back, to the grove or to the secret's group, and could open it: now, when their key is known, or when
- * its trial is promoted.
+ * The members that could open the secret because they came back: now, when their key is known, or when its trial is promoted.
+ * Those of one kind only, since each kind has its own remedy. Null without any.
  */
-export function returnedReaders(undone: UndoneChanges, payload: Payload, secret: Value): readonly Member[] {
-  if (!isSealed(secret) || !undone.blocksSecrets) return [];
+export function returnedReaders(
+  undone: UndoneChanges,
+  payload: Payload,
+  secret: Value,
+): ReturnedReaders | null {
+  if (!isSealed(secret) || !undone.blocksSecrets) return null;
   const { on } = secret;
   const standbys = (payload.standby ?? []).map(({ leader_fp }) => leader_fp);
-  const readers = new Set([...standbys, ...meantReaders(payload, secret)]);
+  const meant = meantReaders(payload, secret);
+  const readers = new Set([...standbys, ...meant]);
+  // `for` does not tell a named reader from a standby, so the returned standby may be either.
+  const readsAsMember = (fp: string) => (on !== undefined || secret.for === undefined) && meant.includes(fp);
+  const isBack = (standby: string) => undone.standbysBack.some(({ fp }) => fp === standby);
+  const rightful = standbys.filter((fp) => !isBack(fp));
   const backInGroup = undone.groups
-    .filter(({ group, change, fp }) => group === on && change === 'left' && !standbys.includes(fp))
+    .filter(({ group, change, fp }) => group === on && change === 'left' && !rightful.includes(fp))
     .map(({ fp, label }) => ({ fp, label }));
-  return [...undone.membersBack, ...backInGroup].filter(
-    ({ fp }) => fp !== payload.leader_fp && readers.has(fp),
+  const backAsStandby = undone.standbysBack.filter(({ fp }) => standbys.includes(fp) && !readsAsMember(fp));
+  const reading = (to: ReturnedReaders['to'], back: readonly Member[]) => {
+    const members = back.filter(({ fp }) => fp !== payload.leader_fp && readers.has(fp));
+    return members.length === 0 ? null : { to, members };
+  };
+  return (
+    reading('grove', undone.membersBack) ??
+    reading('group', backInGroup) ??
+    reading('standbys', backAsStandby)
   );
 }
 

@@ -13,6 +13,7 @@ import {
   pinsOf,
   signRecovery,
   toJson,
+  undoneChanges,
   verifyTerms,
   versionOf,
 } from '../../../src/protocol/index.ts';
@@ -206,5 +207,37 @@ describe('the recovery key', () => {
     const wrong = { number: 0, grant: '00'.repeat(64) };
     expect(refusal(guarded, { kind: 'take-over', recovery: wrong }, third)).toContain('not the recovery key');
     expect(refusal(early, { kind: 'take-over', recovery: wrong }, third)).toContain('has no recovery key');
+  });
+});
+
+// g[verify undone.standbys]
+describe('the standbys of a replaced payload', () => {
+  const recover = (payload: Payload, signer: PureSigner) =>
+    publish(payload, { kind: 'take-over', recovery: recoveryFor(payload, signer) }, signer);
+  const handOver: Change = { kind: 'hand-over', fp: third.fingerprint };
+  const withOne = publish(named, add(second), founder);
+  const none = { standbysBack: [], standbysLost: [] };
+
+  it('are not named as back when a recovery had dropped them', () => {
+    const inForce = publish(recover(guarded, founder), param, founder);
+    expect(undoneChanges(recover(guarded, second), guarded, inForce)).toMatchObject(none);
+  });
+
+  it('are named as back when the sitting leader had recovered, and then removed one', () => {
+    const replaced = publish(recover(guarded, founder), remove(third), founder);
+    const inForce = publish(recover(guarded, second), add(third), second);
+    expect(undoneChanges(replaced, guarded, inForce).standbysBack).toMatchObject([{ fp: third.fingerprint }]);
+  });
+
+  it('are not named as lost when a recovery has ended the key that added them', () => {
+    expect(undoneChanges(guarded, withOne, recover(withOne, second))).toMatchObject(none);
+  });
+
+  it('are not named for a hand-over, pending or accepted', () => {
+    const pending = publish(withOne, handOver, founder);
+    expect(undoneChanges(pending, withOne, publish(withOne, takeOver, second))).toMatchObject(none);
+    const taken = publish(guarded, takeOver, second);
+    const accepted = publish(publish(taken, handOver, second), takeOver, third);
+    expect(undoneChanges(accepted, guarded, publish(guarded, param, founder))).toMatchObject(none);
   });
 });

@@ -58,6 +58,7 @@ function ofMember(
 const actions: readonly (readonly [RegExp, (name: string, about: About) => Action])[] = [
   [/^grove standby add/, () => open('Choose a standby', '/grove/standby/add', { kind: 'choose-standby' })],
   [/^grove standby none/, () => open('Have no standby', '/grove/standby/none', { kind: 'no-standby' })],
+  [/^grove standby remove$/, () => link('remove', 'node')],
   [/^grove standby list/, () => link('the standbys', 'node')],
   [
     /^grove recovery-key create/,
