@@ -11,7 +11,7 @@ import {
 import type { ReportFacts } from '../../src/protocol/types.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
-  Pick<OwnDetails, 'troubles' | 'follows' | 'takesSeconds'>;
+  Pick<OwnDetails, 'troubles' | 'follows' | 'failingFollows' | 'takesSeconds'>;
 
 export const withoutApps: AppsSummary = {
   apps: { followed: 0, waiting: 0, failing: 0 },
@@ -65,10 +65,17 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     ]),
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
     follows: apps.followedParams(),
+    ...followedBy(apps, [...failures, ...differing]),
     takesSeconds: Math.ceil(
       Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,
     ),
   };
+}
+
+function followedBy(apps: AppStore, failures: readonly AppTrouble[]): Pick<AppsSummary, 'failingFollows'> {
+  if (failures.length === 0) return {};
+  const mappings = [...new Set(failures.map(({ app }) => app))].flatMap((app) => apps.mappingsOf(app));
+  return { failingFollows: [...new Set(mappings.map(({ groveParam }) => groveParam))].sort() };
 }
 
 function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTrouble[] {

@@ -248,6 +248,7 @@ export const trialAnswer = () =>
         ended_seq: z.number().nullable(),
         changes: changesAnswer(),
         members: z.array(z.object({ label: z.string(), state: z.string(), text: z.string() })),
+        failing_otherwise: z.array(z.string()).optional(),
       })
       .nullable(),
   });

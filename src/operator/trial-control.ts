@@ -37,6 +37,10 @@ export interface TrialStatus {
   readonly changes: readonly HistoryChange[];
   /** `has_tried_values`: the member has not been heard since the abort. */
   readonly members: readonly (TrialMember & { readonly has_tried_values?: true })[];
+  /** After a promotion: labels of the members that have taken it, and fail only in apps whose values it did not change. */
+  readonly failing_otherwise?: readonly string[];
+  /** After an abort: names the members that have no earlier value to go back to. `text` ends with it too. */
+  readonly note?: string;
 }
 
 export interface TrialControl {

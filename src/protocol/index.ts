@@ -59,6 +59,7 @@ export * from './secrets/draft-secrets.ts';
 export * from './secrets/exposure.ts';
 export * from './secrets/secret-values.ts';
 export * from './secrets/secrets.ts';
+export * from './trials/after-trial.ts';
 export * from './trials/choose-members.ts';
 export * from './trials/judge-trial.ts';
 export type * from './types.ts';

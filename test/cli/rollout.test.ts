@@ -1,6 +1,7 @@
 /** `grove rollout`, and commands that wait for it. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import type { MemberStanding } from '../../src/operator/index.ts';
+import type { MemberStanding, TrialStatus } from '../../src/operator/index.ts';
+import type { TrialControl } from '../../src/operator/trial-control.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlRun, ctl } from './ctl.ts';
 
@@ -184,4 +185,46 @@ it('without --timeout the wait lasts a minute, and the time that apps of members
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + gainedMs());
   onTestFinished(() => clock.mockRestore());
   expect([(await run('grove', 'rollout', '--wait')).exitCode, looks.mock.calls.length]).toEqual([4, 3]);
+});
+
+function promoted(failing_otherwise: readonly string[]): void {
+  const status: TrialStatus = {
+    ...{
+      id: 1,
+      state: 'promoted',
+      verdict: 'passed',
+      text: 'The trial was promoted.',
+      reason: null,
+      next: null,
+    },
+    ...{ started_at: '', bake_secs: 1, bake_left_secs: null, promotes: true, ended_seq: 1 },
+    ...{ changes: [], members: [], failing_otherwise },
+  };
+  vi.spyOn<TrialControl, 'trial'>(node.control, 'trial').mockResolvedValue({ ok: true, value: status });
+}
+
+// i[verify ctl.trial-wait]
+it.each([[['trial']], [['trial', 'promote']]])(
+  '`grove %s --wait` only warns of a member that fails in apps which the promotion did not concern',
+  async (words) => {
+    behind();
+    promoted(['Westport']);
+    const { exitCode, stdout } = await run('--json', 'grove', ...words, '--timeout', '0');
+    expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+      0,
+      { warnings: [expect.stringContaining('apps fail on Westport')], rollout: { is_through: false } },
+    ]);
+    promoted([]);
+    expect((await run('grove', ...words, '--timeout', '0')).exitCode).toBe(4);
+  },
+);
+
+// i[verify ctl.trial-wait]
+it('a promotion must reach another member, also when the leader fails in other apps only', async () => {
+  node.control.spread = { is_through: false, members: [van, { ...westport, is_leader: true }] };
+  promoted(['Westport']);
+  expect(await run('grove', 'trial', '--timeout', '0')).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('not followed everywhere: Mobile van.'),
+  });
 });

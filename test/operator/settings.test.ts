@@ -334,6 +334,13 @@ describe('while a trial runs', () => {
     expect(await set('motto', 'new')).not.toHaveProperty('notes');
   });
 
+  // g[verify trial.kept-values]
+  it('the abort names the members that have no earlier value of a new param', async () => {
+    expect(await done('/grove/trial/abort')).toMatchObject({
+      notes: [expect.stringContaining('no earlier value of flag for clinic-1 and clinic-2')],
+    });
+  });
+
   // i[verify settings.embedded]
   it('an embedding program resumes, aborts and promotes it', async () => {
     const { settings: program } = node;

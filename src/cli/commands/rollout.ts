@@ -3,12 +3,12 @@ import { type Command, Option } from 'commander';
 import { holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
-import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer } from '../answers.ts';
+import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer, trialAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { labelList, type Output, safe, showNotes, table, withWarnings } from '../output.ts';
+import { labelList, type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 export interface WaitOptions {
@@ -126,18 +126,21 @@ export interface EndedRollout {
   readonly missing: readonly string[];
   /** Labels of those among them that vanished after the publish. */
   readonly lost: readonly string[];
+  /** Labels of the members that are not waited for, because they fail only in apps that the promotion did not concern. */
+  readonly excused: readonly string[];
   readonly seq: number | null;
 }
 
 // i[impl ctl.wait]
 /**
  * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
- * A `seq` of 0 means the newest version at the time of the first request.
+ * A `seq` of 0 means the newest version at the time of the first request. `promoted`: the trial that `seq` promoted.
  */
 export async function awaitRollout(
   context: CommandContext,
   seq: number,
   { timeout, all }: WaitOptions,
+  promoted: number | null = null,
 ): Promise<EndedRollout> {
   const began = performance.now();
   const isInterrupted = () => context.io.signal?.aborted === true;
@@ -147,21 +150,25 @@ export async function awaitRollout(
   let told = '';
   for (;;) {
     let answer: Json;
+    let rollout: RolloutAnswer;
+    let excused: readonly string[];
     try {
       answer = await askRollout(context);
+      rollout = read(rolloutAnswer, answer);
+      excused = promoted === null ? [] : await askExcused(context, rollout, promoted);
     } catch (error) {
       // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
       if (ended !== null && isInterrupted()) return ended;
       throw error;
     }
-    const rollout = read(rolloutAnswer, answer);
     if (!rollout.is_member || !rollout.is_complete) throw notHere(rollout);
     if (wanted === 0) wanted = rollout.seq ?? 0;
+    if (excused.length > 0) rollout = excusing(rollout, new Set(excused));
     const awaited = awaitedMembers(rollout, { seq: wanted, all: all === true });
     const isThrough = rollout.is_through && (rollout.seq ?? 0) >= wanted && awaited.length === 0;
     const labels = (members: readonly RolloutMember[]) => members.map(({ label }) => label);
     const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
-    ended = { answer, isThrough, missing: labels(awaited), lost: labels(lost), seq: rollout.seq };
+    ended = { answer, isThrough, missing: labels(awaited), lost: labels(lost), excused, seq: rollout.seq };
     for (const { takes_seconds = 0 } of awaited) appsSeconds = Math.max(appsSeconds, takes_seconds);
     const isOver = performance.now() - began >= (timeout ?? timeoutDefaultSeconds + appsSeconds) * 1_000;
     const isUndone = awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
@@ -172,6 +179,31 @@ export async function awaitRollout(
     told = progress;
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
+}
+
+// i[impl ctl.trial-wait]
+/** Labels of the failing members of `rollout` whose failures have nothing to do with the promoted trial. */
+async function askExcused(
+  { request }: CommandContext,
+  { members }: RolloutAnswer,
+  promoted: number,
+): Promise<readonly string[]> {
+  const failing = new Set(members.flatMap(({ label, state }) => (state === 'failing' ? [label] : [])));
+  if (failing.size === 0) return [];
+  const { trial } = read(trialAnswer, await request('/grove/trial'));
+  return trial?.id === promoted ? (trial.failing_otherwise ?? []).filter((label) => failing.has(label)) : [];
+}
+
+/** The rollout as if these members were up to date. The version must still have reached a member besides the leader. */
+function excusing(rollout: RolloutAnswer, labels: ReadonlySet<string>): RolloutAnswer {
+  const members = rollout.members.map((member) =>
+    member.state === 'failing' && labels.has(member.label) ? { ...member, state: 'up-to-date' } : member,
+  );
+  const others = members.filter(
+    ({ is_leader, state }) => !is_leader && !['invited', 'revoked'].includes(state),
+  );
+  const hasSpread = others.length === 0 || others.some(({ state }) => state === 'up-to-date');
+  return { ...rollout, members, is_through: hasSpread };
 }
 
 /** The members that hold up the wait. Until one member confirms the version, every joined member does. */
@@ -217,8 +249,8 @@ export async function finishPublish(
   const { output } = context;
   showNotes(output, read(publishedAnswer, answer).notes);
   if (trial !== null && options.wait === true) {
-    return finishTrial(context, trial, options, (status, rollout) =>
-      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, warnings),
+    return finishTrial(context, trial, options, (status, rollout, ofRollout) =>
+      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [...warnings, ...ofRollout]),
     );
   }
   if (trial !== null)
@@ -236,7 +268,7 @@ export async function finishTrial(
   context: CommandContext,
   id: number,
   options: WaitOptions,
-  resultOf: (status: Json, rollout: { readonly rollout?: Json }) => Json,
+  resultOf: (status: Json, rollout: { readonly rollout?: Json }, warnings: readonly string[]) => Json,
 ): Promise<void> {
   const { output } = context;
   const began = performance.now();
@@ -246,11 +278,17 @@ export async function finishTrial(
     options.timeout === undefined ? {} : { timeout: options.timeout - (performance.now() - began) / 1_000 };
   const ended =
     trial.state === 'promoted'
-      ? await awaitRollout(context, trial.ended_seq ?? 0, { ...options, ...left })
+      ? await awaitRollout(context, trial.ended_seq ?? 0, { ...options, ...left }, id)
       : null;
-  output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }));
+  const excused = ended?.excused ?? [];
+  const warnings =
+    excused.length === 0
+      ? []
+      : [`apps fail on ${labelList(excused)}, and the promotion changed none of their values`];
+  output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }, warnings));
   if (failure !== null) throw failure;
   if (ended !== null) showSentences(output, read(rolloutAnswer, ended.answer));
+  showWarnings(output, warnings);
   failUnlessThrough(ended);
 }
 

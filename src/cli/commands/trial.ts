@@ -5,6 +5,7 @@ import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
+import { withWarnings } from '../output.ts';
 import { bakeOption } from '../publish-options.ts';
 import { showTrial } from '../trial-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
@@ -67,7 +68,9 @@ async function show(context: CommandContext, options: WaitOptions): Promise<void
   const { trial } = read(trialAnswer, answer);
   if (options.wait === true) {
     if (trial === null) throw new CtlError(exitCodes.refused, 'not_found', 'there is no trial to wait for');
-    return finishTrial(context, trial.id, options, (status, rollout) => ({ trial: status, ...rollout }));
+    return finishTrial(context, trial.id, options, (status, rollout, warnings) =>
+      withWarnings({ trial: status, ...rollout }, warnings),
+    );
   }
   output.result(answer);
   if (trial === null)
@@ -91,5 +94,6 @@ async function takeStep(context: CommandContext, step: keyof typeof steps): Prom
       ? `trial ${id} ${steps[step].needless}: nothing published`
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
-  await finishPublish(context, answer, seq, options, [], step === 'resume' ? id : null);
+  const followsTrial = step === 'resume' || (step === 'promote' && options.wait === true);
+  await finishPublish(context, answer, seq, options, [], followsTrial ? id : null);
 }

@@ -4,8 +4,10 @@ import { abortedWithoutReason } from '../../../machines/index.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
 import {
   diffPayloads,
+  failsOtherwise,
   formatTimestamp,
   type JudgedMember,
+  keptNames,
   listChanges,
   payloadView,
   triedNames,
@@ -32,7 +34,7 @@ export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialS
   const { trial, leader_fp } = payload;
   if (trial === undefined) {
     if (before?.seq !== payload.seq) return trialStatusOf(parts);
-    return { ok: true, value: ended === null ? null : endedStatus(parts, ended) };
+    return { ok: true, value: ended === null ? null : endedStatus(parts, ended, payload) };
   }
   const course = runningCourse(parts);
   if (course === null) {
@@ -162,7 +164,7 @@ function endedIn({ store }: TrialSources, entries: readonly HistoryEntry[]): End
   return null;
 }
 
-function endedStatus(parts: TrialSources, ended: EndedTrial): TrialStatus {
+function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): TrialStatus {
   const { payload, trial, entry, isPromoted } = ended;
   const isByItself = entry.actor?.kind === 'node';
   // The message of a version is kept by the leader that published it.
@@ -170,8 +172,15 @@ function endedStatus(parts: TrialSources, ended: EndedTrial): TrialStatus {
   const course: TrialCourse = isPromoted
     ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
-  const members = membersAtEnd(parts, ended);
-  const status = { ...statusOf(parts, payload, trial, course, members), ended_seq: entry.seq };
+  const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  const members = membersAtEnd(parts, ended, judged);
+  const plain = { ...statusOf(parts, payload, trial, course, members), ended_seq: entry.seq };
+  if (isPromoted) {
+    const failing = judged.flatMap((member) => (failsOtherwise(member, payload) ? [member.label] : []));
+    return failing.length === 0 ? plain : { ...plain, failing_otherwise: failing };
+  }
+  const note = keptValuesNote(judged, ended, current);
+  const status = note === null ? plain : { ...plain, text: `${plain.text} ${note}`, note };
   const keeping = members.flatMap(({ label, has_tried_values }) => (has_tried_values ? [label] : []));
   if (keeping.length === 0) return status;
   const [verb, pronoun] = keeping.length === 1 ? ['has', 'it is'] : ['have', 'they are'];
@@ -179,14 +188,32 @@ function endedStatus(parts: TrialSources, ended: EndedTrial): TrialStatus {
   return { ...status, text, next: 'see `seedling-ctl grove rollout`' };
 }
 
+// g[impl trial.kept-values]
+function keptValuesNote(
+  judged: readonly JudgedMember[],
+  { payload, trial }: EndedTrial,
+  current: Payload,
+): string | null {
+  const chosen = new Set(trial.members);
+  const kept = judged
+    .filter(({ fp }) => chosen.has(fp))
+    .flatMap((member) => keptNames(member, payload, current).map((name) => ({ name, label: member.label })));
+  if (kept.length === 0) return null;
+  const all = (field: 'name' | 'label') => listText([...new Set(kept.map((one) => one[field]))].sort(), '');
+  return `There is no earlier value of ${all('name')} for ${all('label')}: apps that took the tried value keep it until you set another.`;
+}
+
 /** As they stood when the trial ended, if this process has judged them. */
-function membersAtEnd(parts: TrialSources, ended: EndedTrial): TrialStatus['members'] {
-  const { system, clock } = parts;
-  const machine = trialMachineOf(system.supervisor.system);
+function membersAtEnd(
+  parts: TrialSources,
+  ended: EndedTrial,
+  present: readonly JudgedMember[],
+): TrialStatus['members'] {
+  const machine = trialMachineOf(parts.system.supervisor.system);
   const { id, members: judged = [] } = machine?.context.judgement ?? {};
   const atEnd = new Map(id === ended.trial.id ? judged.map((member) => [member.fingerprint, member]) : []);
   const chosen = new Set(ended.trial.members);
-  const now = (verdictsOf(system, clock)?.members ?? []).filter(({ fp }) => chosen.has(fp));
+  const now = present.filter(({ fp }) => chosen.has(fp));
   return now.map((member) => {
     const { fp: fingerprint, label } = member;
     const last = atEnd.get(fingerprint);

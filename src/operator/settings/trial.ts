@@ -59,7 +59,11 @@ export async function takeStep(
     ...(bakeSeconds === undefined ? {} : { bakeSeconds }),
   };
   const published = await publishChange(call, change, options);
-  return published.ok ? { ok: true, value: { ...published.value, trial: id } } : published;
+  if (!published.ok) return published;
+  const ended = step === 'abort' ? await readTrial(call) : null;
+  const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;
+  const notes = note === undefined ? {} : { notes: [...(published.value.notes ?? []), note] };
+  return { ok: true, value: { ...published.value, ...notes, trial: id } };
 }
 
 // i[impl settings.during-trial]

@@ -51,6 +51,8 @@ export interface OwnDetails {
   readonly troubles: readonly AppTrouble[];
   /** Names of the grove params that apps follow. */
   readonly follows: readonly string[];
+  /** Names of the grove params that the failing apps follow. Absent when no app fails. */
+  readonly failingFollows?: readonly string[];
   /** The longest time that an app may wait and be on probation after a change. */
   readonly takesSeconds: number;
   /** Absent unless the node is a member of a trial. */
@@ -68,6 +70,8 @@ export interface ReportDetails {
   readonly follows: string;
   /** False when the author follows more names than `follows` has, or cannot say. */
   readonly hasAllFollows: boolean;
+  /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
+  readonly failingFollows: string | null;
   readonly takesSeconds: number;
   readonly trial: TriedApps | null;
 }
@@ -109,6 +113,11 @@ export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const follows = own.follows.slice(0, Math.max(0, Math.floor(room / digestCharacters)));
   if (follows.length > 0) fields['follows'] = follows.map(nameDigest).join('');
   if (follows.length < own.follows.length) fields['follows_cut'] = true;
+  room -= follows.length * digestCharacters;
+  // All or nothing: a part of the list would clear a param that a failing app follows.
+  const failing = own.failingFollows?.map(nameDigest).join('');
+  if (failing !== undefined && bytesOf({ failing_follows: failing }) <= room)
+    fields['failing_follows'] = failing;
   return fields;
 }
 
@@ -124,15 +133,16 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
-  const isDigests = typeof follows === 'string' && follows.length % digestCharacters === 0;
+  const failing = fields['failing_follows'];
   return {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
-    follows: isDigests ? follows : '',
-    hasAllFollows: words !== null && isDigests && follows_cut === undefined,
+    follows: isDigests(follows) ? follows : '',
+    hasAllFollows: words !== null && isDigests(follows) && follows_cut === undefined,
+    failingFollows: isDigests(failing) ? failing : null,
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
   };
@@ -176,10 +186,25 @@ export function countFollowers(reports: readonly ReportDetails[]): (name: string
   for (const { follows } of reports) lists.set(follows, (lists.get(follows) ?? 0) + 1);
   const counts = new Map<string, number>();
   for (const [follows, members] of lists) {
-    for (const digest of new Set(follows.match(new RegExp(`.{${digestCharacters}}`, 'g'))))
-      counts.set(digest, (counts.get(digest) ?? 0) + members);
+    for (const digest of digestsIn(follows)) counts.set(digest, (counts.get(digest) ?? 0) + members);
   }
   return (name) => counts.get(nameDigest(name)) ?? 0;
+}
+
+/** Whether the report shows that none of its author's failing apps follows one of these params. */
+export function failsApartFrom(report: Pick<ReportFacts, 'seq'>, names: readonly string[]): boolean {
+  const { failingFollows } = detailsOf(report);
+  if (failingFollows === null) return false;
+  const followed = digestsIn(failingFollows);
+  return !names.some((name) => followed.has(nameDigest(name)));
+}
+
+function digestsIn(digests: string): ReadonlySet<string> {
+  return new Set(digests.match(new RegExp(`.{${digestCharacters}}`, 'g')));
+}
+
+function isDigests(value: Json | undefined): value is string {
+  return isText(value) && value.length % digestCharacters === 0;
 }
 
 const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';

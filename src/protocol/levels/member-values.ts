@@ -78,11 +78,23 @@ export function triedNames(payload: Payload, fingerprint: string): readonly stri
     : changedNames(withoutTrial, payload, fingerprint);
 }
 
-/** Params whose value differs for this member, ascending. */
+// g[impl levels.unread-secret]
+/** Params whose value differs for this member, ascending. A secret for other readers is no value of the member. */
 export function changedNames(before: Payload, after: Payload, fingerprint: string): readonly string[] {
-  const [earlier, later] = [valuesByName(before, fingerprint), valuesByName(after, fingerprint)];
+  const [earlier, later] = [readableValues(before, fingerprint), readableValues(after, fingerprint)];
   const names = new Set([...earlier.keys(), ...later.keys()]);
   return [...names].filter((name) => !isSameValue(earlier.get(name), later.get(name))).sort();
+}
+
+/** The member's values by name, without the grove's secrets that are for other readers. */
+export function readableValues(payload: Payload, fingerprint: string): ReadonlyMap<string, Value> {
+  const isReadable = (value: Value) => {
+    if (!isSealed(value) || value.on !== undefined || value.for === undefined) return true;
+    if (value.for.some(({ fp }) => fp === fingerprint)) return true;
+    // A reader's key to a tried secret may still be on its way.
+    return payload.trial?.set.includes(value) === true && (value.readers?.includes(fingerprint) ?? true);
+  };
+  return new Map([...valuesByName(payload, fingerprint)].filter(([, value]) => isReadable(value)));
 }
 
 /** Fingerprints of the members of `after` for which some value differs. */
@@ -98,9 +110,17 @@ export function concernedMembers(before: Payload, after: Payload): readonly stri
 }
 
 /** Members with equal results have equal values, so a large grove needs `valuesOf` only once for each combination of groups. */
-export function likenessIn({ groups, values = [], trial }: Levels): (fingerprint: string) => string {
+export function likenessIn(
+  payload: Levels & Pick<Partial<Payload>, 'secrets'>,
+): (fingerprint: string) => string {
+  const { groups, values = [], trial, secrets = [] } = payload;
   const groupNames = groupsByMember(groups);
   const levels = new Set([...values, ...(trial?.set ?? [])].map(({ on }) => on));
   const tried = new Set(trial?.members);
-  return (fp) => (levels.has(fp) ? fp : JSON.stringify([tried.has(fp), groupNames.get(fp)]));
+  const readers = new Set([
+    ...secrets.flatMap((secret) => ('for' in secret ? secret.for.map(({ fp }) => fp) : [])),
+    ...(trial?.set ?? []).filter(isSealed).flatMap((secret) => secret.readers ?? []),
+  ]);
+  return (fp) =>
+    levels.has(fp) || readers.has(fp) ? fp : JSON.stringify([tried.has(fp), groupNames.get(fp)]);
 }

@@ -5,7 +5,7 @@ import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
 import type { TrialStatus } from '../../../src/operator/index.ts';
-import { createPureSigner } from '../../../src/protocol/index.ts';
+import { createPureSigner, idleReason } from '../../../src/protocol/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../src/store/index.ts';
@@ -304,6 +304,154 @@ describe('a change that is bad', () => {
       state: 'aborted',
       reason: expect.stringContaining('undid release'),
     });
+  });
+});
+
+// g[verify trial.other-failures]
+describe('after a promotion', () => {
+  const { confirm: _confirm, ...unguarded } = shop();
+
+  beforeEach(async () => {
+    await leader.set('motto', 'breaks on_change');
+    await install(unguarded);
+    await install({ ...unguarded, name: 'till', follow: { release: 'motto' } }, [one, other]);
+  });
+
+  it('a member fails otherwise once the apps with the promoted value have run well', async () => {
+    const id = await tryRelease('1.6', false);
+    grove.advance(10_000);
+    const before = other.hooks.manner;
+    other.hooks.manner = (run) => ({
+      ...before(run),
+      ms: run.environment.PARAM_RELEASE === '1.6' ? 8_000 : 0,
+    });
+    await step('promote', id);
+    grove.advance(5_000);
+    expect((await status()).failing_otherwise).toEqual(['node-2']);
+    grove.advance(20_000);
+    expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-2', 'node-4']);
+  });
+
+  it('a member does not, if the promoted value breaks one app while another is mended', async () => {
+    const id = await tryRelease('1.6', false);
+    grove.advance(10_000);
+    other.hooks.manner = ({ environment }) => ({ exitCode: environment.PARAM_RELEASE === '1.6' ? 1 : 0 });
+    await step('promote', id);
+    grove.advance(5 * bakeMs);
+    expect(rollout(leader).members.find(({ label }) => label === 'node-4')?.apps?.failing).toBe(1);
+    expect((await status()).failing_otherwise).toEqual(['node-2']);
+  });
+});
+
+// g[verify report.lost-outside-trial]
+describe('a member outside the trial that vanishes', () => {
+  const lostAfter = () => rollout(leader).members.find(({ label }) => label === 'node-4')?.lost_after;
+  beforeEach(() => install());
+
+  function fallSilent(): void {
+    for (const link of other.transport.links) link.send = () => true;
+  }
+
+  /** In the network of these tests a crash alone ends links at once, like a reset. */
+  async function timeOutAfter(ms: number): Promise<void> {
+    grove.advance(ms);
+    for (const link of [...other.transport.links]) link.breakOff(idleReason);
+    await other.crash();
+    grove.advance(5_000);
+  }
+
+  async function promoteAfter(trialMs: number): Promise<number> {
+    const id = await tryRelease('1.6');
+    grove.advance(trialMs);
+    await step('promote', id);
+    return leader.seq;
+  }
+
+  it('is lost after no version when it was gone before the trial', async () => {
+    fallSilent();
+    await promoteAfter(3_000);
+    await timeOutAfter(25_000);
+    expect([lostAfter(), rollout(leader).is_through]).toEqual([null, true]);
+  });
+
+  it('is not lost after the beginning of the trial', async () => {
+    fallSilent();
+    await tryRelease('1.6');
+    await timeOutAfter(25_000);
+    expect(lostAfter()).toBeNull();
+  });
+
+  it('is lost after the promotion when it answered the trial', async () => {
+    const seq = await promoteAfter(3_000);
+    fallSilent();
+    await timeOutAfter(29_000);
+    expect(lostAfter()).toBe(seq);
+  });
+
+  it.each([
+    ['it had no time to answer the trial', 0, () => timeOutAfter(29_000)],
+    ['its links time out as if it ran at the promotion', 3_000, () => timeOutAfter(30_500)],
+    ['it says goodbye after the promotion', 3_000, () => other.stop()],
+    ['its links are reset after the promotion', 3_000, () => other.crash()],
+  ])('is lost after the promotion without a report of the trial when %s', async (_words, trialMs, vanish) => {
+    fallSilent();
+    const seq = await promoteAfter(trialMs);
+    await vanish();
+    grove.advance(5_000);
+    expect(lostAfter()).toBe(seq);
+  });
+});
+
+describe('a secret for some readers', () => {
+  const keyFor = (...readers: TestNode[]) => ({
+    secrets: [{ name: 'key', kind: 'password' as const, for: readers.map(({ fingerprint }) => fingerprint) }],
+  });
+
+  beforeEach(async () => {
+    await leader.change({ kind: 'settings', ...keyFor(one) }, { secretValues: ['the key from before'] });
+    await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
+  });
+
+  // g[verify levels.unread-secret]
+  it('is not tried on a member that reads it neither before nor after', async () => {
+    const held = () => {
+      const { standing, shelf } = leader.system;
+      const payload = standing === null ? undefined : shelf.get(standing.version)?.payload;
+      if (payload === undefined) throw new Error('no payload');
+      return payload;
+    };
+    const before = held();
+    await tryEdit(keyFor(one), true, ['the key that is tried']);
+    grove.advance(bakeMs + 20_000);
+    expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed' });
+    expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-3', 'node-4']);
+    expect(chooseTrialMembers(leader, before, held(), 1)).toEqual({ ok: true, value: [one.fingerprint] });
+    expect(chooseTrialMembers(leader, before, held(), 2)).toMatchObject({
+      reason: { details: { found: 1 } },
+    });
+  });
+
+  it('fails its trial on a member that it takes the secret from', async () => {
+    await tryEdit(keyFor(two), true, ['the key that is tried']);
+    grove.advance(20_000);
+    expect(await status()).toMatchObject({ state: 'aborted', reason: expect.stringMatching(/^node-2/) });
+  });
+
+  // g[verify trial.kept-values]
+  it('is said to stay with a new reader after the abort, until that member has another value', async () => {
+    const id = await tryEdit(keyFor(one, two), true, ['the key that is tried']);
+    grove.advance(10_000);
+    await step('abort', id);
+    grove.advance(10_000);
+    const said = expect.stringContaining(
+      'no earlier value of key for node-3: apps that took the tried value keep it',
+    );
+    expect(await status()).toMatchObject({ note: said, text: said });
+    await leader.change(
+      { kind: 'settings', ...keyFor(one, two) },
+      { secretValues: ['a third key for both'] },
+    );
+    expect((await status()).note).toBeUndefined();
   });
 });
 

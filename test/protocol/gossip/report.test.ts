@@ -4,6 +4,7 @@ import {
   canonicalBytes,
   countFollowers,
   detailsOf,
+  failsApartFrom,
   fingerprintOfKey,
   type Json,
   type Report,
@@ -110,6 +111,16 @@ it('details are cut to the size of a report, and the report says that followed n
     expect(detailsOf(full)).toMatchObject({ program: '0.2.0', hasAllFollows: false });
     expect(detailsOf(full).troubles[0]).toEqual(troubles[0]);
   }
+});
+
+// g[verify report.details]
+it('a report names all params of its failing apps, or none', () => {
+  const said = (failingFollows: readonly string[]) =>
+    signReport(facts, about, leader, { ...details, follows: names.slice(0, 200), failingFollows });
+  expect(failsApartFrom(said(['motto']), ['release'])).toBe(true);
+  expect(failsApartFrom(said(['motto', 'release']), ['release'])).toBe(false);
+  expect(failsApartFrom(said(names.slice(0, 200)), ['release'])).toBe(false);
+  expect(failsApartFrom(report, ['release'])).toBe(false);
 });
 
 // g[verify trial.report]
