@@ -4,10 +4,16 @@
  */
 import type { Found, JoinRequest } from '../machines/events.ts';
 import type { GroveStore } from '../src/ports/index.ts';
-import { isFingerprint, withoutListing, withoutUnknownParts } from '../src/protocol/index.ts';
-import type { Json, RequestActor } from '../src/protocol/types.ts';
+import {
+  fingerprintOfKey,
+  isFingerprint,
+  payloadView,
+  withoutListing,
+  withoutUnknownParts,
+} from '../src/protocol/index.ts';
+import type { Json, Payload, RequestActor } from '../src/protocol/types.ts';
 import type { SettledRequest } from './operators/request-desk.ts';
-import { trustedVersion } from './payloads/last-listing.ts';
+import { storedVersions, trustedVersion } from './payloads/last-listing.ts';
 import type { GroveSystem } from './system.ts';
 
 type Answer = (verdict: SettledRequest) => void;
@@ -39,12 +45,15 @@ export interface FoundAgain {
   readonly actor: RequestActor;
   /** The version to go on from, by number or hash. Default: the last one that listed this node. */
   readonly from?: number | string | undefined;
-  /** The lost leader is a member of the new grove. */
+  /** The lost leaders are members of the new grove. */
   readonly keepsLeader: boolean;
 }
 
 // g[impl membership.found-again]
-/** The answer names what the new grove lacks: members, unknown parts, a trial, and secrets that the operator has to set anew. */
+/**
+ * The answer names the removed members that the new grove lists, and what it lacks: members, unknown parts, a trial, and secrets
+ * that the operator has to set anew.
+ */
 export function foundGroveAgain(
   system: GroveSystem,
   store: GroveStore,
@@ -81,19 +90,27 @@ function planGrove(
   const trusted = trustedVersion(store, input.ownFingerprint, from);
   if (!trusted.ok) return trusted;
   const { payload, version, unknown, own } = trusted.value;
-  const gone = keepsLeader || standing.leaderFingerprint === own.fp ? [] : [standing.leaderFingerprint];
-  // The lost leader is the one of the payload in force, which need not be the one of an earlier version.
-  const content = { ...withoutUnknownParts(payload), leader_fp: standing.leaderFingerprint };
-  const carried = system.carryGrove(withoutListing(content, gone), own);
+  const leaders = new Set([standing.leaderFingerprint, ...leadersSince(store, payload)]);
+  const lost = [...leaders].filter((fp) => fp !== own.fp);
+  const gone = keepsLeader ? [] : lost;
+  const carried = system.carryGrove(withoutListing(withoutUnknownParts(payload), gone), own, lost);
   if (!carried.ok) return carried;
   const { like, toSet } = carried.value;
   const named = (fingerprint: string) => {
     return { fingerprint, label: payload.members.find(({ fp }) => fp === fingerprint)?.label ?? null };
   };
   const { set = [], unset = [] } = payload.trial ?? {};
+  const held = store.membership();
+  const listed = new Set(
+    (held === null ? payload : payloadView(held.signed.payload)).members.map(({ fp }) => fp),
+  );
   const told = {
     from_seq: version.seq,
     left_out: gone.filter((gone) => payload.members.some(({ fp }) => fp === gone)).map(named),
+    // g[impl membership.back-named]
+    members_back: like.members
+      .filter(({ fp }) => !listed.has(fp) && fp !== own.fp)
+      .map(({ fp }) => named(fp)),
     dropped_parts: unknown,
     dropped_trial: [...new Set([...set, ...unset].map(({ name }) => name))],
     secrets_to_set: toSet.map(({ name, kind, on, for: readers, isCarried: is_carried }) => {
@@ -102,6 +119,27 @@ function planGrove(
     }),
   };
   return { ok: true, found: { type: 'found', requestId, label: own.label, like, actor }, told };
+}
+
+// g[impl membership.leaders-left-out]
+/**
+ * The leader of `trusted` and all later ones. Any of them may be the stolen one, because a thief can hand over. The terms name
+ * leaders whose versions this node missed; a recovery begins the terms anew, so every later version is read.
+ */
+function leadersSince(store: GroveStore, trusted: Payload): ReadonlySet<string> {
+  const earlier = new Set(trusted.terms?.map(({ grant }) => grant));
+  const leaders = new Set([trusted.leader_fp]);
+  const setAsideSince = store.setAside().filter(({ untilSeq }) => untilSeq > trusted.seq);
+  for (const versions of [storedVersions(store), setAsideSince]) {
+    for (const { version, signed } of versions) {
+      if (version.seq <= trusted.seq) continue;
+      const { leader_fp, terms = [] } = payloadView(signed.payload);
+      leaders.add(leader_fp);
+      for (const { grant, leader_key } of terms)
+        if (grant !== undefined && !earlier.has(grant)) leaders.add(fingerprintOfKey(leader_key));
+    }
+  }
+  return leaders;
 }
 
 function inPlaceOfGrove(system: GroveSystem, request: JoinRequest | Found, answer: Answer): void {

@@ -109,8 +109,8 @@ export interface GroveSystem {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
-  /** What a new grove led by `leader`, this node, takes over from the payload. */
-  carryGrove(from: Payload, leader: Member): Verdict<CarriedGrove, Refusal>;
+  /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
+  carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
   resumeGrove(actor: RequestActor): void;
   /** Tells the members that an undone version was dismissed in the store. */
@@ -241,7 +241,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     openSecret: (payload, secret) => secretText(ports, payload, secret),
     preview: (change, secretValues) => previewChange(resources, held(), change, secretValues),
-    carryGrove: (from, leader) => carryGrove(resources, from, leader),
+    carryGrove: (from, leader, lost) => carryGrove(resources, from, leader, lost),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;
       const { standing, revoked, companions = [], book, reports } = supervisorInput(options, resources);

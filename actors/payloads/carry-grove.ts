@@ -19,10 +19,11 @@ export function carryGrove(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,
   from: Payload,
   leader: Member,
+  lost: readonly string[] = [from.leader_fp],
 ): Verdict<CarriedGrove, Refusal> {
   const groveId = ports.random.uuid();
   const sealer = createSealer(ports, from, links.publicKeys());
-  const next = { groveId, leader_fp: leader.fp };
+  const next = { groveId, leader_fp: leader.fp, lost };
   const ofGrove = carrySecrets(from, next, sealer);
   const ofLevels = carryValues(from, next, sealer);
   const toSet = [...ofGrove.toSet, ...ofLevels.toSet];

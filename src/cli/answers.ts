@@ -36,6 +36,8 @@ export const joinedAnswer = () =>
     leader_fp: z.string(),
     /** The node was in this grove before, and learnt where its members are. */
     already_member: z.boolean().optional(),
+    /** Members of the new grove that were removed from the one that the node left. */
+    members_back: z.array(z.object({ label: z.string() })).default([]),
   });
 export const peerAddressAnswer = () => z.object({ fingerprint: z.string(), address: z.string() });
 

@@ -257,11 +257,12 @@ describe('a stolen leader is ended', () => {
 
   it('without it', async () => {
     await steal();
-    const [found, move] = stepsUnder('Stolen, without it');
+    const [found, move, renew] = stepsUnder('Stolen, without it');
     const printed = await follow(seven, found);
     expect(printed).toContain('left out: head-office');
     words.INVITE = /grove1:\S+/.exec(printed)?.[0] ?? '';
     await follow(eight, move);
+    await follow(seven, renew);
     await expectPowerless();
   });
 });

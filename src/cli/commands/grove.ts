@@ -345,12 +345,16 @@ async function join(
   });
   output.result(answer);
   if (output.json) return;
-  const { grove_id, seq, leader_fp, already_member } = read(joinedAnswer, answer);
+  const { grove_id, seq, leader_fp, already_member, members_back } = read(joinedAnswer, answer);
   output.line(
     already_member === true
       ? `this node is in grove ${safe(grove_id)} already: it dials its members at these addresses now`
       : `joined grove ${safe(grove_id)} at version ${seq}, led by ${short(leader_fp)}`,
   );
+  for (const { label } of members_back)
+    output.note(
+      `warning: this grove lists ${safe(label)}, which was revoked in the grove that this node left. Unless that is meant, run on the leader before you set a secret: seedling-ctl grove revoke MEMBER`,
+    );
   await warnIfUnreachable(context);
 }
 

@@ -88,7 +88,10 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     .command('found-again')
     .description('start a new grove with the members and params of this one, when no member can take over')
     .option('--from <version>', fromHelp, versionName)
-    .option('--keep-leader', 'list the lost leader as a member of the new grove')
+    .option(
+      '--keep-leader',
+      'list the lost leader, and all that have led since --from, as members of the new grove',
+    )
     .option('--force', 'start a new grove although the leader still answers')
     .addHelpText('after', example('seedling-ctl grove found-again'))
     .action(run(foundAgain));
@@ -152,7 +155,6 @@ function showTrusted(output: CommandContext['output'], answer: Json): void {
   output.line(`it goes on from version ${told.from_seq}`);
   const lists: readonly (readonly [string, readonly string[]])[] = [
     ['left out', names(told.left_out)],
-    ['members again', names(told.members_back)],
     ['no standbys any more', names(told.dropped_standbys)],
     ['still standbys', names(told.standbys)],
     ['dropped, because this program does not know them', told.dropped_parts.map((part) => safe(part))],
@@ -160,6 +162,7 @@ function showTrusted(output: CommandContext['output'], answer: Json): void {
       'the trial has ended, and its members go back to the values before it',
       told.dropped_trial.map((name) => safe(name)),
     ],
+    ['members again', names(told.members_back)],
   ];
   for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
 }
@@ -185,6 +188,10 @@ async function foundAgain(
     `this node leads the new grove ${safe(grove_id)}: ${count(members_count, 'member')}, with all params`,
   );
   showTrusted(output, answer);
+  if (read(trustAnswer, answer).members_back.length > 0)
+    output.line(
+      'those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl grove revoke MEMBER',
+    );
   if (invite === null)
     output.note('the node could not make an invite: it has no address that others can dial');
   else {
@@ -197,14 +204,15 @@ async function foundAgain(
   showCommands(
     output,
     'the lost leader could read these secrets. Unless its disk is safe, give each a new value once all have joined:',
-    secrets.map(({ name, kind, group, member }) => {
+    secrets.flatMap(({ name, kind, group, member }) => {
       const listed = secrets_to_set.find(
         (secret) =>
           secret.name === name &&
           secret.group === group &&
           secret.member?.fingerprint === member?.fingerprint,
       );
-      return commandToSet(listed ?? { name, kind, group, member, for: null, is_carried: true });
+      if (listed?.is_carried === false) return [];
+      return [commandToSet(listed ?? { name, kind, group, member, for: null, is_carried: true })];
     }),
   );
   const [missing, partial] = [false, true].map((isCarried) =>

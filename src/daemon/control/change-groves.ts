@@ -11,7 +11,7 @@ import { connectedPeers, currentPayload } from './grove-view.ts';
 import { rolloutOf } from './rollout.ts';
 
 export function joinGrove(
-  { system }: ControlSources,
+  parts: ControlSources,
   { invite, acceptRollback = false, instead = false }: Extract<GroveCommand, { type: 'join' }>,
   actor: RequestActor,
   requestId: string = nanoid(),
@@ -26,7 +26,19 @@ export function joinGrove(
   };
   const ways = { targets: invitersOf(invite), ...(invite.leader_dials ? { leaderDials: true } : {}) };
   const request: JoinRequest = { type: 'join', requestId, actor, ...ways, pin };
-  return instead ? new Promise((resolve) => joinInstead(system, request, resolve)) : system.request(request);
+  return instead ? changeGroves(parts, request) : parts.system.request(request);
+}
+
+// g[impl membership.back-named]
+/** The founder of the new grove may have missed a removal that this node holds, and this node forgets it with the old grove. */
+async function changeGroves(parts: ControlSources, request: JoinRequest): Promise<SettledRequest> {
+  const removed = new Set(parts.store.formerMembers().map(({ fingerprint }) => fingerprint));
+  const joined = await new Promise<SettledRequest>((resolve) => joinInstead(parts.system, request, resolve));
+  if (!joined.ok) return joined;
+  const members_back = (currentPayload(parts)?.members ?? [])
+    .filter(({ fp }) => removed.has(fp) && fp !== parts.ownFingerprint)
+    .map(({ fp, label }) => ({ fingerprint: fp, label }));
+  return members_back.length === 0 ? joined : { ok: true, value: { ...joined.value, members_back } };
 }
 
 export async function foundAgain(

@@ -41,7 +41,7 @@ const joinMethod = defineMethod('/grove/join', joinParams, async (call, params) 
   const instead = params.instead === true ? { instead: true } : {};
   const named = params.request_id === undefined ? {} : { requestId: params.request_id };
   const options = { ...rollback, ...instead, ...named };
-  return execute(call, { type: 'join', invite: invite.value, ...options }, membership);
+  return execute(call, { type: 'join', invite: invite.value, ...options }, [...membership, 'members_back']);
 });
 
 // i[impl grove.join]

@@ -74,11 +74,12 @@ export const successionMethods: readonly Method[] = [
       const outcome = await call.control.execute(command, call.actor);
       if (!outcome.ok) return outcome;
       const { grove_id = null, seq = null, members_count = null, from_seq = null } = outcome.value;
-      const { secrets_to_set = [], left_out = [], dropped_parts = [], dropped_trial = [] } = outcome.value;
+      const { left_out = [], members_back = [] } = outcome.value;
+      const { secrets_to_set = [], dropped_parts = [], dropped_trial = [] } = outcome.value;
       const invite = buildInvite(call);
       const text = invite.ok ? encodeInvite(invite.value) : null;
       const unreviewed = recent.filter(({ seq }) => seq <= Number(from_seq)) as unknown as Json;
-      const told = { from_seq, left_out, dropped_parts, dropped_trial, unreviewed };
+      const told = { from_seq, left_out, members_back, dropped_parts, dropped_trial, unreviewed };
       return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...told } };
     },
   ),

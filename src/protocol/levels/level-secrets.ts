@@ -5,7 +5,7 @@
 import { assert } from '../assert.ts';
 import { isListed } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
-import { type SecretSealer, type SecretToSet, wrapFor } from '../secrets/draft-secrets.ts';
+import { type NextGrove, type SecretSealer, type SecretToSet, wrapFor } from '../secrets/draft-secrets.ts';
 import { sealSecretValue, valueKeyBytes } from '../secrets/secret-values.ts';
 import { isKeyAwaited, keyIsAwaited, type OwnKey, openKey, openSecret } from '../secrets/secrets.ts';
 import type { Payload, SealedValue, Value, Verdict, WrappedKey } from '../types.ts';
@@ -122,7 +122,7 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): V
  */
 export function carryValues(
   from: Payload,
-  { groveId, leader_fp }: { readonly groveId: string; readonly leader_fp: string },
+  { groveId, leader_fp, lost = [from.leader_fp] }: NextGrove,
   sealer: SecretSealer,
 ): { readonly values: readonly Value[]; readonly toSet: readonly SecretToSet[] } {
   const toSet: SecretToSet[] = [];
@@ -134,8 +134,8 @@ export function carryValues(
     toSet.push({ ...placeOf(secret), kind: secret.kind, for: null, isCarried: false });
     return { ...carried, value: '', for: [] };
   });
-  // Whoever has the lost leader's machine would have its keys too.
-  const keyOf = (fp: string) => (fp === from.leader_fp && fp !== leader_fp ? null : sealer.keyOf(fp));
+  // Whoever has a lost leader's machine would have its keys too.
+  const keyOf = (fp: string) => (lost.includes(fp) && fp !== leader_fp ? null : sealer.keyOf(fp));
   const next = withLevels(
     { ...from, grove_id: groveId, leader_fp, standby: [] },
     { groups: from.groups, values },

@@ -318,21 +318,35 @@ export interface SecretToSet extends Place {
   readonly isCarried: boolean;
 }
 
+/** A grove that replaces another one. */
+export interface NextGrove {
+  readonly groveId: string;
+  readonly leader_fp: string;
+  /** The leaders whose machines may be stolen. Default: the leader of the old payload. */
+  readonly lost?: readonly string[];
+}
+
 // g[impl secret.carried]
 /**
- * The secrets of a grove without a leader, sealed again for the grove that replaces it. The lost leader gets no keys: whoever
- * has its machine would have them too.
+ * The secrets of a grove without a leader, sealed again for the grove that replaces it. Lost leaders get no keys: whoever
+ * has their machines would have them too. A secret with named readers that this node cannot open stays without a value, so
+ * that its next value is not for every member.
  */
 export function carrySecrets(
   from: Payload,
-  { groveId: grove_id, leader_fp }: { readonly groveId: string; readonly leader_fp: string },
+  { groveId: grove_id, leader_fp, lost = [from.leader_fp] }: NextGrove,
   sealer: SecretSealer,
 ): { readonly secrets: readonly SecretEntry[]; readonly toSet: readonly SecretToSet[] } {
-  const isLost = (fp: string) => fp === from.leader_fp && fp !== leader_fp;
+  const isLost = (fp: string) => lost.includes(fp) && fp !== leader_fp;
   const keyOf = (fp: string) => (isLost(fp) ? null : sealer.keyOf(fp));
-  const empty = { ...from, grove_id, secrets: [] };
+  // The wrapped keys only name the readers: they are bound to the old grove, and open nothing in the new one.
+  const unopened = secretsOf(from).flatMap(({ name, kind, for: readers }): Secret[] =>
+    readers === undefined || openSecret(from, name, sealer.own).ok
+      ? []
+      : [{ name, kind, seq: 1, value: '', for: readers.filter(({ fp }) => !isLost(fp)) }],
+  );
   const next = { members: from.members, leader_fp, standby: [], seq: 1 };
-  const draft = new SecretDraft(empty, next, { ...sealer, keyOf });
+  const draft = new SecretDraft({ ...from, grove_id, secrets: unopened }, next, { ...sealer, keyOf });
   const toSet = secretsOf(from).flatMap(({ name, kind, for: sealedFor }): SecretToSet[] => {
     const readers = sealedFor?.map(({ fp }) => fp) ?? null;
     const staying = readers?.filter((fp) => !isLost(fp)) ?? null;

@@ -25,7 +25,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   const hasParts = Object.values(parts).some((part) => part !== '');
   return (
     <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'} close={closeDialog}>
-      <ActionForm<{ seq: number }>
+      <ActionForm<{ seq: number; members_back?: readonly { label: string }[] }>
         method="/grove/join"
         params={() => ({
           ...(hasParts ? paramsOf(parts) : { invite: invite.trim() }),
@@ -38,9 +38,14 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
           if (!isWaiting) draft.forget();
           closeDialog();
         }}
-        done={({ seq }) => {
+        done={({ seq, members_back: back = [] }) => {
           draft.forget();
           notify(`Joined. This node has version ${seq}.`);
+          if (back.length > 0)
+            notify(
+              `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`,
+              'bad',
+            );
           closeDialog();
         }}
       >

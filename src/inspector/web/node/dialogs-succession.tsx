@@ -253,6 +253,10 @@ function TakeOverDialog() {
 interface Founded {
   readonly members_count: number;
   readonly invite: string | null;
+  /** The lost leaders. */
+  readonly left_out: readonly { readonly label: string }[];
+  /** Members that a later version of the old grove had removed. */
+  readonly members_back: readonly { readonly label: string }[];
   /** Secrets that the new grove lacks, or that some members cannot read in it. */
   readonly secrets_to_set: readonly { readonly name: string }[];
   /** The params of a trial that the new grove goes on without. */
@@ -287,6 +291,8 @@ function FoundAgainDialog() {
 function FoundedDialog({
   members_count: count,
   invite,
+  left_out: leftOut,
+  members_back: back,
   secrets_to_set: secrets,
   dropped_trial: tried,
 }: Founded) {
@@ -294,6 +300,13 @@ function FoundedDialog({
   return (
     <Dialog title="This node leads the new grove" close={closeDialog}>
       <p>It has {count} members and all params. The other members have to join it.</p>
+      {leftOut.length > 0 && <p>Left out: {leftOut.map(({ label }) => label).join(', ')}.</p>}
+      {back.length > 0 && (
+        <p class="warning">
+          Revoked in a later version, and members again: {back.map(({ label }) => label).join(', ')}. Unless a
+          thief revoked them, revoke them again before you set a secret.
+        </p>
+      )}
       {tried.length > 0 && (
         <p>The trial of {tried.join(', ')} has ended, and its members go back to the values before it.</p>
       )}
