@@ -256,6 +256,9 @@ describe('a stolen leader is ended', () => {
   });
 
   it('without it', async () => {
+    // The founder cannot open this secret, so clinic-8 with 0.1.0 gets an entry without a value.
+    const set = 'grove param set till-key one --kind password --for clinic-8'.split(' ');
+    await expect.poll(async () => (await office.ctl(...set)).exitCode, { timeout: 30_000 }).toBe(0);
     await steal();
     const [found, move, renew] = stepsUnder('Stolen, without it');
     const printed = await follow(seven, found);
