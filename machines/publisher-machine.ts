@@ -29,9 +29,11 @@ export interface PublishRequest {
   readonly actor: RequestActor;
   /** The change begins a term of this node. This then says in place of `force` whether it waits for members. */
   readonly term?: 'at-once' | 'after-listening';
+  /** A member has told this leader that a later leader removed it. */
+  readonly isToldRemoved?: true;
 }
 
-type TermPublish = Publish & Pick<PublishRequest, 'term'>;
+type TermPublish = Publish & Pick<PublishRequest, 'term' | 'isToldRemoved'>;
 export type ToPublisher = Exclude<SupervisorToPublisher, Publish> | TermPublish | MembersSought;
 
 export type PublishInput = { readonly request: PublishRequest; readonly current: Version | null };
@@ -273,8 +275,8 @@ export function publishedOf(
   };
 }
 
-export function requestIn({ requestId, change, expectSeq, force, actor, term }: TermPublish): PublishRequest {
-  return { requestId, change, expectSeq, force, actor, ...(term === undefined ? {} : { term }) };
+export function requestIn({ type: _type, ...request }: TermPublish): PublishRequest {
+  return request;
 }
 
 /** A payload that the leader took back may have removed a member that reported. */

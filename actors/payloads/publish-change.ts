@@ -63,6 +63,10 @@ export function publishChange(needs: PublishNeeds) {
     if (draft.value.unchanged) return { type: 'draft.unchanged' };
     const { payload, json } = draft.value;
     const { change } = request;
+    // g[impl removal.no-take-over]
+    const withdrawsGrants = (payload.issue ?? 1) > (before?.payload.issue ?? 1);
+    if (withdrawsGrants && request.isToldRemoved === true && !request.force)
+      return { type: 'draft.refused', refusal: takesGroveBack };
     const setsValues = change.kind === 'secret' || change.kind === 'settings' || change.kind === 'trial';
     const leak =
       setsValues && before !== null ? secretForReturned(ports.store, before.payload, payload) : null;
@@ -108,6 +112,13 @@ const grantIsGone: Refusal = {
   code: 'requirements_invalid',
   message:
     'the grant of this node was taken back: only `grove take-over --recovery-key FILE` can end the term of the present leader',
+};
+
+const takesGroveBack: Refusal = {
+  code: 'requirements_invalid',
+  message:
+    "a member says that another leader removed this node. This change withdraws the standbys' grants, so it would take the grove back and undo every change since. Look at `grove status` on a member. If a thief leads, use --force",
+  details: { removed: true },
 };
 
 export { upgradeNeeded } from './base-of-change.ts';

@@ -164,6 +164,9 @@ export function welcomePeer(context: SupervisorContext, event: PeerGreeted): Sup
   if (context.peerEntries.length > 0 && !isCrossing(context, event)) {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
+  // g[impl gossip.suspicion]
+  // Members greet a removed node too. If this one lists the node again, its payload comes next and withdraws every voice.
+  if (record.ahead !== undefined) return { changes: {}, effects };
   const revocationVoices = context.revocationVoices.filter((voice) => voice !== fingerprint);
   return { changes: { revocationVoices }, effects };
 }

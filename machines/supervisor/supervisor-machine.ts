@@ -423,7 +423,10 @@ export const supervisorMachine = base
                 { guard: 'endsTerm', target: 'following', actions: 'followApplied' },
                 { actions: ['tellTrial', 'followApplied'] },
               ],
-              publish: { actions: 'passPublish' },
+              publish: [
+                { guard: 'takesOverRemoved', actions: refuse('removed') },
+                { actions: 'passPublish' },
+              ],
               'request.withdraw': { actions: 'passWithdrawal' },
               'payload.published': { actions: ['tellTrial', 'followPublished'] },
               'publish.refused': { actions: ['settleRefused', 'passTrialRefusal'] },

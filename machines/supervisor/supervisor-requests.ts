@@ -40,7 +40,11 @@ export function foundGrove({ publishing }: SupervisorContext, event: Found): Sup
   };
 }
 
-export function passPublish({ publishing }: SupervisorContext, event: Publish): SupervisorStep {
+export function passPublish(
+  { publishing, revocationVoices }: SupervisorContext,
+  asked: Publish,
+): SupervisorStep {
+  const event = revocationVoices.length > 0 ? { ...asked, isToldRemoved: true as const } : asked;
   return { changes: { publishing: [...publishing, event.requestId] }, effects: [{ do: 'publisher', event }] };
 }
 

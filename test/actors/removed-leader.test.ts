@@ -51,6 +51,44 @@ it('a leader that its standby removed takes the grove back only when told that i
   );
 });
 
+// g[verify removal.no-take-over] g[verify gossip.suspicion]
+it('a leader that only hears of its removal does not take the grove back unless it is forced', async () => {
+  const [first, other] = [grove.directory(), grove.directory()];
+  const nodes = await grove.formed(
+    3,
+    (number) => ({ 1: { directory: first }, 3: { directory: other } })[number] ?? {},
+  );
+  const [leader, second, third] = nodes as [TestNode, TestNode, TestNode];
+  await leader.change({ kind: 'standby', add: true, fp: second.fingerprint });
+  grove.advance(5_000);
+  await leader.stop();
+  await second.change({ kind: 'take-over' }, force);
+  grove.advance(5_000);
+  await third.stop();
+  await second.change({ kind: 'revoke', fp: leader.fingerprint }, force);
+  await second.change(
+    { kind: 'params', set: [{ name: 'release', kind: 'text', value: '2' }], unset: [] },
+    force,
+  );
+  const witness = grove.node(3, { directory: other });
+  grove.advance(20_000);
+  await second.stop();
+
+  const old = grove.node(1, { directory: first });
+  grove.advance(35_000);
+  expect(old.state).toEqual({ member: 'leading' });
+  const refused = { reason: { details: { removed: true } } };
+  const revoke = { kind: 'revoke', fp: second.fingerprint } as const;
+  for (let round = 0; round < 60; round += 1) {
+    grove.advance(500);
+    expect(await old.change({ kind: 'take-over' }, force)).toMatchObject(refused);
+  }
+  expect(await old.change(revoke)).toMatchObject(refused);
+  expect(await old.change(revoke, force)).toMatchObject({ ok: true });
+  grove.advance(60_000);
+  expect(witness.context.standing?.leaderFingerprint).toBe(old.fingerprint);
+});
+
 // g[verify terms.removed] g[verify terms.recovery]
 it('a leader that was removed after a recovery is refused a takeover without the key, and stays removed', async () => {
   const [directory, , third] = await withoutLeader();
