@@ -351,7 +351,7 @@ export const supervisorMachine = base
         on: {
           'payload.published': {
             target: 'member.leading',
-            actions: ['takePublished', 'reportFounded', 'settlePublished'],
+            actions: ['takePublished', 'reportFounded', 'settlePublished', 'actuate'],
           },
           'publish.refused': { target: 'outside', actions: ['settleRefused', 'stopPublisher'] },
           // Who fails with it is replaced like everywhere.

@@ -191,6 +191,19 @@ it('the advice about a member that left a group lasts until the secret has anoth
   );
 });
 
+it('the founder of a grove has its apps follow the version that it goes on from', async () => {
+  const [leader, next] = (await groveOf('clinic-1')) as Three;
+  await installApp(next);
+  await next.run('grove', 'unmap', 'site', 'key');
+  await next.run('apps', 'param', 'set', 'site', 'key', 'own');
+  const { seq } = await leader.json('grove', 'param', 'set', 'ntp-server', 'trusted');
+  await leader.run('grove', 'param', 'set', 'ntp-server', 'of-a-thief');
+  await expect.poll(() => textOf(next)).toBe('of-a-thief own');
+  await expect.poll(() => isSettled(next, leader) && next.control.apps.list()[0]?.state).toBe('idle');
+  await next.run('grove', 'found-again', '--force', '--from', String(seq));
+  await expect.poll(() => textOf(next)).toBe('trusted own');
+});
+
 it('a restore, a hand-over and a grove that is founded again keep groups, own values and their secrets', {
   timeout: 120_000,
 }, async () => {
