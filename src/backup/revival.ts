@@ -34,7 +34,14 @@ export function revive(
     const apps = store.apps
       .apps()
       .flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
-    for (const app of apps) store.apps.owe(app, 'run');
+    for (const app of apps) {
+      store.apps.owe(app, 'run');
+      // i[impl app.earlier-secrets]
+      // A file may have been written after the backup, with secrets that this database never had.
+      for (const file of store.apps.files(app))
+        if (file.madeFrom !== '')
+          store.apps.saveFile(app, { ...file, madeFrom: `restored ${file.madeFrom}` });
+    }
     return {
       files: files.map((file) => (file.name === databaseFileName ? { ...file, bytes: store.image() } : file)),
       tokensEnded,

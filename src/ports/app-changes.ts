@@ -21,7 +21,7 @@ export interface AppTask {
   /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
   readonly id: string;
   readonly definition: AppDefinition;
-  /** Hidden in the output of commands, besides the secrets among the values of the task. */
+  /** Hidden in the output of commands and in copies of files, besides the secrets among the values of the task. */
   readonly knownSecrets?: readonly string[];
 }
 

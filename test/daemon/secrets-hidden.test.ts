@@ -3,12 +3,13 @@
  * signs that helpers escape and of words that none does, so a word shows a leak in whatever form.
  * `SECRET_SEED` and `SECRET_RUNS` choose other and more passwords.
  */
-import { appendFileSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { helperNames, renderTemplate } from '../../src/apps/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
+import { ctl } from '../cli/ctl.ts';
 import { operatedNode } from './secret-nodes.ts';
 
 const signs = fc.string({
@@ -106,6 +107,44 @@ it('hides a password that was replaced or dropped, when a command prints its own
   expect(await node.run('apps', 'logs', 'shop')).not.toMatch(words);
   expect(await node.run('--json', 'apps', 'show', 'shop')).not.toMatch(words);
   expect(filesWithPassword(node.dataDir)).toEqual([]);
+});
+
+// i[verify app.earlier-secrets]
+it('the copy of a file hides a password that was set after the backup, or that somebody brought back', async () => {
+  const first = await operatedNode();
+  const work = temporaryDirectory();
+  const [target, file, backup] = [join(work, 'shop.conf'), join(work, 'app.json'), join(work, 'backup')];
+  const params = [{ name: 'word', kind: 'password', required: true }];
+  writeFileSync(
+    file,
+    JSON.stringify({ app: 'shop', params, render: [{ target, template: 'A=1\nkey={{word}}\n' }] }),
+  );
+  const written = (word: string) =>
+    expect.poll(() => existsSync(target) && readFileSync(target, 'utf8')).toBe(`A=1\nkey=${word}\n`);
+  const set = async (word: string) => {
+    await first.run('apps', 'param', 'set', 'shop', 'word', word);
+    await written(word);
+    await expect.poll(() => first.control.apps.list()[0]?.state).toBe('idle');
+  };
+  await first.run('apps', 'apply', file);
+  await set('Kereru');
+  await set('Totara');
+  await first.run('backup', backup);
+  await set('Rimu');
+  await first.close();
+
+  const dataDir = join(work, 'restored');
+  expect(await ctl(['--data-dir', dataDir, 'restore', backup])).toMatchObject({ exitCode: 0 });
+  const node = await operatedNode({ dataDir });
+  await written('Totara');
+  await expect.poll(() => node.control.apps.list()[0]?.state).toBe('idle');
+  writeFileSync(target, 'A=2\nkey=Kereru\n');
+  await node.run('apps', 'run', 'shop');
+  await written('Totara');
+
+  const copies: { name: string }[] = await node.json('apps', 'overwritten', 'shop');
+  const texts = await Promise.all(copies.map(({ name }) => node.run('apps', 'overwritten', 'shop', name)));
+  expect(texts).toEqual(['A=2\nkey=[secret]\n', 'A=1\nkey=[secret]\n']);
 });
 
 function filesWithPassword(directory: string): string[] {

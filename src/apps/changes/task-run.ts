@@ -85,7 +85,7 @@ export class TaskRun {
     const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
-    this.secrets = definition.params.some(({ secret }) => secret) ? null : [];
+    this.secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
     this.#id = id;
     this.#knownSecrets = knownSecrets;
     this.#begins = begins;
@@ -108,7 +108,7 @@ export class TaskRun {
 
   /** From now on these values are hidden in the output of commands and in copies of files. */
   noteSecrets(news: HookNews): HookNews {
-    this.secrets = [...(this.secrets ?? []), ...secretsIn(this.definition, news)];
+    this.secrets = [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)];
     return news;
   }
 
@@ -167,7 +167,7 @@ export class TaskRun {
       stdin: new TextEncoder().encode(hookInput(news)),
       timeoutMs: timeout_ms,
       workingDirectory: working_directory,
-      secrets: [...this.#knownSecrets, ...(this.secrets ?? []), ...secretsIn(this.definition, news)],
+      secrets: [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)],
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
     };
     const end = yield* this.#program<HookEnd | string>((resume) =>
