@@ -48,6 +48,7 @@ const ofOtherLeaders = [
   'member.following publish[1]',
   'member.following publish[2]',
   'member.following take-over.due[0]',
+  'member.leading publish[0]',
   'member.leading payload.applied[0]',
   'member.leading payload.applied[2]',
   'member.takingOver',
