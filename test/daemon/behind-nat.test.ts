@@ -143,6 +143,20 @@ describe('a leader that cannot be dialled', () => {
     expect(ask.mock.lastCall?.[0]).toMatchObject({ type: 'addresses.learn', targets: [target] });
   });
 
+  // g[verify membership.invite-at]
+  it('leaves a member that has joined and reported to the dial loop', async () => {
+    const [office, hub] = await Promise.all([start(), start()]);
+    await office.run('grove', 'init', '--label', 'office');
+    await hub.run('grove', 'join', (await office.json('grove', 'invite', hub.fingerprint, 'hub')).invite);
+    await office.run('grove', 'rollout', '--wait');
+    const timers: (() => void)[] = [];
+    const clock = { ...systemClock, setTimeout: (run: () => void) => timers.push(run) };
+    const target = { fingerprint: hub.fingerprint, address: hub.address };
+    new InvitedDials(office.system, clock).repeat(target, { kind: 'node', id: '', display: '' });
+    timers[0]?.();
+    expect(timers).toHaveLength(1);
+  });
+
   // i[verify nat.ways-out]
   it('is explained with NAT and the three ways out when nobody dials', async () => {
     const [office, site] = await Promise.all([start(), start()]);

@@ -4,6 +4,7 @@ import type { GroveSystem } from '../../../actors/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { isListed } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
+import { knownReports } from './grove-view.ts';
 
 const everyMs = 10_000;
 const dialsMax = 3_600_000 / everyMs;
@@ -33,9 +34,12 @@ export class InvitedDials {
     const dial = () => {
       this.#timers.delete(fingerprint);
       if (!isListed(system.standing?.members ?? [], fingerprint)) return;
-      // A link does not end the hour, because the join at its other end may still fail. A refusal means that the node is leaving.
       const links = Object.values(system.supervisor.getSnapshot().context.links);
-      if (!links.some((link) => link.fingerprint === fingerprint))
+      const isLinked = links.some((link) => link.fingerprint === fingerprint);
+      // A link alone does not end the hour, because the join at its other end may still fail.
+      if (isLinked && knownReports({ system }).known.get(fingerprint) !== undefined) return;
+      // A refusal means that the node is leaving.
+      if (!isLinked)
         system.ask({ type: 'addresses.learn', requestId: nanoid(), actor, targets: [target] }, () => {});
       if (dialsLeft > 1) this.repeat(target, actor, dialsLeft - 1);
     };
