@@ -386,7 +386,7 @@ export class CarriedConnection implements Connection {
       this.giveUp({
         by: 'transport',
         code: null,
-        reason: isUnanswered ? noAnswer : 'the handshake took too long',
+        reason: wire.silence ?? (isUnanswered ? noAnswer : 'the handshake took too long'),
       });
       return;
     }

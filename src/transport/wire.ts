@@ -69,6 +69,8 @@ export interface Wire extends StreamWire {
   readonly address: string;
   /** See `Connection.heldBytes`. */
   readonly heldBytes: number;
+  /** Why a dial has had no answer, where the cause lies before the peer. */
+  readonly silence?: string | null;
   /** Called once, by the connection. Nothing is told before. */
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */

@@ -19,13 +19,14 @@ import {
   text,
 } from './fixture.ts';
 
-/** The proxy finds every host on this machine. `refusal`: its answer in place of a tunnel. */
-async function startProxy(refusal?: string) {
+/** The proxy finds every host on this machine. `refusal`: its answer in place of a tunnel; null for none at all. */
+async function startProxy(refusal?: string | null) {
   const asked: string[] = [];
   const sockets: Duplex[] = [];
   const server = createServer().on('connect', ({ url = '' }, near) => {
     asked.push(url);
     sockets.push(near.on('error', () => near.destroy()));
+    if (refusal === null) return;
     if (refusal !== undefined) return void near.end(refusal);
     const far = connect(Number(url.split(':').at(-1)), '127.0.0.1', () => {
       near.write('HTTP/1.1 200 Connection established\r\nVia: test\r\n\r\n');
@@ -92,6 +93,13 @@ describe('a dial with a proxy', () => {
       code: null,
       detail: expect.stringMatching(detail),
     });
+  });
+
+  it('names a proxy that takes the connection and does not answer', async () => {
+    const { port } = await startProxy(null);
+    const { client, server } = await behind(`http://127.0.0.1:${port}`);
+    const { detail } = await dialFailure(client, server, { timeoutMs: 300 });
+    expect(detail).toContain(`the proxy 127.0.0.1:${port} did not answer in time`);
   });
 
   it('never goes around a proxy that is down over TCP, but does over QUIC', async () => {

@@ -68,6 +68,12 @@ export class ProxyTunnel extends Duplex {
     return this.#socket.bytesRead;
   }
 
+  /** Why a dial that runs out of time now has failed; null once the tunnel is open. */
+  get silence(): string | null {
+    if (this.#answer === null) return null;
+    return `the proxy ${this.#proxy} did not answer in time for ${this.#to}: check that it runs, and can reach that address`;
+  }
+
   override _read(): void {
     this.#socket.resume();
   }

@@ -19,7 +19,7 @@ import { TcpStreams } from './tcp-streams.ts';
 export interface TlsWireOptions {
   readonly socket: TLSSocket;
   /** The connection below TLS. */
-  readonly raw: { readonly bytesRead: number };
+  readonly raw: { readonly bytesRead: number; readonly silence?: string | null };
   readonly direction: 'inbound' | 'outbound';
   /** An IP address, or a name that a proxy looked up. */
   readonly host: string;
@@ -38,8 +38,8 @@ export interface TlsWireOptions {
 const socketBufferedBytesMax = 262_144;
 /** Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for room as data does. */
 const controlFramesMax = 4_096;
-/** TLS delivers nothing of a record before its end, and one of the usual 16 KiB takes half a minute at the least rate. */
-const recordBytesMax = 4_096;
+/** TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five seconds at the least rate. */
+const recordBytesMax = 2_048;
 const tlsAlertStart = 0x100;
 const handshakeFailure = 40;
 
@@ -87,6 +87,10 @@ export class TlsWire implements Wire {
 
   get heldBytes(): number {
     return this.#options.raw.bytesRead - this.#deliveredBytes;
+  }
+
+  get silence(): string | null {
+    return this.#options.raw.silence ?? null;
   }
 
   start(events: WireEvents): void {
