@@ -42,6 +42,9 @@ type RunNeeds = Needs<
 /** Operations that run at once on this node; more wait for their turn. */
 export const operationsAtOnceMax = 32;
 
+/** How long the node's own stop may follow the end of a command that asked for its restart. */
+const ownStopWithinMs = 5_000;
+
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
 
@@ -195,25 +198,34 @@ function beginOperation(
     );
   let step: 'command' | 'restart' | null = null;
   let isCancelled = false;
+  let awaitedStop: unknown = null;
+  const isRestartingNode = () =>
+    step === 'command' && actions.restartsNode(row.definition[operation.kind]?.command ?? []);
+  const finish: ChangeHandler['done'] = ({ failure, ...outcome }) => {
+    step = null;
+    const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
+    // A check that passed says nothing about the step that failed after it.
+    const exitCode = outcome.exitCode === 0 ? null : outcome.exitCode;
+    ended(
+      {
+        ...outcome,
+        failure: failure === null ? null : { step: failure.step, message, exitCode },
+        isCancelled: isCancelled && failure !== null,
+        durationMs: Math.round(clock.monotonicMs() - startedMs),
+      },
+      row,
+    );
+  };
   const task = askPort(needs, row, operation.id, {
     begins: (next) => {
       step = next;
       return next === 'restart' ? noteRestart() : null;
     },
-    done: ({ failure, ...outcome }) => {
-      step = null;
-      const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
-      // A check that passed says nothing about the step that failed after it.
-      const exitCode = outcome.exitCode === 0 ? null : outcome.exitCode;
-      ended(
-        {
-          ...outcome,
-          failure: failure === null ? null : { step: failure.step, message, exitCode },
-          isCancelled: isCancelled && failure !== null,
-          durationMs: Math.round(clock.monotonicMs() - startedMs),
-        },
-        row,
-      );
+    done: (outcome) => {
+      // The service manager ends the node and its commands at once, and the node may see the command end first.
+      if (outcome.signal === 'SIGTERM' && !isCancelled && isRestartingNode())
+        awaitedStop = clock.setTimeout(() => finish(outcome), ownStopWithinMs);
+      else finish(outcome);
     },
   });
   if (typeof task === 'string') {
@@ -228,8 +240,8 @@ function beginOperation(
     // g[impl actuation.own-restart]
     // The node stops during a command that asked for its restart, so the command counts as done.
     cancel: () => {
-      const command = row.definition[operation.kind]?.command ?? [];
-      const detail = step === 'command' && actions.restartsNode(command) ? noteRestart() : null;
+      if (awaitedStop !== null) clock.clearTimeout(awaitedStop);
+      const detail = isRestartingNode() ? noteRestart() : null;
       if (detail !== null) needs.log.warn('a restart by an app could not be noted', { detail });
       task.cancel();
     },

@@ -267,6 +267,30 @@ it('an app that restarts its own node does so once, and a command reaches the no
   expect(printed).toContain(third.fingerprint);
 });
 
+// g[verify actuation.own-restart]
+it('a restart of the node by an app counts as done when the command ends before the node hears of its stop', async () => {
+  const [programs, asked] = [place.directory('programs'), join(place.path, 'asked')];
+  mkdirSync(programs);
+  writeFileSync(join(programs, 'systemctl'), `#!/bin/sh\necho $$ >> ${asked}\nkill $$\n`, { mode: 0o755 });
+  const env = { PATH: `${programs}:${process.env.PATH}` };
+  const first = await place.start('a', { env });
+  await first.ask(
+    'apps',
+    'create',
+    'agent',
+    '--param',
+    'level',
+    '--on-change',
+    'systemctl restart seedlingd',
+  );
+  await first.ask('apps', 'param', 'set', 'agent', 'level', 'debug');
+  const isGone = () => existsSync(asked) && !existsSync(`/proc/${readFileSync(asked, 'utf8').trim()}`);
+  await expect.poll(isGone, { interval: 10 }).toBe(true);
+  await first.stop();
+  const watch = await place.follow(await place.start('a', { env }));
+  expect(await show(watch, 'agent')).toMatchObject({ state: 'idle', operations: [{ state: 'succeeded' }] });
+});
+
 // g[verify actuation.own-restart] i[verify app.own-restart]
 it.each(['systemctl restart seedlingd', 'a script of its own'])(
   '%s, run by an app, restarts the node once',
