@@ -1,10 +1,9 @@
 /** Makes the leader dial a member that `grove invite --at` named, often enough to meet it while its `grove join` runs. */
 import { nanoid } from 'nanoid';
-import type { GroveSystem } from '../../../actors/index.ts';
+import { type GroveSystem, relayStateOf } from '../../../actors/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { isListed } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
-import { knownReports } from './grove-view.ts';
 
 const everyMs = 10_000;
 const dialsMax = 3_600_000 / everyMs;
@@ -37,7 +36,7 @@ export class InvitedDials {
       const links = Object.values(system.supervisor.getSnapshot().context.links);
       const isLinked = links.some((link) => link.fingerprint === fingerprint);
       // A link alone does not end the hour, because the join at its other end may still fail.
-      if (isLinked && knownReports({ system }).known.get(fingerprint) !== undefined) return;
+      if (isLinked && relayStateOf(system.supervisor.system)?.known.get(fingerprint) !== undefined) return;
       // A refusal means that the node is leaving.
       if (!isLinked)
         system.ask({ type: 'addresses.learn', requestId: nanoid(), actor, targets: [target] }, () => {});
