@@ -94,18 +94,8 @@ export class Reporter {
   #note(standing: Standing, publishedMs: number, changed: readonly string[]): void {
     const { seq, hash } = standing.version;
     const earlier = this.versions.filter((version) => version.seq < seq).slice(1 - versionsMax);
-    this.versions = [...earlier, { seq, hash, publishedMs, changed, ...this.#trialStepOf(standing) }];
+    this.versions = [...earlier, { seq, hash, publishedMs, changed }];
     this.#standing = standing;
-  }
-
-  #trialStepOf({ trial, version }: Standing): Pick<PublishedVersion, 'triedBy' | 'endsTrial'> {
-    if (trial === undefined) {
-      const ended = this.#standing?.trial;
-      return ended === undefined ? {} : { endsTrial: ended.id };
-    }
-    const isStep = version.seq === (trial.asked ?? trial.since);
-    const triedBy = isStep ? this.#sources.shelf.get(version)?.payload.trial?.members : undefined;
-    return triedBy === undefined ? {} : { triedBy };
   }
 
   /** Members whose key this node saw in two processes lately; its own fingerprint too. */

@@ -26,7 +26,6 @@ import {
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
-  idleReason,
   isListed,
   type LostLink,
   leavingReason,
@@ -207,9 +206,8 @@ function withLeaderKey(event: VersionEvent, { fingerprint, publicKey }: Link): V
 /** The peer is gone: the network lost it, it stops, or it leaves the grove. Null for other ends. */
 function lossOf({ by, code, reason }: LinkClosed, sinceMs: number): Omit<LostLink, 'fp'> | null {
   const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
-  if (by === 'transport' && reason === idleReason) return { sinceMs, hasLeft };
   const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
-  return hasLeft || isLost ? { sinceMs, hasLeft, isSudden: true } : null;
+  return hasLeft || isLost ? { sinceMs, hasLeft } : null;
 }
 
 /** Turns a line into an event; null for lines that need no action. */

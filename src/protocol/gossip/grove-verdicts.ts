@@ -65,7 +65,6 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
     const evidence: MemberEvidence = {
       ...presence,
-      fingerprint: fp,
       hasConflict: conflicts.has(fp),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),

@@ -8,8 +8,6 @@ export interface LostLink {
   readonly sinceMs: number;
   /** The member said that it leaves the grove. */
   readonly hasLeft: boolean;
-  /** The link ended by a goodbye or a reset, not by a time-out, so the member may have run until then. Known of this node's own links only. */
-  readonly isSudden?: true;
   /** A report has named this loss. Noted only while the node has more losses than a report holds. */
   readonly isTold?: true;
 }
@@ -32,7 +30,6 @@ export interface Loss {
   /** From when on this node can have known of the loss. The member counted as heard until then. */
   readonly knownMs: number;
   readonly hasLeft: boolean;
-  readonly isSudden?: true;
 }
 
 /** The longest time a report may take from its author to the node that judges it. */
@@ -77,8 +74,8 @@ export function lossesOf(
     const others = losses.get(link.fp);
     // This node's own time is exact. A much later loss elsewhere means that the member ran on without this link.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
-    const { sinceMs, hasLeft, isSudden } = link;
-    losses.set(link.fp, { sinceMs, knownMs: sinceMs, hasLeft, ...(isSudden && { isSudden }) });
+    const { sinceMs, hasLeft } = link;
+    losses.set(link.fp, { sinceMs, knownMs: sinceMs, hasLeft });
   }
   return losses;
 }

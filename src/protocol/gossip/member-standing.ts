@@ -2,7 +2,6 @@
  * The verdict on one member: up to date, behind, off … and why. Everything that shows a member's state shows the result
  * of `judgeMember`. Times are milliseconds by the monotonic clock of the judging node.
  */
-import { isListed } from '../payload/member-list.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
@@ -61,8 +60,6 @@ type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 
 /** Everything that a node knows of one member. */
 export interface MemberEvidence {
-  /** Without it the member counts as a member of every trial. */
-  readonly fingerprint?: string;
   /** The newest report, its arrival, and since when the member's reports have had this content. */
   readonly heard: { readonly report: Said; readonly heardMs: number; readonly sinceMs: number } | null;
   /** A link that is up: the version that the member claims over it, and the boot number of its process. */
@@ -91,10 +88,6 @@ export interface PublishedVersion {
   readonly publishedMs: number;
   /** Some of the params that it changed. */
   readonly changed: readonly string[];
-  /** Of a version that begins or resumes a trial, or asks its members again: their fingerprints, ascending. */
-  readonly triedBy?: readonly string[];
-  /** The id of the trial that this version promotes or aborts. */
-  readonly endsTrial?: number;
 }
 
 /** The payload that members are judged by. */
@@ -110,10 +103,6 @@ export interface Wanted {
 export const answerWithinMs = 5_000;
 /** Time within which a node that starts is linked with the members that run, although some dials fail. */
 export const linkedWithinMs = 60_000;
-/** A link ends this long after its last packet: the idle time-out of the transport. */
-const silentLinkEndsMs = 30_000;
-/** A running member reports a single publish within this time, unless its machine or its line is slow. */
-const reportsWithinMs = 1_000;
 /** A running member reports once an hour. */
 export const reportFreshMs = 65 * 60_000;
 
@@ -209,7 +198,7 @@ function judgeLacking({ heard, link }: MemberEvidence, wanted: Wanted, nowMs: nu
 // g[impl report.lost-after]
 function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: number): MemberVerdict {
   const { heard } = member;
-  const last = lastReceivable(member, loss, wanted);
+  const last = wanted.versions.findLast(({ publishedMs }) => publishedMs <= loss.knownMs) ?? null;
   // A program without reports confirmed over its link, which is gone: only a loss soon after the publish is suspicious.
   const isLost =
     last !== null &&
@@ -224,29 +213,6 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
     lostAfter: isLost ? last : null,
     hasConfirmed: holds && judgeHolder(member, wanted, nowMs).hasConfirmed,
   };
-}
-
-// g[impl report.lost-outside-trial]
-/** The last version that can have changed a value of the member before it vanished. */
-function lastReceivable(
-  { fingerprint, heard }: MemberEvidence,
-  loss: Loss,
-  { versions }: Wanted,
-): PublishedVersion | null {
-  const isForOthers = ({ triedBy }: PublishedVersion) =>
-    triedBy !== undefined && fingerprint !== undefined && !isListed(triedBy, fingerprint);
-  const endsTrialTooLate = ({ endsTrial, publishedMs: endMs }: PublishedVersion) => {
-    if (endsTrial === undefined || heard === null) return false;
-    // A member that was only slow may have taken the promotion. Its links then ended at once, or a whole time-out later.
-    if (loss.hasLeft || loss.isSudden === true || loss.knownMs >= endMs + silentLinkEndsMs) return false;
-    const unanswered = versions.find(
-      (step) => step.seq >= endsTrial && step.seq > heard.report.seq && isForOthers(step),
-    );
-    return unanswered !== undefined && endMs - unanswered.publishedMs >= reportsWithinMs;
-  };
-  const isReceivable = (version: PublishedVersion) =>
-    version.publishedMs <= loss.knownMs && !isForOthers(version) && !endsTrialTooLate(version);
-  return versions.findLast(isReceivable) ?? null;
 }
 
 /** A higher number alone confirms nothing: it may be that of a losing line. */

@@ -42,6 +42,3 @@ export function parseRevokedReason(reason: string): number | null {
 
 /** The reason that goes with `ok` when a member leaves its grove. Every released program sends this text. */
 export const leavingReason = 'this node leaves the grove';
-
-/** The reason with which the transport ends a link that has had no input for the idle time-out. It is not sent. */
-export const idleReason = 'the peer was not heard from any more (idle time-out)';

@@ -11,7 +11,7 @@ import type {
   LinkTransport,
   TrustVerdict,
 } from '../../ports/index.ts';
-import { closeCodes, idleReason, linkBufferedBytesMax } from '../../protocol/index.ts';
+import { closeCodes, linkBufferedBytesMax } from '../../protocol/index.ts';
 import { type Cut, type NetworkConditions, travel } from './conditions.ts';
 import type { Due } from './due-heap.ts';
 import { IpBytes, keepAliveMs } from './ip-bytes.ts';
@@ -121,7 +121,7 @@ export class VirtualNetwork {
   expectSilence(end: VirtualLink): void {
     if (end.isOver || end.host.isDead || end.way.timeout !== null) return;
     end.way.timeout = this.time.schedule(idleTimeoutMs, end.host.node, () => {
-      if (!end.host.isDead) end.over({ by: 'transport', code: null, reason: idleReason });
+      if (!end.host.isDead) end.over({ by: 'transport', code: null, reason: 'the peer was silent too long' });
     });
   }
 

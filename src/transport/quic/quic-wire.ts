@@ -1,6 +1,6 @@
 /** A connection's wire over QUIC: quiche does the work, and datagrams go in and out here. */
 import type { LinkClosed } from '../../ports/transport.ts';
-import { formatAddress, idleReason } from '../../protocol/index.ts';
+import { formatAddress } from '../../protocol/index.ts';
 import type { Verdict } from '../../protocol/types.ts';
 import { keyOfCertificate } from '../certificate.ts';
 import { describeTransportError, printableReason } from '../close-reasons.ts';
@@ -180,7 +180,7 @@ export class QuicWire implements Wire {
     const error = peer ?? this.#native.localError();
     if (error !== null)
       return { by: 'transport', code: error.errorCode, reason: describeTransportError(error.errorCode) };
-    return { by: 'transport', code: null, reason: idleReason };
+    return { by: 'transport', code: null, reason: 'the peer was not heard from any more (idle time-out)' };
   }
 
   timeoutMs(): number | null {

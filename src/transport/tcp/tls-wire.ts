@@ -4,7 +4,7 @@
  */
 import type { TLSSocket } from 'node:tls';
 import type { LinkClosed } from '../../ports/transport.ts';
-import { closeCodes, formatAddress, idleReason } from '../../protocol/index.ts';
+import { closeCodes, formatAddress } from '../../protocol/index.ts';
 import type { Verdict } from '../../protocol/types.ts';
 import { keyOfCertificate } from '../certificate.ts';
 import { describeTransportError, encodeReason, printableReason } from '../close-reasons.ts';
@@ -188,7 +188,7 @@ export class TlsWire implements Wire {
 
   // t[impl idle.timeout]
   timeoutOver(): void {
-    this.#brokeOff(idleReason);
+    this.#brokeOff('the peer was not heard from any more (idle time-out)');
   }
 
   // t[impl idle.keep-alive]

@@ -5,7 +5,7 @@ import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
 import type { TrialStatus } from '../../../src/operator/index.ts';
-import { createPureSigner, idleReason } from '../../../src/protocol/index.ts';
+import { createPureSigner } from '../../../src/protocol/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../src/store/index.ts';
@@ -340,65 +340,6 @@ describe('after a promotion', () => {
     grove.advance(5 * bakeMs);
     expect(rollout(leader).members.find(({ label }) => label === 'node-4')?.apps?.failing).toBe(1);
     expect((await status()).failing_otherwise).toEqual(['node-2']);
-  });
-});
-
-// g[verify report.lost-outside-trial]
-describe('a member outside the trial that vanishes', () => {
-  const lostAfter = () => rollout(leader).members.find(({ label }) => label === 'node-4')?.lost_after;
-  beforeEach(() => install());
-
-  function fallSilent(): void {
-    for (const link of other.transport.links) link.send = () => true;
-  }
-
-  /** In the network of these tests a crash alone ends links at once, like a reset. */
-  async function timeOutAfter(ms: number): Promise<void> {
-    grove.advance(ms);
-    for (const link of [...other.transport.links]) link.breakOff(idleReason);
-    await other.crash();
-    grove.advance(5_000);
-  }
-
-  async function promoteAfter(trialMs: number): Promise<number> {
-    const id = await tryRelease('1.6');
-    grove.advance(trialMs);
-    await step('promote', id);
-    return leader.seq;
-  }
-
-  it('is lost after no version when it was gone before the trial', async () => {
-    fallSilent();
-    await promoteAfter(3_000);
-    await timeOutAfter(25_000);
-    expect([lostAfter(), rollout(leader).is_through]).toEqual([null, true]);
-  });
-
-  it('is not lost after the beginning of the trial', async () => {
-    fallSilent();
-    await tryRelease('1.6');
-    await timeOutAfter(25_000);
-    expect(lostAfter()).toBeNull();
-  });
-
-  it('is lost after the promotion when it answered the trial', async () => {
-    const seq = await promoteAfter(3_000);
-    fallSilent();
-    await timeOutAfter(29_000);
-    expect(lostAfter()).toBe(seq);
-  });
-
-  it.each([
-    ['it had no time to answer the trial', 0, () => timeOutAfter(29_000)],
-    ['its links time out as if it ran at the promotion', 3_000, () => timeOutAfter(30_500)],
-    ['it says goodbye after the promotion', 3_000, () => other.stop()],
-    ['its links are reset after the promotion', 3_000, () => other.crash()],
-  ])('is lost after the promotion without a report of the trial when %s', async (_words, trialMs, vanish) => {
-    fallSilent();
-    const seq = await promoteAfter(trialMs);
-    await vanish();
-    grove.advance(5_000);
-    expect(lostAfter()).toBe(seq);
   });
 });
 
