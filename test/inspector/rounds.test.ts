@@ -22,7 +22,24 @@ function createNode(costMs: number) {
     return { ok: true, value: {} };
   };
   const node = { control: { subscribe }, answer } as unknown as RoundsOptions['node'];
-  const clock = { now: Date.now, monotonicMs: Date.now, setTimeout, clearTimeout } as unknown as Clock;
+  // Other code in this process may set timers too, so those of the rounds are counted apart.
+  const timers = new Set<NodeJS.Timeout>();
+  const clock = {
+    now: Date.now,
+    monotonicMs: Date.now,
+    setTimeout: (run: () => void, ms: number) => {
+      const timer = setTimeout(() => {
+        timers.delete(timer);
+        run();
+      }, ms);
+      timers.add(timer);
+      return timer;
+    },
+    clearTimeout: (timer: NodeJS.Timeout) => {
+      timers.delete(timer);
+      clearTimeout(timer);
+    },
+  } as unknown as Clock;
   const rounds = new Rounds({ node, clock, processorMs: Date.now, failed: expect.unreachable as () => void });
   const open = (isFull = false) => {
     const frames: FeedFrame[] = [];
@@ -35,12 +52,12 @@ function createNode(costMs: number) {
     page.add(1, { method: '/grove/status' });
     return { page, frames };
   };
-  return { state, open };
+  return { state, open, timers };
 }
 
 // w[verify feed.paced]
 it('reads a query once for all pages, seldom while nothing happens, and soon after a change', async () => {
-  const { state, open } = createNode(30);
+  const { state, open, timers } = createNode(30);
   const pages = [open(), open()];
   await vi.advanceTimersByTimeAsync(60_000);
   expect(state.reads).toBe(7);
@@ -53,7 +70,7 @@ it('reads a query once for all pages, seldom while nothing happens, and soon aft
   expect(state.reads).toBeGreaterThan(9);
   for (const { page } of pages) page.close();
   await vi.advanceTimersByTimeAsync(30);
-  expect(vi.getTimerCount()).toBe(0);
+  expect(timers.size).toBe(0);
 });
 
 it('confirms nothing to a page that has not read what it was sent', async () => {
