@@ -123,7 +123,7 @@ function planGrove(
 
 // g[impl membership.leaders-left-out]
 /**
- * The leader of `trusted` and all later ones. Any of them may be the stolen one, because a thief can hand over. The terms name
+ * The leader of `trusted` and all later ones. A thief can hand over, so each leader's machine may be stolen. The terms name
  * leaders whose versions this node missed; a recovery begins the terms anew, so every later version is read.
  */
 function leadersSince(store: GroveStore, trusted: Payload): ReadonlySet<string> {

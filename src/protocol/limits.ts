@@ -69,7 +69,7 @@ export const reportProblemsMax = 8;
 /** Reports in one line. */
 export const reportsEntriesMax = 16;
 export const reportRankMax = 0xff_ff_ff_ff;
-/** The most that a line with a batch of reports has besides them. */
+/** Bytes of a `reports` line without its entries, with the largest rank and batch number. */
 export const reportsEnvelopeBytes =
   `{"type":"reports","rank":${reportRankMax},"entries":[],"batch":${integerMax}}`.length;
 /** Lines of reports that a node hands on at once: a payload may come behind them. */

@@ -52,7 +52,7 @@ it('a leader that its standby removed takes the grove back only when told that i
 });
 
 // g[verify removal.no-take-over] g[verify gossip.suspicion]
-it('a leader that only hears of its removal does not take the grove back unless it is forced', async () => {
+it('a removed leader that lacks its removal refuses a takeover, and revokes a standby only with force', async () => {
   const [first, other] = [grove.directory(), grove.directory()];
   const nodes = await grove.formed(
     3,

@@ -35,7 +35,7 @@ export class InvitedDials {
       if (!isListed(system.standing?.members ?? [], fingerprint)) return;
       const links = Object.values(system.supervisor.getSnapshot().context.links);
       const isLinked = links.some((link) => link.fingerprint === fingerprint);
-      // A link alone does not end the hour, because the join at its other end may still fail.
+      // Only a report shows that the member has joined: a join may still fail after the link is up.
       if (isLinked && relayStateOf(system.supervisor.system)?.known.get(fingerprint) !== undefined) return;
       // A refusal means that the node is leaving.
       if (!isLinked)

@@ -70,7 +70,7 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
 
 // g[impl secret.former-roles]
 /**
- * For each leader or standby of `before` that is neither in `after`. The role opens every secret, so the record has numbers and
+ * One record for each member whose role as leader or standby ends with `after`. The role opens every secret, so the record has numbers and
  * no names: a stolen leader could unset a secret that a recovery brings back.
  */
 export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
