@@ -37,6 +37,11 @@ export const joinDelays = {
    * invite is tried.
    */
   joinAnswerTimeout: 7_000,
+  /**
+   * The same for a payload that has begun to arrive. Behind a full router queue one lost packet holds back all later bytes for
+   * several round trips of seconds each.
+   */
+  joinStallTimeout: 25_000,
   /** Delay before a member that does not know the invitation is asked again. */
   joinRetryDelay: 500,
 };

@@ -1,27 +1,29 @@
 /** Watches the bytes of a payload arrive over a link, for the join and for the tree. It counts only while one of them waits. */
 import { fromCallback } from 'xstate';
-import type { LinkReceiving } from '../../machines/supervisor/join-events.ts';
+import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/ports/index.ts';
 import {
   arrivalBytesMax,
   arrivalLookMs,
   arrivalSilenceMsMax,
+  arrivalStartBytes,
   type ByteCount,
   keepsLeastRate,
 } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
-/** Tells the join once that bytes have arrived at the least rate. The join then starts its time-outs and this actor again. */
+/** Tells the join once that the payload makes progress. The join then starts its time-outs and this actor again. */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
-  return fromCallback<{ type: string }, { linkId: string | null }>(({ input: { linkId }, sendBack }) => {
+  return fromCallback<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack }) => {
     const link = linkId === null ? null : links.get(linkId);
     if (link === null) return;
     const first = countOf(link, clock);
     const look = () => {
       const count = countOf(link, clock);
       if (count.bytes > arrivalBytesMax) return;
-      if (keepsLeastRate(first, count)) sendBack({ type: 'link.receiving' } satisfies LinkReceiving);
+      const isProgress = part === 'start' ? count.bytes >= arrivalStartBytes : keepsLeastRate(first, count);
+      if (isProgress) sendBack({ type: 'link.receiving' } satisfies LinkReceiving);
       else timer = clock.setTimeout(look, arrivalLookMs);
     };
     let timer = clock.setTimeout(look, arrivalLookMs);

@@ -16,7 +16,13 @@ export interface JoinDropped {
   readonly reason: string;
 }
 
-/** From the join's own `arrival` actor: bytes arrive over the link, at the least rate or faster. */
+export interface ArrivalInput {
+  readonly linkId: string | null;
+  /** The part of the payload that the join waits for. */
+  readonly part: 'start' | 'rest';
+}
+
+/** From the join's own `arrival` actor: the payload has begun to arrive, or goes on at the least rate or faster. */
 export type LinkReceiving = { readonly type: 'link.receiving' };
 
 /** The invite's leader has dialled this node, and the supervisor greets it. Sent only while the join has no link. */

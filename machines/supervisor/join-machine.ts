@@ -11,7 +11,13 @@ import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { JoinRequest } from '../events.ts';
 import { unprovidedActor } from '../unprovided.ts';
-import type { JoinDropped, JoinReached, LinkReceiving, SupervisorToJoin } from './join-events.ts';
+import type {
+  ArrivalInput,
+  JoinDropped,
+  JoinReached,
+  LinkReceiving,
+  SupervisorToJoin,
+} from './join-events.ts';
 import {
   failureOfDial,
   failureOfEnd,
@@ -44,6 +50,8 @@ export type JoinEvent = SupervisorToJoin | LinkReceiving | DialsDone;
 /** Refusals by a member that may not have received the payload with our invitation yet. */
 const earlyKinds: readonly string[] = ['unauthorised', 'not-listed'];
 
+const giveUpLink = { target: '#join.trying.linked.closing', actions: ['noteSilence', 'dropSilent'] } as const;
+
 export const joinMachine = setup({
   types: {
     input: {} as JoinInput,
@@ -51,7 +59,7 @@ export const joinMachine = setup({
     events: {} as JoinEvent,
     output: {} as Refusal,
   },
-  actors: { dialAttempt: dialAttemptMachine, arrival: unprovidedActor<{ linkId: string | null }>('arrival') },
+  actors: { dialAttempt: dialAttemptMachine, arrival: unprovidedActor<ArrivalInput>('arrival') },
   guards: {
     awaitsPayload: stateIn({ trying: { linked: 'awaiting' } }),
     hasTargets: ({ context }) => remaining(context).length > 0,
@@ -123,7 +131,7 @@ export const joinMachine = setup({
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
       // Both time-outs measure silence: entering `trying` again restarts them.
       on: {
-        'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting', reenter: true },
+        'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting.rest', reenter: true },
         'join.dialled': { target: '.linked', actions: 'noteDialled' },
       },
       states: {
@@ -158,13 +166,18 @@ export const joinMachine = setup({
           states: {
             // g[impl membership.join-silent]
             awaiting: {
-              invoke: {
-                src: 'arrival',
-                id: 'arrival',
-                input: ({ context }) => ({ linkId: context.link?.linkId ?? null }),
-              },
-              after: { joinAnswerTimeout: { target: 'closing', actions: ['noteSilence', 'dropSilent'] } },
+              initial: 'start',
               on: { 'peer.answered': 'answered' },
+              states: {
+                start: {
+                  invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'start') },
+                  after: { joinAnswerTimeout: giveUpLink },
+                },
+                rest: {
+                  invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'rest') },
+                  after: { joinStallTimeout: giveUpLink },
+                },
+              },
             },
             // No time-out here: verifying and storing a payload may take long on a slow machine.
             answered: {},
@@ -201,6 +214,10 @@ function failLink(
 ): Partial<JoinContext> {
   if (link === null || failures.some(({ address }) => address === link.address)) return {};
   return { failures: [...failures, { address: link.address, ...failure }] };
+}
+
+function watch({ link }: JoinContext, part: ArrivalInput['part']): ArrivalInput {
+  return { linkId: link?.linkId ?? null, part };
 }
 
 function dropped({ link }: JoinContext, reason: string): JoinDropped {

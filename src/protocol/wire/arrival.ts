@@ -3,7 +3,9 @@ import { lineBytesMax } from '../limits.ts';
 
 /** The least rate, 4 kbit/s. A peer that sends more slowly counts as silent. */
 export const arrivalBytesPerSecondMin = 500;
-/** A payload that has begun to arrive may stall this long: full queues and lost packets stop a slow line for seconds. */
+/** A payload has begun to arrive with this many bytes. They fit into the packet that carries the greeting. */
+export const arrivalStartBytes = 500;
+/** A member asks another peer when a payload stalls this long: full queues and lost packets stop a slow line for seconds. */
 export const arrivalSilenceMsMax = 7_000;
 /** Interval at which the received bytes are counted. */
 export const arrivalLookMs = 1_000;

@@ -179,12 +179,12 @@ it('a join waits seven seconds for a payload, and half a second before it asks a
 });
 
 // g[verify membership.join-silent]
-it('a join starts both time-outs again while bytes arrive, but not for a link that it has dropped', () => {
+it('a join waits longer and from anew while bytes arrive, but not for a link that it has dropped', () => {
   const receiving = { type: 'link.receiving' } as const;
   const awaiting = walk(joinMachine, began.snapshot, connected);
   expect(step(joinMachine, awaiting, receiving).rows.filter((row) => 'after' in row)).toEqual([
     { after: 'joinTimeout', delay: 30_000 },
-    { after: 'joinAnswerTimeout', delay: 7_000 },
+    { after: 'joinStallTimeout', delay: 25_000 },
   ]);
   const dropped = walk(joinMachine, awaiting, judged('9', { kind: 'unfit', why: 'not-listed', detail: '' }));
   expect(step(joinMachine, dropped, receiving).rows).toEqual([]);

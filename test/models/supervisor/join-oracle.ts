@@ -6,7 +6,15 @@ import type { JoinEvent, JoinInput } from '../../../machines/supervisor/join-mac
 import { demand, type Happening, to } from '../model.ts';
 
 export interface JoinMemory {
-  readonly phase: 'dialling' | 'awaiting' | 'answered' | 'closing' | 'waiting' | 'expecting' | 'failed';
+  readonly phase:
+    | 'dialling'
+    | 'awaiting'
+    | 'receiving'
+    | 'answered'
+    | 'closing'
+    | 'waiting'
+    | 'expecting'
+    | 'failed';
   readonly wasDialled?: true;
   /** The address of the open link. */
   readonly linked: string | null;
@@ -21,6 +29,11 @@ type Heard = readonly [memory: JoinMemory, told?: string];
 
 const retriesMax = 8;
 const early = ['unauthorised', 'not-listed'];
+const timersOfPhase: { readonly [phase in JoinMemory['phase']]?: readonly string[] } = {
+  awaiting: ['joinAnswerTimeout'],
+  receiving: ['joinStallTimeout'],
+  waiting: ['joinRetryDelay'],
+};
 
 export function beginJoin(input: JoinInput, step: Step): JoinMemory {
   return check(input, [goOn(input, { phase: 'dialling', linked: null, failed: {}, retries: 0 })], step, true);
@@ -38,9 +51,9 @@ function hear(input: JoinInput, memory: JoinMemory, event: JoinEvent): Heard {
       return [{ ...memory, phase: 'awaiting', linked: event.address, failed, wasDialled: true }];
     }
     case 'peer.answered':
-      return [memory.phase === 'awaiting' ? { ...memory, phase: 'answered' } : memory];
+      return [awaitsPayload(memory) ? { ...memory, phase: 'answered' } : memory];
     case 'link.receiving':
-      return [memory];
+      return [awaitsPayload(memory) ? { ...memory, phase: 'receiving' } : memory];
     case 'peer.closed':
       return [goOn(input, { ...fail(memory, event.code === 1 ? 'unauthorised' : 'closed'), linked: null })];
     case 'candidate.judged': {
@@ -63,11 +76,14 @@ function hear(input: JoinInput, memory: JoinMemory, event: JoinEvent): Heard {
   }
 }
 
+function awaitsPayload({ phase }: JoinMemory): boolean {
+  return phase === 'awaiting' || phase === 'receiving';
+}
+
 /** A timer of the join has fired. */
 function wake(memory: JoinMemory, timer: string): Heard {
   if (timer.includes('.joinTimeout.')) return [{ ...memory, phase: 'failed' }];
-  if (timer.includes('.joinAnswerTimeout.'))
-    return [{ ...fail(memory, 'silent'), phase: 'closing' }, 'join.dropped'];
+  if (awaitsPayload(memory)) return [{ ...fail(memory, 'silent'), phase: 'closing' }, 'join.dropped'];
   const final = Object.entries(memory.failed).filter(([, kind]) => !early.includes(kind));
   return [{ ...memory, phase: 'dialling', failed: Object.fromEntries(final), retries: memory.retries + 1 }];
 }
@@ -102,13 +118,11 @@ function check(
   const due = next.phase === 'dialling' && (mustDial || dialled.length > 0) ? left : [];
   demand(JSON.stringify(dialled) === JSON.stringify(due), `should dial ${due.map(({ address }) => address)}`);
   demand(
-    after.children.length === (next.phase === 'dialling' || next.phase === 'awaiting' ? 1 : 0),
+    after.children.length === (next.phase === 'dialling' || awaitsPayload(next) ? 1 : 0),
     `one attempt runs while dialling only, and one watch while a payload is awaited`,
   );
   const timers = after.planned.map(({ event }) => event.type.split('.')[2]);
-  const own =
-    next.phase === 'awaiting' ? ['joinAnswerTimeout'] : next.phase === 'waiting' ? ['joinRetryDelay'] : [];
-  const running = next.phase === 'failed' ? [] : ['joinTimeout', ...own];
+  const running = next.phase === 'failed' ? [] : ['joinTimeout', ...(timersOfPhase[next.phase] ?? [])];
   demand(timers.join() === running.join(), `the timers ${timers} run, should be ${running}`);
   return next;
 }
