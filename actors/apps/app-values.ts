@@ -65,14 +65,18 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
 }
 
 // i[impl app.replaced-secrets]
-/** Every secret of the app that the node knows, in use or replaced. One that a lost key sealed cannot be known. */
+/** Every secret of the app that the node knows, in use, replaced or left in its files. One that a lost key sealed cannot be known. */
 export function knownSecrets({ ports }: WithPorts<'store' | 'secrets'>, held: HeldApp): readonly string[] {
-  const app = held.definition.name;
-  const replaced = ports.store.apps.replacedSecrets(app).flatMap(({ name, value }) => {
+  const { name: own, render } = held.definition;
+  const stored = [
+    ...ports.store.apps.replacedSecrets(own).map((row) => ({ ...row, app: own })),
+    ...ports.store.apps.leftSecrets(render.map(({ target }) => target)),
+  ];
+  const earlier = stored.flatMap(({ app, name, value }) => {
     const opened = ports.secrets.open(value, { app, param: name });
     return opened.ok ? [opened.value] : [];
   });
-  return [...new Set([...secretValuesOf(held), ...replaced])];
+  return [...new Set([...secretValuesOf(held), ...earlier])];
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   appParamsMax,
   appValueProblem,
   type HookReason,
+  leftSecretsMax,
   replacedSecretsMax,
 } from '../apps/rules/index.ts';
 import type { ChangeNews } from '../ports/index.ts';
@@ -34,7 +35,7 @@ export function nodeRequestSchema() {
     app: nameField,
     knownSecrets: z
       .array(z.string())
-      .max(2 * appParamsMax + replacedSecretsMax)
+      .max(2 * appParamsMax + replacedSecretsMax + leftSecretsMax)
       .default([]),
   };
   const values = z.record(nameField, z.string().nullable());

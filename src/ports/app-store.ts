@@ -44,6 +44,11 @@ export interface ReplacedSecretRow {
   readonly value: string;
 }
 
+/** A value that a secret param of `app` had when that app gave up a file, encrypted. */
+export interface LeftSecretRow extends ReplacedSecretRow {
+  readonly app: string;
+}
+
 /** A step of a trial or a hold. What is absent stays as it is. */
 export interface SafetyChange {
   readonly safety: AppSafety;
@@ -212,6 +217,8 @@ export interface AppStore {
   values(app: string): readonly AppParamRow[];
   /** The last `replacedSecretsMax`, oldest first. */
   replacedSecrets(app: string): readonly ReplacedSecretRow[];
+  /** The secrets that other apps, or earlier definitions, may have left in these files. */
+  leftSecrets(targets: readonly string[]): readonly LeftSecretRow[];
   /** Durable. Throws when an app has this name. */
   createApp(row: NewAppRow): void;
   /** Its values, operations and mappings go with it. Durable. */

@@ -16,6 +16,7 @@ import { operationsTable, operationWriter } from './app-operations.ts';
 import { safetyTable, safetyWriter } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
+import { leftSecretsTable, leftSecretsWriter } from './left-secrets.ts';
 import { type MappingsTable, progressWriter } from './mappings.ts';
 import { replacedSecretsTable, replacedSecretsWriter } from './replaced-secrets.ts';
 
@@ -72,6 +73,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     });
     writeProgress({ app: definition.name, map: null, progress: [], mapped });
   };
+  const leaveSecrets = leftSecretsWriter(durable);
   const changeDurably = changeWriter(durable);
   const changeRelaxed = changeWriter(relaxed);
   const { clear: _clear, markChanged: _markChanged, ...mappingReads } = mappings;
@@ -81,6 +83,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     ...operationsTable(connections),
     ...safetyTable(connections),
     ...replacedSecretsTable(durable),
+    ...leftSecretsTable(durable),
     ...mappingReads,
     ...filesTable(relaxed),
     createApp: (row) => {
@@ -92,6 +95,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     },
     removeApp: (name) => {
       durable.write(() => {
+        leaveSecrets(name, []);
         removeMappings.run(name);
         remove.run(name);
       });
@@ -218,14 +222,16 @@ function redefinitionWriter(connection: Writer): (change: AppChange) => void {
     'SELECT target FROM app_files WHERE app_name = ?',
   );
   const forgetFile = connection.prepare('DELETE FROM app_files WHERE app_name = ? AND target = ?');
+  const leaveSecrets = leftSecretsWriter(connection);
 
   return ({ app, redefined }) => {
     if (redefined === undefined) return;
     const { definition, installed, dropped } = redefined;
+    const targets = definition.render.map(({ target }) => target);
+    leaveSecrets(app, targets);
     define.run({ app, definitionJson: JSON.stringify(definition), installed: installed ? 1 : 0 });
     for (const name of dropped) drop.run(app, name);
-    const targets = new Set(definition.render.map(({ target }) => target));
-    for (const { target } of files.all(app)) if (!targets.has(target)) forgetFile.run(app, target);
+    for (const { target } of files.all(app)) if (!targets.includes(target)) forgetFile.run(app, target);
   };
 }
 

@@ -147,6 +147,41 @@ it('the copy of a file hides a password that was set after the backup, or that s
   expect(texts).toEqual(['A=2\nkey=[secret]\n', 'A=1\nkey=[secret]\n']);
 });
 
+// i[verify app.left-secrets]
+it.each([
+  ['is removed', ['remove', 'shop']],
+  ['drops the file', ['apply', 'FILE']],
+])('an app that takes over a file hides the password of an app that %s', async (_how, command) => {
+  const node = await operatedNode();
+  const work = temporaryDirectory();
+  const [target, file] = [join(work, 'shop.conf'), join(work, 'app.json')];
+  const define = (app: object) => {
+    writeFileSync(file, JSON.stringify(app));
+    return file;
+  };
+  const params = [{ name: 'word', kind: 'password', required: true }];
+  const isIdle = () => node.control.apps.list().every(({ state }) => state === 'idle');
+  const render = [{ target, template: 'key={{word | env}}\n' }];
+  await node.run('apps', 'apply', define({ app: 'shop', params, render }));
+  await node.run('apps', 'param', 'set', 'shop', 'word', 'Kereru$"Totara');
+  await expect.poll(() => existsSync(target) && isIdle()).toBe(true);
+  appendFileSync(target, 'own=typed\n');
+  define({ app: 'shop' });
+  await node.run('apps', ...command.map((word) => word.replace('FILE', file)));
+
+  define({ app: 'till', render: [{ target, template: 'key=none\n' }] });
+  const preview = await node.run('apps', 'apply', file, '--dry-run');
+  expect(preview).toContain('-own=typed');
+  expect(preview).not.toMatch(words);
+  await node.run('apps', 'apply', file);
+  await expect.poll(() => readFileSync(target, 'utf8')).toBe('key=none\n');
+  const [copy] = await node.json('apps', 'overwritten', 'till');
+  expect(await node.run('apps', 'overwritten', 'till', copy.name)).toMatch(
+    /^key=.?\[secret\].?\nown=typed\n$/,
+  );
+  expect(filesWithPassword(node.dataDir)).toEqual([]);
+});
+
 function filesWithPassword(directory: string): string[] {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .map((name) => join(directory, name))

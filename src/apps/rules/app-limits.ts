@@ -42,6 +42,8 @@ export const hookDrainMs = 250;
 export const hookOutputBytesMax = 65_536;
 /** Earlier values of an app's secret params that are still hidden in the output of its commands. */
 export const replacedSecretsMax = 32;
+/** Secrets that the node keeps, over all apps, to hide them in files that their apps have given up. */
+export const leftSecretsMax = 128;
 export const hookRunIdPattern = /^[A-Za-z0-9_-]{1,64}$/;
 /** A longer value is only on standard input. */
 export const hookVariableBytesMax = 4_096;
