@@ -1,7 +1,7 @@
 /** Text that an operator types on the page is published unchanged or kept as a draft. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { Daemon } from '../processes/support.ts';
 import { pageAddress } from './browser.ts';
@@ -207,19 +207,29 @@ describe('a dialog', () => {
     expect(await valuesOf(leader)).toMatchObject({ greeting: 'ata mārie' });
   });
 
-  // w[verify view.withdraw]
+  // w[verify view.answer-in-sight]
+  it('that is longer than the window scrolls to its refusal', async ({ clinics, browser }) => {
+    const page = await browser.open(clinics.leader, { view: 'params', height: 600 });
+    await beginParam(page, 'unfollowed');
+    await page.getByLabel('Try first on…').check();
+    await page.getByLabel('Value', { exact: true }).fill('1.6');
+    await page.keyboard.press('Control+Enter');
+    await expect.poll(() => isInSight(page.getByRole('dialog').getByRole('alert'))).toBe(true);
+  });
+
+  // w[verify view.withdraw] w[verify view.answer-in-sight]
   it('that is cancelled while its change waits withdraws the change', async ({ place, browser }) => {
     const [first] = await growGrove(place, ['clinic-1']);
     // After a restart the leader waits for reports of its members. The invited member clinic-2 never starts.
     await first.ask('grove', 'invite', 'ab'.repeat(32), 'clinic-2');
     await first.stop();
     const leader = await place.start('clinic-1', { argv: ['--inspect', '127.0.0.1:0'] });
-    const page = await browser.open(leader, { view: 'params' });
+    const page = await browser.open(leader, { view: 'params', height: 600 });
     await page.getByRole('button', { name: 'Set a param…' }).click();
     await page.getByLabel('Name', { exact: true }).fill('greeting');
     await page.getByLabel('Value', { exact: true }).fill('a mistake');
     await page.getByRole('button', { name: 'Publish' }).click();
-    await page.getByText('it waits for its members').waitFor();
+    await expect.poll(() => isInSight(page.getByText('it waits for its members'))).toBe(true);
     await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByText('Cancelled: nothing was changed.').waitFor();
     // A forced change ends the wait: whatever still waited would be published with it.
@@ -334,4 +344,12 @@ async function paste(page: Page, text: string): Promise<void> {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await page.evaluate((copied) => navigator.clipboard.writeText(copied), text);
   await page.keyboard.press('ControlOrMeta+v');
+}
+
+/** Whether the middle of the element is in the window, and not covered by the dialog's buttons. */
+function isInSight(locator: Locator): Promise<boolean> {
+  return locator.evaluate((element) => {
+    const { x, y, width, height } = element.getBoundingClientRect();
+    return element.contains(element.ownerDocument.elementFromPoint(x + width / 2, y + height / 2));
+  });
 }

@@ -84,7 +84,12 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
       {props.children}
       {refusal !== null && <Refusal refusal={refusal} />}
       {refusal?.details?.needs_force === true && (
-        <button type="button" class="quiet-danger" onClick={(event) => void send(event, { force: true })}>
+        <button
+          ref={bringIntoSight}
+          type="button"
+          class="quiet-danger"
+          onClick={(event) => void send(event, { force: true })}
+        >
           Publish anyway
         </button>
       )}
@@ -105,6 +110,12 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
       </div>
     </form>
   );
+}
+
+// w[impl view.answer-in-sight]
+/** A dialog's buttons stay in sight while it scrolls, so an element that appears at the end of a long form would lie behind them. */
+function bringIntoSight(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
 }
 
 /** The answer to any change may have notes, and has advice when a reader of secrets lost its membership or its role. */
@@ -141,13 +152,13 @@ function Patience({ method, hurry }: PatienceProps) {
   if (!isLong || !canWithdraw(method)) return null;
   if (method === '/grove/join') {
     return (
-      <p class="note" role="status">
+      <p ref={bringIntoSight} class="note" role="status">
         The node tries the addresses of the invite, for half a minute at most.
       </p>
     );
   }
   return (
-    <p class="note" role="status">
+    <p ref={bringIntoSight} class="note" role="status">
       The leader was started a moment ago, or a member holds a newer version: it waits for its members, for
       half a minute at most, so that no version is signed twice.{' '}
       <button type="button" class="link" onClick={hurry}>
@@ -159,7 +170,7 @@ function Patience({ method, hurry }: PatienceProps) {
 
 export function Refusal({ refusal }: { readonly refusal: OperatorRefusal }) {
   return (
-    <div class="refusal" role="alert">
+    <div ref={bringIntoSight} class="refusal" role="alert">
       <Icon name="warning" />
       <div>
         {refusal.message.split('\n').map((line) => (
