@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import { connectLocally } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
-import { growGrove } from './nodes.ts';
+import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('the params', () => {
@@ -87,6 +87,12 @@ describe('the params', () => {
     await button(page, 'Abort').click();
     await page.locator('[data-trial="aborted"]').waitFor();
     expect(await page.locator('[data-level].tried').count()).toBe(0);
+
+    // A restarted leader has forgotten the reports, which does not mean that the member has no app.
+    await browser.closePages();
+    await leader.stop();
+    const later = await browser.open(await startInspected(place, 'clinic-1'), { view: 'params' });
+    await expect.poll(() => later.locator('.trial-members .chip').allTextContents()).toEqual(['no evidence']);
   });
 
   // w[verify view.files]

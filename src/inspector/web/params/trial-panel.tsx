@@ -39,7 +39,7 @@ const memberStates: {
   failed: { word: 'failed', tone: 'bad' },
   silent: { word: 'silent', tone: 'bad' },
   waiting: { word: 'waiting', tone: 'busy' },
-  'no-evidence': { word: 'no app', tone: 'quiet' },
+  'no-evidence': { word: 'no evidence', tone: 'quiet' },
   confirmed: { word: 'confirmed', tone: 'good' },
 };
 
