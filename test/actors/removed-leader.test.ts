@@ -28,7 +28,7 @@ function returned(directory: string): TestNode {
   const old = grove.node(1, { directory });
   grove.advance(20_000);
   expect(old.state).toBe('removed');
-  expect(rollout(old).sentences[0]?.text).toEqual(expect.stringMatching(/^Removed from the grove/));
+  expect(rollout(old).sentences[0]?.text).toEqual(expect.stringMatching(/^Revoked since/));
   return old;
 }
 

@@ -137,7 +137,7 @@ describe('a standby with the better grant that was removed while it was off', ()
     for (let count = 0; count < 200; count += 1) await second.set('release', `${count}`);
     const keys = () => problemsOf(second).filter(({ code }) => code === 'removed-key-can-lead');
     expect(keys()).toMatchObject([
-      { message: expect.stringMatching(/^node-2 was removed.*grant of an earlier leader/) },
+      { message: expect.stringMatching(/^node-2 was revoked.*grant of an earlier leader/) },
     ]);
     await second.change(recovery(second), force);
     expect(keys()).toEqual([]);

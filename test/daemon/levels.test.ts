@@ -150,7 +150,7 @@ it('each of twelve nodes has its own values after a rename, a replacement, a cha
     { 'clinic-2': 'north north-key' },
   );
   expect(await exposed(leader)).toEqual([
-    expect.stringMatching(/^harbour was removed and could read (site-key on (north|harbour)(, )?){2}$/),
+    expect.stringMatching(/^harbour was revoked and could read (site-key on (north|harbour)(, )?){2}$/),
     'clinic-2 left a group and could read site-key on east',
     'clinic-4 left a group and could read site-key on south',
   ]);
@@ -185,7 +185,7 @@ it('the advice about a member that left a group lasts until the secret has anoth
   await leader.run('grove', 'revert', before, 'site-key');
   expect(await exposed(leader)).toEqual(advice);
   const revoked = await leader.run('grove', 'revoke', 'clinic-2');
-  expect(revoked).toContain('clinic-2 was removed and could read site-key on north');
+  expect(revoked).toContain('clinic-2 was revoked and could read site-key on north');
   expect(revoked).toContain(
     'clinic-2 was removed with its own secrets, and may still have them: revoke site-key',
   );

@@ -36,11 +36,11 @@ it('revoking a former leader names the secrets of groups and members that it cou
   const [, next] = (await groveWithLevelSecrets()).nodes;
   await next.run('grove', 'take-over');
   expect(await exposed(next)).toEqual([]);
-  const advice = 'office was removed and could read group-key on north, own-key on clinic-2';
+  const advice = 'office was revoked and could read group-key on north, own-key on clinic-2';
   expect(await next.run('grove', 'revoke', 'office')).toContain(advice);
   expect(await exposed(next)).toEqual([advice]);
   await setSecret(next, 'group-key', 'two', '--on', 'north');
-  expect(await exposed(next)).toEqual(['office was removed and could read own-key on clinic-2']);
+  expect(await exposed(next)).toEqual(['office was revoked and could read own-key on clinic-2']);
 });
 
 // g[verify secret.former-roles]
@@ -49,7 +49,7 @@ it('revoking a former standby names the secrets that it could read, and none tha
   await leader.run('grove', 'standby', 'remove', 'clinic-1');
   await setSecret(leader, 'own-key', 'two', '--on', 'clinic-2');
   expect(await leader.run('grove', 'revoke', 'clinic-1')).toContain(
-    'clinic-1 was removed and could read group-key on north: ',
+    'clinic-1 was revoked and could read group-key on north: ',
   );
 });
 
@@ -64,7 +64,7 @@ it('after a recovery the advice covers a secret that the stolen leader had unset
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: last.seq });
   await next.run('grove', 'take-over', '--recovery-key', key, '--from', String(seq + 1));
   expect(await next.run('grove', 'revoke', 'office')).toContain(
-    'office was removed and could read group-key on north, own-key on clinic-2',
+    'office was revoked and could read group-key on north, own-key on clinic-2',
   );
 });
 
@@ -79,7 +79,7 @@ it('standby add and hand-over print the advice that a member which joined after 
   await late.run('grove', 'join', (await leader.json('grove', 'invite', late.fingerprint, 'late')).invite);
   for (const command of [['standby', 'add'], ['hand-over']])
     expect(await leader.run('grove', ...command, 'late')).toMatch(
-      /clinic-1 was removed and could read db-token.*\nadvice: if late joined after that/,
+      /clinic-1 was revoked and could read db-token.*\nadvice: if late joined after that/,
     );
 });
 

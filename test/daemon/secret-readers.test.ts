@@ -61,7 +61,7 @@ it('advice on secrets comes with the end of a standby, a revocation and a hand-o
   );
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: 7 });
 
-  const exposed = 'clinic-2 was removed and could read db-token';
+  const exposed = 'clinic-2 was revoked and could read db-token';
   expect(await leader.run('grove', 'revoke', 'clinic-2')).toContain(exposed);
   expect(await leader.run('grove', 'hand-over', 'clinic-1')).toContain('--file FILE --for clinic-1\n');
   await expect.poll(() => advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);

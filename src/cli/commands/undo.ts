@@ -40,7 +40,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
   grove
     .command('dismiss')
     .description(
-      'accept that the changes of a version stay undone, and that its removed members are back (leader only)',
+      'accept that the changes of a version stay undone, and that its revoked members are back (leader only)',
     )
     .argument('<hash>', 'of the version, as grove status shows it')
     .addHelpText('after', example('seedling-ctl grove dismiss 3fa2b1c409de'))

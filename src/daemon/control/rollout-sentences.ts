@@ -96,14 +96,14 @@ export function removalSentence({ parts, standing, say }: MemberScene): RolloutS
   const state = stateOf(parts);
   if (state === 'suspected-revoked') {
     return bad(
-      'Perhaps removed from the grove: other members say so, and the proof has not reached this node.',
+      'Perhaps revoked: other members say so, and the proof has not reached this node.',
       'ask the operator of the leader',
     );
   }
   if (state !== 'revoked') return null;
   const agoMs = parts.clock.now() - (parseTimestamp(standing.createdAt) ?? 0);
   return bad(
-    `Removed from the grove since ${say(parts.clock.monotonicMs() - agoMs)}.`,
+    `Revoked since ${say(parts.clock.monotonicMs() - agoMs)}.`,
     'when that was a mistake, have it invited again on the leader: it then comes back by itself',
   );
 }

@@ -97,7 +97,7 @@ function describe(version: UndoneVersion, leader: string): string {
     ? '; until then new secrets that they could open as standbys are refused'
     : '';
   const kinds: readonly (readonly [what: string, names: readonly string[], remedy: string])[] = [
-    ['Removed there and members again', labels(members_back), `\`grove revoke\` them again${refused}`],
+    ['Revoked there and members again', labels(members_back), `\`grove revoke\` them again${refused}`],
     ['Invited or renamed there', labels(members_lost), 'do that again'],
     [
       'Removed as standbys there and standbys again',

@@ -43,7 +43,7 @@ export function exposedSecrets(
     recorded === null
       ? []
       : [
-          ...advise(payload, ofRemoved(sources, recorded), ['was removed', 'were removed']),
+          ...advise(payload, ofRemoved(sources, recorded), ['was revoked', 'were revoked']),
           ...advise(payload, ofLeavers(sources, recorded), ['left a group', 'left a group']),
         ];
   found.set(payload, advice);

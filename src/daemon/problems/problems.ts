@@ -44,13 +44,13 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (snapshot.matches('revoked') || snapshot.matches('removed')) {
     add(
       'revoked',
-      'the leader removed this node from the grove. Its params stay as they were. When it is invited again, it comes back by itself, within seconds if the leader can dial it and else within ten minutes; to join another grove, run `grove leave` first',
+      'the leader revoked this node. Its params stay as they were. When it is invited again, it comes back by itself, within seconds if the leader can dial it and else within ten minutes; to join another grove, run `grove leave` first',
     );
   }
   if (snapshot.matches({ member: { following: 'suspectedRevoked' } })) {
     add(
       'suspected-revoked',
-      'other members say that this node was removed from the grove, but it has not seen the proof: ask the operator of the leader',
+      'other members say that this node was revoked, but it has not seen the proof: ask the operator of the leader',
     );
   }
   // The payload does not list this node's key, so members refuse it: the key file was lost or replaced.

@@ -12,7 +12,7 @@ export function removalProblems(parts: ControlSources): readonly Problem[] {
   const replaced: Problem = {
     code: 'suspected-revoked',
     message:
-      'this node takes itself for the leader, but a member says that another leader removed it: what it publishes may reach nobody. Look at `grove status` on a member',
+      'this node takes itself for the leader, but a member says that another leader revoked it: what it publishes may reach nobody. Look at `grove status` on a member',
   };
   try {
     return [...(revocationVoices.length > 0 ? [replaced] : []), ...removedKeys(parts)];
@@ -35,7 +35,7 @@ function removedKeys(parts: ControlSources): readonly Problem[] {
       const right = why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
       return {
         code: 'removed-key-can-lead',
-        message: `${label ?? short} was removed, but its key can still take the grove ${right}. Only a recovery ends that: run ${first}\`grove take-over --recovery-key FILE\` here. If the machine is destroyed, run \`grove revoke ${short} --destroyed\``,
+        message: `${label ?? short} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: run ${first}\`grove take-over --recovery-key FILE\` here. If the machine is destroyed, run \`grove revoke ${short} --destroyed\``,
       };
     });
 }

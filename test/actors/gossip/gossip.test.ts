@@ -320,7 +320,7 @@ describe('a member whose peers say that it was removed', () => {
     expect(isSuspicious()).toBe(false);
     accuse(two);
     expect(isSuspicious()).toBe(true);
-    expect(rollout(member).sentences[0]?.text).toMatch(/^Perhaps removed from the grove/);
+    expect(rollout(member).sentences[0]?.text).toMatch(/^Perhaps revoked:/);
     one.dial(member);
     one.hello(member);
     expect(isSuspicious()).toBe(false);

@@ -53,7 +53,7 @@ it('the status of a removed member begins with the removal, not with “Up to da
   const [leader, member] = (await grove.formed(3)) as [TestNode, TestNode];
   await leader.change({ kind: 'revoke', fp: member.fingerprint });
   grove.advance(1_000);
-  expect(texts(member)).toEqual(['Removed from the grove since 12:00.']);
+  expect(texts(member)).toEqual(['Revoked since 12:00.']);
   expect(rollout(member).sentences[0]?.next).toContain('invited again');
 });
 

@@ -30,7 +30,7 @@ it('a secret reaches secret params of apps only, and a new seal of the same valu
   grove.advance(1_000);
   expect([member.seq, runsOf(member).length]).toEqual([leader.seq, 1]);
   expect(adviceOf(leader)).toContainEqual(
-    expect.stringContaining('node-3 was removed and could read smtp-password'),
+    expect.stringContaining('node-3 was revoked and could read smtp-password'),
   );
 
   await leader.change(password, { secretValue: 'hunter3' });

@@ -25,10 +25,10 @@ it('comes from the record of the removal, else from the history, else names ever
     const payload = { ...payloadView(leader.store.membership()?.signed.payload ?? {}) };
     return exposedSecrets(payload, { ...leader.store, ...lost }).map(({ message }) => message.split(':')[0]);
   };
-  const certain = [`${removed.member.label} was removed and could read smtp-password`];
+  const certain = [`${removed.member.label} was revoked and could read smtp-password`];
   expect(advised({ history: () => [] })).toEqual(certain);
   expect(advised({ exposures: () => [] })).toEqual(certain);
   expect(advised({ history: () => [], exposures: () => [] })).toEqual([
-    expect.stringMatching(/was removed and may have read db-token, smtp-password$/),
+    expect.stringMatching(/was revoked and may have read db-token, smtp-password$/),
   ]);
 });
