@@ -193,10 +193,11 @@ function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, go
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
   if (!isSoon) return { text: head, reason, next: 'see that it runs and reaches the network' };
+  const later = isNewest ? '' : ', which also undoes all later versions';
   const undo =
     isTrial === true
       ? 'see what is on trial with `seedling-ctl grove trial`, and end it with `seedling-ctl grove trial abort`'
-      : `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\``;
+      : `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\`${later}`;
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,

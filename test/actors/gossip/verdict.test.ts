@@ -43,7 +43,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
     state: 'off',
     lost: true,
     text: `lost after this version, off since 12:00; the likely cause is version ${seq} (greeting)`,
-    next: expect.stringContaining(`grove revert ${seq - 1}`),
+    next: expect.stringContaining(`grove revert ${seq - 1}\`;`),
   });
   expect(rollout(leader).is_through).toBe(false);
   const partsOf = (node: TestNode) => ({ ...node, ownFingerprint: node.fingerprint, loopbackOnly: false });
@@ -57,6 +57,9 @@ it('a member that vanishes before it confirms is lost after that version, and on
   await leader.set('greeting', 'hello');
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
+  expect(seen(leader, member)).toMatchObject({
+    next: expect.stringContaining('which also undoes all later versions'),
+  });
   expect(rollout(leader).is_through).toBe(true);
 });
 
