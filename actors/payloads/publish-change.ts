@@ -117,7 +117,7 @@ const grantIsGone: Refusal = {
 const takesGroveBack: Refusal = {
   code: 'requirements_invalid',
   message:
-    "a member says that another leader removed this node. This change withdraws the standbys' grants, so it would take the grove back and undo every change since. Look at `grove status` on a member. If a thief leads, use --force",
+    "a member says that another leader revoked this node. This change withdraws the standbys' grants, so it would take the grove back and undo every change since. Look at `grove status` on a member. If a thief leads, use --force",
   details: { removed: true },
 };
 

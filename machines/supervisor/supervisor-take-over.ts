@@ -30,7 +30,7 @@ export function knowsOfRemoval({ revoked, revocationVoices }: SupervisorContext)
 export const removedRefusal: Refusal = {
   code: 'requirements_invalid',
   message:
-    'this node was removed from the grove, and a takeover would undo that and every change since. If a thief removed it, use --recovery-key FILE, or --although-removed',
+    'this node was revoked, and a takeover would undo that and every change since. If a thief revoked it, use --recovery-key FILE, or --although-removed',
   details: { removed: true },
 };
 

@@ -110,7 +110,7 @@ function ofOwnSecrets(before: Payload, after: Payload): readonly Fields[] {
     .filter(({ fp }) => dropped.length > 0 && !staying.has(fp))
     .flatMap(({ fp, label }) => {
       const names = [...new Set(dropped.filter(({ on }) => on === fp).map(({ name }) => name))].join(', ');
-      const message = `${label} was removed with its own secrets, and may still have them: revoke ${names} where it is accepted`;
+      const message = `${label} was revoked and may still have its own secrets: revoke ${names} where it is accepted`;
       return names === '' ? [] : [{ code: 'secrets-exposed', message, commands: [] }];
     });
 }

@@ -186,9 +186,7 @@ it('the advice about a member that left a group lasts until the secret has anoth
   expect(await exposed(leader)).toEqual(advice);
   const revoked = await leader.run('grove', 'revoke', 'clinic-2');
   expect(revoked).toContain('clinic-2 was revoked and could read site-key on north');
-  expect(revoked).toContain(
-    'clinic-2 was removed with its own secrets, and may still have them: revoke site-key',
-  );
+  expect(revoked).toContain('clinic-2 was revoked and may still have its own secrets: revoke site-key');
 });
 
 it('the founder of a grove has its apps follow the version that it goes on from', async () => {

@@ -103,7 +103,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
   else output.line(table(output.style, ['ORDER', 'LABEL', 'FINGERPRINT'], rows));
   for (const key of read(leadingKeysAnswer, answer).can_still_lead) {
     const right = key.why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
-    const state = key.is_member ? '' : key.is_destroyed ? ', destroyed' : ', removed';
+    const state = key.is_member ? '' : key.is_destroyed ? ', destroyed' : ', revoked';
     output.line(
       `until a recovery, ${safe(key.label ?? '-')} (${short(key.fingerprint)}${state}) can take over ${right}`,
     );

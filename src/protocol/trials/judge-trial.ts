@@ -68,8 +68,7 @@ export function judgeTrial(trial: Trial, { members, wanted }: GroveVerdicts, now
   });
   const failed = judged.filter(({ state }) => state === 'failed');
   if (failed.length > 0) return conclude('failed', reasonOf(failed));
-  if (trial.removed !== undefined)
-    return conclude('in-doubt', 'a member of the trial was removed from the grove');
+  if (trial.removed !== undefined) return conclude('in-doubt', 'a member of the trial was revoked');
   const doubts = judged.filter(({ isDoubt }) => isDoubt === true);
   if (doubts.length > 0) return conclude('in-doubt', reasonOf(doubts));
   if (judged.some(({ state }) => state === 'waiting')) return conclude('waiting');
