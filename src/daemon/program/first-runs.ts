@@ -5,11 +5,11 @@ export const firstRunFlag = '--always-sparkplug';
 
 /**
  * V8's optimiser inlines less: a node runs many functions a few times each, and large compilations cost more than they save.
- * Node 20 lacks the quick optimiser of later releases, so its only optimiser starts sooner.
+ * Node 20 lacks the quick optimiser of later releases, so its only optimiser waits for functions that are really hot.
  */
 export function optimiserFlags(nodeVersion: string): readonly string[] {
-  const sooner = nodeVersion.startsWith('20.') ? ['--interrupt-budget=28000'] : [];
-  return ['--max-inlined-bytecode-size-cumulative=200', ...sooner];
+  const later = nodeVersion.startsWith('20.') ? ['--interrupt-budget=1000000'] : [];
+  return ['--max-inlined-bytecode-size-cumulative=200', ...later];
 }
 
 /**
