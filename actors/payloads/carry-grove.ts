@@ -19,7 +19,7 @@ export function carryGrove(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,
   from: Payload,
   leader: Member,
-  lost: readonly string[],
+  lost: readonly string[] = [from.leader_fp],
 ): Verdict<CarriedGrove, Refusal> {
   const groveId = ports.random.uuid();
   const sealer = createSealer(ports, from, links.publicKeys());

@@ -122,7 +122,7 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): V
  */
 export function carryValues(
   from: Payload,
-  { groveId, leader_fp, lost }: NextGrove,
+  { groveId, leader_fp, lost = [from.leader_fp] }: NextGrove,
   sealer: SecretSealer,
 ): { readonly values: readonly Value[]; readonly toSet: readonly SecretToSet[] } {
   const toSet: SecretToSet[] = [];

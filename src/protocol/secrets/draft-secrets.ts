@@ -322,8 +322,8 @@ export interface SecretToSet extends Place {
 export interface NextGrove {
   readonly groveId: string;
   readonly leader_fp: string;
-  /** The leaders whose machines may be stolen. */
-  readonly lost: readonly string[];
+  /** The leaders whose machines may be stolen. Programs written for 0.1.0 omit the list, which then has the old payload's leader. */
+  readonly lost?: readonly string[];
 }
 
 // g[impl secret.carried]
@@ -334,7 +334,7 @@ export interface NextGrove {
  */
 export function carrySecrets(
   from: Payload,
-  { groveId: grove_id, leader_fp, lost }: NextGrove,
+  { groveId: grove_id, leader_fp, lost = [from.leader_fp] }: NextGrove,
   sealer: SecretSealer,
 ): { readonly secrets: readonly SecretEntry[]; readonly toSet: readonly SecretToSet[] } {
   const isLost = (fp: string) => lost.includes(fp) && fp !== leader_fp;
