@@ -1,6 +1,7 @@
 /** The part of the store's contract that concerns apps: their values, operations and mappings. */
 import { expect, it } from 'vitest';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
+import { leftSecretsMax } from '../../src/apps/rules/index.ts';
 import type { AppChange, AppRow, NewOperation } from '../../src/ports/app-store.ts';
 import type { GroveStore } from '../../src/ports/store.ts';
 import { groveId, leaderFingerprint, payloadCommit, text } from '../store/payload-fixture.ts';
@@ -113,6 +114,23 @@ export function apps(store: () => GroveStore): void {
   it('writes no part of a change of an unknown app', () => {
     expect(() => store().apps.changeApp(changeOf('web', mapped()))).toThrow();
     expect(store().apps.mappings()).toEqual([]);
+  });
+
+  // i[verify app.left-secrets]
+  it('keeps the newest secrets of removed apps for their own files only, and no plain value', () => {
+    const { apps } = store();
+    const plain = definitionOf('web');
+    const params = plain.params.map((param) => ({ ...param, secret: param.name === 'motto' }));
+    const sealed = Array.from({ length: leftSecretsMax + 1 }, (_, index) => `sealed ${index}`);
+    for (const value of sealed) {
+      apps.createApp(rowOf('web', { definition: { ...plain, params } }));
+      const values = params.map(({ name, secret }) => ({ name, value: secret ? value : 'kia ora' }));
+      apps.changeApp(changeOf('web', { values, generation: 2 }));
+      apps.saveFile('web', { target: '/etc/web.conf', seal: 'a', madeFrom: 'b' });
+      apps.removeApp('web');
+    }
+    expect(apps.leftSecrets(['/etc/web.conf']).map(({ value }) => value)).toEqual(sealed.slice(1));
+    expect(apps.leftSecrets(['/etc/other.conf'])).toEqual([]);
   });
 
   it('removes an app with its values, operations and mappings', () => {
