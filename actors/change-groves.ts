@@ -123,8 +123,8 @@ function planGrove(
 
 // g[impl membership.leaders-left-out]
 /**
- * The leader of `trusted` and all later ones. A thief can hand over, so each leader's machine may be stolen. The terms name
- * leaders whose versions this node missed; a recovery begins the terms anew, so every later version is read.
+ * The fingerprints of all leaders since the payload `trusted`. A thief can hand over, so each leader's machine may be stolen.
+ * The terms name leaders whose versions this node missed; a recovery begins the terms anew, so every later version is read.
  */
 function leadersSince(store: GroveStore, trusted: Payload): ReadonlySet<string> {
   const earlier = new Set(trusted.terms?.map(({ grant }) => grant));

@@ -38,8 +38,8 @@ export const joinDelays = {
    */
   joinAnswerTimeout: 7_000,
   /**
-   * The same for a payload that has begun to arrive. Behind a full router queue one lost packet holds back all later bytes for
-   * several round trips of seconds each.
+   * A join gives up a link whose payload has begun and then stalls this long. Behind a full router queue one lost packet holds
+   * back all later bytes for several round trips of seconds each.
    */
   joinStallTimeout: 25_000,
   /** Delay before a member that does not know the invitation is asked again. */

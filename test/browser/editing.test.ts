@@ -208,7 +208,7 @@ describe('a dialog', () => {
   });
 
   // w[verify view.answer-in-sight]
-  it('that is longer than the window scrolls to its refusal', async ({ clinics, browser }) => {
+  it('scrolls a long form until the refusal is clear of the buttons', async ({ clinics, browser }) => {
     const page = await browser.open(clinics.leader, { view: 'params', height: 600 });
     await beginParam(page, 'unfollowed');
     await page.getByLabel('Try first on…').check();

@@ -354,7 +354,7 @@ describe('a secret for some readers', () => {
   });
 
   // g[verify levels.unread-secret]
-  it('is not tried on a member that can open neither the old nor the new value', async () => {
+  it('gets trial members only from the readers of its old or new value', async () => {
     const held = () => {
       const { standing, shelf } = leader.system;
       const payload = standing === null ? undefined : shelf.get(standing.version)?.payload;
