@@ -435,7 +435,7 @@ describe('a trial in doubt', () => {
     expect((await seen(one))?.has_tried_values).toBeUndefined();
   });
 
-  it('is paused when a member is removed, or an operator holds its app', async () => {
+  it('is paused when a member is revoked, or an operator holds its app', async () => {
     await one.askApp('shop', { what: 'hold', lastGood: false, forMs: null });
     const id = await tryRelease('1.6');
     grove.advance(20_000);
@@ -449,7 +449,7 @@ describe('a trial in doubt', () => {
     expect(await status()).toMatchObject({ state: 'baking' });
     await leader.change({ kind: 'revoke', fp: two.fingerprint });
     grove.advance(2 * bakeMs);
-    expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('removed') });
+    expect(await status()).toMatchObject({ state: 'paused', reason: 'a member of the trial was revoked' });
 
     // A trial without members cannot be resumed.
     await leader.change({ kind: 'revoke', fp: one.fingerprint });
