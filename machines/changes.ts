@@ -14,7 +14,7 @@ export function inTurn<Context extends object>(...changes: readonly Partial<Cont
 /** The event with its exact type. Throws when a chart runs an action on an event that the action was not written for. */
 export function expectType<Event extends { readonly type: string }, Type extends Event['type']>(
   event: Event,
-  type: Type,
+  type: Type | readonly Type[],
 ): Extract<Event, { readonly type: Type }> {
   if (!hasType(event, type)) throw new Error(`internal mistake: the action for ${type} ran on ${event.type}`);
   return event;
@@ -22,7 +22,7 @@ export function expectType<Event extends { readonly type: string }, Type extends
 
 function hasType<Event extends { readonly type: string }, Type extends Event['type']>(
   event: Event,
-  type: Type,
+  type: Type | readonly Type[],
 ): event is Extract<Event, { readonly type: Type }> {
-  return event.type === type;
+  return typeof type === 'string' ? event.type === type : type.some((each) => each === event.type);
 }

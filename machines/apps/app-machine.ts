@@ -5,13 +5,12 @@
  */
 import { setup } from 'xstate';
 import { actorOfNode, actuatorName } from '../actor-of-node.ts';
-import { expectType, hasChanges } from '../changes.ts';
 import { appDelays, retryDelay } from '../delays.ts';
+import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import {
   type AppContext,
   type AppMachineEvent,
-  type AppStep,
   type ChangeInput,
   initialAppContext,
   type LeftoversInput,
@@ -21,7 +20,7 @@ import {
   type RunInput,
   type VerdictInput,
 } from './app-context.ts';
-import type { AppOperation, AppRequest, AppSeed } from './app-events.ts';
+import type { AppOperation, AppRequest, AppSeed, AppToActuator } from './app-events.ts';
 import * as steps from './app-steps.ts';
 
 const base = setup({
@@ -72,16 +71,7 @@ const base = setup({
   },
 });
 
-function on<Type extends AppMachineEvent['type']>(
-  type: Type,
-  decide: (context: AppContext, event: Extract<AppMachineEvent, { type: Type }>) => AppStep,
-) {
-  return base.enqueueActions(({ context, event, enqueue }) => {
-    const { changes, effects } = decide(context, expectType(event, type));
-    if (hasChanges(changes)) enqueue.assign(changes);
-    for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
-  });
-}
+const { on } = interpreter(base).sendingTo<AppToActuator>(actorOfNode(actuatorName));
 
 /** Nothing runs: an operator may change something, and so may the grove. */
 const free = {

@@ -5,10 +5,10 @@
 import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
 import type { DialTarget } from '../../src/protocol/index.ts';
 import { toSupervisor } from '../actor-of-node.ts';
-import { expectType, hasChanges } from '../changes.ts';
+import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
-import { type DialContext, type DialInput, type DialStep, initialContext } from './dial-context.ts';
+import { type DialContext, type DialEffect, type DialInput, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { AddressProbed, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
 import { hintsHeard } from './dial-hints.ts';
@@ -74,75 +74,36 @@ const base = setup({
   },
 });
 
-/** An action that takes one step and carries its effects out. */
-function take(decide: (context: DialContext, event: DialEvent) => DialStep) {
-  return base.enqueueActions(({ context, event, enqueue }) => {
-    const { changes, effects } = decide(context, event);
-    if (hasChanges(changes)) enqueue.assign(changes);
-    for (const effect of effects) {
-      switch (effect.do) {
-        case 'dial': {
-          const id = `dial.${effect.fingerprint}` as const;
-          enqueue.spawnChild('dialAttempt', { id, input: { attempt: id, targets: effect.targets } });
-          break;
-        }
-        case 'stop-dial':
-          // A finished attempt stays among the children until it is stopped.
-          enqueue.stopChild(`dial.${effect.fingerprint}`);
-          break;
-        case 'probe':
-          enqueue.spawnChild('probeAddress', { id: 'probe', input: effect.target });
-          break;
-        case 'stop-probe':
-          enqueue.stopChild('probe');
-          break;
-        case 'rest': {
-          const { fingerprint, retry, delayMs } = effect;
-          const id = `rest.${fingerprint}`;
-          enqueue.raise({ type: 'rest.over', fingerprint, retry }, { id, delay: delayMs });
-          break;
-        }
-        case 'await-acceptance': {
-          const { fingerprint } = effect;
-          const id = `acceptance.${fingerprint}`;
-          enqueue.raise({ type: 'acceptance.over', fingerprint }, { id, delay: 'acceptanceTimeout' });
-          break;
-        }
-        case 'stop-waiting':
-          enqueue.cancel(`rest.${effect.fingerprint}`);
-          enqueue.cancel(`acceptance.${effect.fingerprint}`);
-          break;
-        case 'want':
-          enqueue.raise({ type: 'dial.wanted', fingerprints: effect.fingerprints });
-          break;
-        case 'want-round':
-          enqueue.raise({ type: 'round.wanted' });
-          break;
-        case 'save-later':
-          enqueue.cancel('save');
-          enqueue.raise({ type: 'save.due' }, { id: 'save', delay: 'saveBookDelay' });
-          break;
-        case 'save-never':
-          enqueue.cancel('save');
-          break;
-        case 'tell-later':
-          enqueue.raise({ type: 'tell.due' }, { id: 'tell', delay: 'tellPeersDelay' });
-          break;
-        case 'send':
-          enqueue.sendTo(toSupervisor, effect.event);
-          break;
-      }
-    }
-  });
-}
-
-/** An action for one type of event. */
-function on<Type extends DialEvent['type']>(
-  type: Type,
-  decide: (context: DialContext, event: Extract<DialEvent, { type: Type }>) => DialStep,
-) {
-  return take((context, event) => decide(context, expectType(event, type)));
-}
+const { take, on } = interpreter(base).withEffects<DialEffect>({
+  send: { to: toSupervisor },
+  dial: (enqueue, { fingerprint, targets }) => {
+    const id = `dial.${fingerprint}` as const;
+    enqueue.spawnChild('dialAttempt', { id, input: { attempt: id, targets } });
+  },
+  // A finished attempt stays among the children until it is stopped.
+  'stop-dial': (enqueue, { fingerprint }) => enqueue.stopChild(`dial.${fingerprint}`),
+  probe: (enqueue, { target }) => enqueue.spawnChild('probeAddress', { id: 'probe', input: target }),
+  'stop-probe': (enqueue) => enqueue.stopChild('probe'),
+  rest: (enqueue, { fingerprint, retry, delayMs }) =>
+    enqueue.raise({ type: 'rest.over', fingerprint, retry }, { id: `rest.${fingerprint}`, delay: delayMs }),
+  'await-acceptance': (enqueue, { fingerprint }) =>
+    enqueue.raise(
+      { type: 'acceptance.over', fingerprint },
+      { id: `acceptance.${fingerprint}`, delay: 'acceptanceTimeout' },
+    ),
+  'stop-waiting': (enqueue, { fingerprint }) => {
+    enqueue.cancel(`rest.${fingerprint}`);
+    enqueue.cancel(`acceptance.${fingerprint}`);
+  },
+  want: (enqueue, { fingerprints }) => enqueue.raise({ type: 'dial.wanted', fingerprints }),
+  'want-round': (enqueue) => enqueue.raise({ type: 'round.wanted' }),
+  'save-later': (enqueue) => {
+    enqueue.cancel('save');
+    enqueue.raise({ type: 'save.due' }, { id: 'save', delay: 'saveBookDelay' });
+  },
+  'save-never': (enqueue) => enqueue.cancel('save'),
+  'tell-later': (enqueue) => enqueue.raise({ type: 'tell.due' }, { id: 'tell', delay: 'tellPeersDelay' }),
+});
 
 export const dialMachine = base
   .extend({

@@ -5,10 +5,10 @@
 import { setup } from 'xstate';
 import { closeCodes } from '../../src/protocol/index.ts';
 import { actorOfNode, applierName, toSupervisor, treeName } from '../actor-of-node.ts';
-import { expectType, hasChanges } from '../changes.ts';
 import { peerDelays } from '../delays.ts';
+import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
-import { initialPeerContext, type PeerContext, type PeerInput, type PeerStep } from './peer-context.ts';
+import { initialPeerContext, type PeerContext, type PeerEffect, type PeerInput } from './peer-context.ts';
 import type { PeerToWire, SupervisorToPeer, TreeToPeer, WireToPeer } from './peer-events.ts';
 import {
   closingWith,
@@ -53,46 +53,14 @@ const base = setup({
   delays: peerDelays,
 });
 
-const toTree = actorOfNode(treeName);
-const toApplier = actorOfNode(applierName);
-
-/** An action that takes one step and carries its effects out. */
-function take(decide: (context: PeerContext, event: PeerEvent) => PeerStep) {
-  return base.enqueueActions(({ context, event, enqueue }) => {
-    const { changes, effects } = decide(context, event);
-    if (hasChanges(changes)) enqueue.assign(changes);
-    for (const effect of effects) {
-      switch (effect.do) {
-        case 'say':
-          enqueue.sendTo('wire', effect.event);
-          break;
-        case 'tell':
-          enqueue.sendTo(toSupervisor, effect.event);
-          break;
-        case 'tree':
-          enqueue.sendTo(toTree, effect.event);
-          break;
-        case 'applier':
-          enqueue.sendTo(toApplier, effect.event);
-          break;
-        case 'retire':
-          enqueue.raise(
-            { type: 'retire.due', code: effect.code, reason: effect.reason },
-            { id: 'retire', delay: 'retireGrace' },
-          );
-          break;
-      }
-    }
-  });
-}
-
-/** An action for one type of event. */
-function on<Type extends PeerEvent['type']>(
-  type: Type,
-  decide: (context: PeerContext, event: Extract<PeerEvent, { type: Type }>) => PeerStep,
-) {
-  return take((context, event) => decide(context, expectType(event, type)));
-}
+const { take, on } = interpreter(base).withEffects<PeerEffect>({
+  say: { to: 'wire' },
+  tell: { to: toSupervisor },
+  tree: { to: actorOfNode(treeName) },
+  applier: { to: actorOfNode(applierName) },
+  retire: (enqueue, { code, reason }) =>
+    enqueue.raise({ type: 'retire.due', code, reason }, { id: 'retire', delay: 'retireGrace' }),
+});
 
 export const peerMachine = base
   .extend({

@@ -18,12 +18,12 @@ import {
 } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
-import { expectType, hasChanges } from '../changes.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
 import type { LinkReject, TrustSet } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
+import { interpreter } from '../interpreter.ts';
 import type { EnrolmentHeard, ProbeHeard } from '../peer/peer-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
 import { publisherMachine } from '../publisher-machine.ts';
@@ -36,10 +36,10 @@ import {
   inSequence,
   nothing,
   type SupervisorContext,
+  type SupervisorEffect,
   type SupervisorEmitted,
   type SupervisorEvent,
   type SupervisorInput,
-  type SupervisorStep,
 } from './supervisor-context.ts';
 import * as joins from './supervisor-join.ts';
 import * as links from './supervisor-links.ts';
@@ -120,6 +120,71 @@ export const base = setup({
   },
   delays: supervisorDelays,
 });
+
+const { take, on } = interpreter(base).withEffects<SupervisorEffect>({
+  applier: { to: 'applier' },
+  tree: { to: 'tree' },
+  dialLoop: { to: 'dialLoop' },
+  trial: { to: 'trial' },
+  join: { to: 'join' },
+  paramActuator: { to: 'paramActuator' },
+  endpoint: { to: 'endpoint' },
+  bookkeeper: { to: 'bookkeeper' },
+  publisher: (enqueue, { event }, after) => {
+    if (after().publishes) enqueue.sendTo('publisher', event);
+  },
+  // Skip closed links: XState throws on unknown targets.
+  peer: (enqueue, { linkId, event }, after) => {
+    if (linkId in after().links) enqueue.sendTo(peerName(linkId), event);
+  },
+  'spawn-peer': (enqueue, { input }) =>
+    enqueue.spawnChild('peer', { ...named(peerName(input.linkId)), input }),
+  'spawn-service': (enqueue, effect, after) => {
+    switch (effect.name) {
+      case 'applier':
+        enqueue.spawnChild('applier', { ...named(applierName), input: services.applierInput(after()) });
+        break;
+      case 'tree':
+        enqueue.spawnChild('tree', { ...named(treeName), input: services.treeInput(after()) });
+        break;
+      case 'reports':
+        enqueue.spawnChild('reports', { ...named(reportsName), input: services.reportsInput(after()) });
+        break;
+      case 'replaced':
+        enqueue.spawnChild('replaced', { ...named(replacedName), input: {} });
+        break;
+      case 'enrolments':
+        enqueue.spawnChild('enrolments', { ...named(enrolmentsName), input: {} });
+        break;
+      case 'probes':
+        enqueue.spawnChild('probes', { ...named(probesName), input: {} });
+        break;
+      case 'paramActuator':
+        enqueue.spawnChild('paramActuator', { ...named(actuatorName), input: {} });
+        break;
+      case 'dialLoop':
+        enqueue.spawnChild('dialLoop', { id: effect.name, input: services.dialInput(after()) });
+        break;
+      case 'publisher':
+        enqueue.spawnChild('publisher', { id: effect.name, input: services.publisherInput(after()) });
+        break;
+      case 'trial':
+        enqueue.spawnChild('trial', { ...named(trialName), input: trials.trialInput(after()) });
+        break;
+      default:
+        enqueue.spawnChild(effect.name, { id: effect.name, input: {} });
+    }
+  },
+  stop: (enqueue, { id }) => enqueue.stopChild(id),
+  'forgive-later': (enqueue, { fingerprint }) =>
+    enqueue.raise(
+      fingerprint === undefined ? { type: 'restart.forgiven' } : { type: 'link.forgiven', fingerprint },
+      { delay: 'restartForgiven' },
+    ),
+  emit: (enqueue, { event }) => enqueue.emit(event),
+});
+
+export { take };
 
 /** A payload that removes this node. In a grove with standbys a thief of the leader's key may have published it. */
 const removals = [
@@ -636,96 +701,9 @@ export const supervisorMachine = base
     },
   });
 
-/** An action that takes one step and carries its effects out. */
-export function take(decide: (context: SupervisorContext, event: SupervisorEvent) => SupervisorStep) {
-  return base.enqueueActions(({ context, event, enqueue }) => {
-    const { changes, effects } = decide(context, event);
-    if (hasChanges(changes)) enqueue.assign(changes);
-    // Effects see the context after the step.
-    const { links: linked = context.links, publishes = context.publishes } = changes;
-    const after = () => ({ ...context, ...changes });
-    for (const effect of effects) {
-      switch (effect.do) {
-        case 'peer':
-          // Skip closed links: XState throws on unknown targets.
-          if (linked[effect.linkId] === undefined) break;
-          enqueue.sendTo(peerName(effect.linkId), effect.event);
-          break;
-        case 'spawn-peer':
-          enqueue.spawnChild('peer', { ...named(peerName(effect.input.linkId)), input: effect.input });
-          break;
-        case 'spawn-service':
-          switch (effect.name) {
-            case 'applier':
-              enqueue.spawnChild('applier', { ...named(applierName), input: services.applierInput(after()) });
-              break;
-            case 'tree':
-              enqueue.spawnChild('tree', { ...named(treeName), input: services.treeInput(after()) });
-              break;
-            case 'reports':
-              enqueue.spawnChild('reports', { ...named(reportsName), input: services.reportsInput(after()) });
-              break;
-            case 'replaced':
-              enqueue.spawnChild('replaced', { ...named(replacedName), input: {} });
-              break;
-            case 'enrolments':
-              enqueue.spawnChild('enrolments', { ...named(enrolmentsName), input: {} });
-              break;
-            case 'probes':
-              enqueue.spawnChild('probes', { ...named(probesName), input: {} });
-              break;
-            case 'paramActuator':
-              enqueue.spawnChild('paramActuator', { ...named(actuatorName), input: {} });
-              break;
-            case 'dialLoop':
-              enqueue.spawnChild('dialLoop', { id: effect.name, input: services.dialInput(after()) });
-              break;
-            case 'publisher':
-              enqueue.spawnChild('publisher', { id: effect.name, input: services.publisherInput(after()) });
-              break;
-            case 'trial':
-              enqueue.spawnChild('trial', { ...named(trialName), input: trials.trialInput(after()) });
-              break;
-            default:
-              enqueue.spawnChild(effect.name, { id: effect.name, input: {} });
-          }
-          break;
-        case 'stop':
-          enqueue.stopChild(effect.id);
-          break;
-        case 'forgive-later':
-          enqueue.raise(
-            effect.fingerprint === undefined
-              ? { type: 'restart.forgiven' }
-              : { type: 'link.forgiven', fingerprint: effect.fingerprint },
-            { delay: 'restartForgiven' },
-          );
-          break;
-        case 'emit':
-          enqueue.emit(effect.event);
-          break;
-        case 'publisher':
-          if (publishes) enqueue.sendTo(effect.do, effect.event);
-          break;
-        default:
-          // Every other effect names the child it is for.
-          enqueue.sendTo(effect.do, effect.event);
-      }
-    }
-  });
-}
-
 /** Others find the actor by the name its parent knows it by. */
 function named<Name extends string>(name: Name): { readonly id: Name; readonly systemId: Name } {
   return { id: name, systemId: name };
-}
-
-/** An action for one type of event. */
-function on<Type extends SupervisorEvent['type']>(
-  type: Type,
-  decide: (context: SupervisorContext, event: Extract<SupervisorEvent, { type: Type }>) => SupervisorStep,
-) {
-  return take((context, event) => decide(context, expectType(event, type)));
 }
 
 /** The action of a state that refuses a request. */

@@ -5,8 +5,8 @@
  */
 import { setup } from 'xstate';
 import { toSupervisor } from '../actor-of-node.ts';
-import { expectType, hasChanges } from '../changes.ts';
 import { trialDelays } from '../delays.ts';
+import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type { ReportsChanged, ToTrial, TrialInput } from './trial-events.ts';
 import * as steps from './trial-steps.ts';
@@ -41,6 +41,8 @@ const base = setup({
     bakeTime: ({ context }) => steps.trialOf(context).bakeSeconds * 1_000,
   },
 });
+
+const { take, on } = interpreter(base).sendingTo<steps.TrialStep['effects'][number]>(toSupervisor);
 
 export const trialMachine = base
   .extend({
@@ -156,20 +158,3 @@ export const trialMachine = base
       },
     },
   });
-
-/** An action that takes one step and sends its messages to the supervisor. */
-function take(decide: (context: steps.TrialContext, event: ToTrial) => steps.TrialStep) {
-  return base.enqueueActions(({ context, event, enqueue }) => {
-    const { changes, effects } = decide(context, event);
-    if (hasChanges(changes)) enqueue.assign(changes);
-    for (const effect of effects) enqueue.sendTo(toSupervisor, effect);
-  });
-}
-
-/** An action for one type of event. */
-function on<Type extends ToTrial['type']>(
-  type: Type,
-  decide: (context: steps.TrialContext, event: Extract<ToTrial, { type: Type }>) => steps.TrialStep,
-) {
-  return take((context, event) => decide(context, expectType(event, type)));
-}
