@@ -1,5 +1,5 @@
 /**
- * What became of the modules of version 0.1.0, which other programs import from below dist/. The build forwards the old paths
+ * What became of the modules of versions 0.1.0 and 0.2.0, which other programs import from below dist/. The build forwards the old paths
  * (`forward-modules.mjs`), and `test/processes/released-imports.test.ts` fails for a module or an export that is missing here.
  * Paths have no ending. A key is a path of the release, a target is a path of today.
  */

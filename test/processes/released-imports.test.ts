@@ -1,4 +1,4 @@
-/** What programs imported from below dist/ of version 0.1.0. `programs/list-exports.mjs` recorded the list from a build of it. */
+/** What programs can import from below dist/ of the releases. The lists in `test/released` were recorded from their builds. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,38 +6,57 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { gone, movedExports, movedModules } from '../../scripts/moved-modules.mjs';
+import { declaredNames } from '../released/declared-names.ts';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
 const lister = fileURLToPath(new URL('programs/list-exports.mjs', import.meta.url));
 const node = async (...argv: string[]) => (await promisify(execFile)(process.execPath, argv)).stdout;
 
-/** `programs` run when they are imported. The names of a module's exports are separated by spaces. */
-const released: { programs: string[]; modules: Record<string, string> } = JSON.parse(
-  readFileSync(new URL('../released/exports-ea6f906.json', import.meta.url), 'utf8'),
-);
+/** The names of a module's exports are separated by spaces. */
+interface Recorded {
+  /** Modules that run when they are imported. */
+  readonly programs: readonly string[];
+  readonly modules: Record<string, string>;
+  readonly types?: Record<string, string>;
+}
+
+const recorded = (commit: string): Recorded =>
+  JSON.parse(readFileSync(new URL(`../released/exports-${commit}.json`, import.meta.url), 'utf8'));
+const first = recorded('ea6f906');
+const released = recorded('961862f5');
 
 async function exportsOf(modules: readonly string[]): Promise<Record<string, string[] | string>> {
   return JSON.parse(await node(lister, dist, ...modules));
 }
 
-const isGone = (path: string) => path in gone && gone[path]?.exports === undefined;
+/** The recorded names that are not among those found. A text in place of the found names says why a module did not load. */
+function lacking(names: Record<string, string>, find: (path: string) => readonly string[] | string) {
+  return Object.entries(names).flatMap(([path, wanted]) => {
+    const found = find(path);
+    if (typeof found === 'string') return [`${path}: ${found}`];
+    const missing = wanted.split(' ').filter((name) => name !== '' && !found.includes(name));
+    return missing.map((name) => `${path} lacks ${name}`);
+  });
+}
 
-describe('the modules of the release', () => {
-  const kept = Object.keys(released.modules).filter((path) => !isGone(path));
+describe('the modules of the releases', () => {
+  const kept = Object.keys(released.modules);
   let today: Record<string, string[] | string> = {};
   beforeAll(async () => {
     today = await exportsOf(kept);
   });
 
-  it('have all their exports, but for those that scripts/moved-modules.mjs calls gone', () => {
-    const missing = kept.flatMap((path) => {
-      const found = today[path] ?? [];
-      if (typeof found === 'string') return [`${path}: ${found}`];
-      const known = ['', ...found, ...(gone[path]?.exports ?? [])];
-      const names = released.modules[path]?.split(' ') ?? [];
-      return names.filter((name) => !known.includes(name)).map((name) => `${path} lacks ${name}`);
-    });
-    expect(missing).toEqual([]);
+  it('export every value and every type of 0.2.0', () => {
+    expect([
+      ...lacking(released.modules, (path) => today[path] ?? []),
+      ...lacking(released.types ?? {}, (path) => declaredNames(join(dist, path))),
+    ]).toEqual([]);
+  });
+
+  it('export every value of 0.1.0, but for those that scripts/moved-modules.mjs calls gone', () => {
+    const excused = (path: string) =>
+      path in gone ? (gone[path]?.exports ?? first.modules[path]?.split(' ') ?? []) : [];
+    expect(lacking(first.modules, (path) => [...(today[path] ?? []), ...excused(path)])).toEqual([]);
   });
 
   it('have their types, and the programs their places', () => {
@@ -47,7 +66,7 @@ describe('the modules of the release', () => {
 
   it('are all that the table names, and what it calls gone is gone', () => {
     const named = [movedModules, movedExports, gone].flatMap(Object.keys);
-    expect(named.filter((path) => !(path in released.modules))).toEqual([]);
+    expect(named.filter((path) => !(path in released.modules || path in first.modules))).toEqual([]);
     const stillThere = Object.entries(gone).filter(([path, { exports }]) =>
       exports === undefined
         ? existsSync(join(dist, `${path}.js`))
