@@ -65,7 +65,8 @@ export const long = {
     publishes: 25,
     gapMs: { min: 100, max: 400 },
     restarts: 5,
-    lossy: { sizes: [16], link: { delayMs: 20, lossPercent: 1 } },
+    /** Two rounds give 200 samples, so that the 99th percentile is not the slowest one. */
+    lossy: { sizes: [16], publishes: 100, link: { delayMs: 20, lossPercent: 1 } },
   },
   traffic: { sizes: [16, 50], calmMs: 90_000, idleMs: 300_000 },
   scale: { members: [200, 2_000], apps: [100, 1_000], repeats: 8, scrapes: 100 },
@@ -129,6 +130,7 @@ export const quick = {
     smallGroups: { sizeMax: 3, rounds: 1 },
     warmUps: 2,
     publishes: 7,
+    lossy: { ...long.convergence.lossy, publishes: 7 },
     restarts: 1,
   },
   field: {

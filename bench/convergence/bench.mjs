@@ -43,7 +43,7 @@ export async function benchConvergence(settings, log) {
 
 /** The groups over links with delay and loss, as a section of its own. */
 export async function benchLossy(settings, log, { until = 'last node', ratiosMax = lossyRatiosMax } = {}) {
-  const { link, sizes } = settings.lossy;
+  const { link, sizes, publishes } = settings.lossy;
   const reason = whyNoNamespace();
   const title = 'Convergence over lossy links';
   if (reason !== null) {
@@ -54,13 +54,13 @@ export async function benchLossy(settings, log, { until = 'last node', ratiosMax
       data: [],
     };
   }
-  const results = await measureGroups({ ...settings, sizes }, link, log);
+  const results = await measureGroups({ ...settings, sizes, publishes }, link, log);
   const heading = `${link.delayMs} ms one way, ${link.lossPercent} % loss`;
   return {
     title,
     tables: [groupsTable(results, { heading, until, ratiosMax })],
     notes: [
-      `${heading}: every packet between two nodes, TCP or UDP, passes a device that delays it by ${link.delayMs} ms and drops ${link.lossPercent} of 100.`,
+      `${heading}: every packet between two nodes, TCP or UDP, passes a device that delays it by ${link.delayMs} ms and drops ${link.lossPercent} of 100. ${settings.rounds} rounds of ${publishes} publishes each.`,
       ...failuresOf(results),
     ],
     data: results,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The commit of the release, which is also its name as a system. */
-export const released = 'ea6f906';
+export const released = '961862f5';
 export const builds = [released, 'grove'];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));

@@ -2,7 +2,7 @@
  * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in this process. With
  * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it.
  */
-import { fileOf, released } from '../../lib/builds.mjs';
+import { fileOf } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
 import { createDocument, markerOf } from '../node-under-test.mjs';
 
@@ -14,10 +14,9 @@ let loaded;
 
 async function load(build) {
   const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
-  const [folder, bundle] = build === released ? ['', 'node'] : ['program/', 'bundled/start-node'];
-  (await daemon(`${folder}heap`)).keepHeapSmall();
+  (await daemon('program/heap')).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
-  return { ...(await daemon(bundle)), ...(await daemon(`${folder}first-runs`)) };
+  return { ...(await daemon('bundled/start-node')), ...(await daemon('program/first-runs')) };
 }
 
 export async function createNode({ system, index, directory, settings }) {
@@ -42,12 +41,7 @@ export async function createNode({ system, index, directory, settings }) {
   return {
     async start() {
       const listen = [`${settings.address ?? '127.0.0.1'}:0`];
-      // As each daemon starts its node: that of the release answers before it sends.
-      node = await startNode({
-        dataDir: directory,
-        listen,
-        ...(system === released && { answersFirst: true }),
-      });
+      node = await startNode({ dataDir: directory, listen });
       compileAtFirstRun();
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
