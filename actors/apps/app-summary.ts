@@ -11,7 +11,7 @@ import {
 import type { ReportFacts } from '../../src/protocol/types.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
-  Pick<OwnDetails, 'troubles' | 'follows' | 'failingFollows' | 'takesSeconds'>;
+  Pick<OwnDetails, 'troubles' | 'follows' | 'checked' | 'failingFollows' | 'takesSeconds'>;
 
 export const withoutApps: AppsSummary = {
   apps: { followed: 0, waiting: 0, failing: 0 },
@@ -57,6 +57,7 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
+  const checked = apps.checkedParams();
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
     problems: unique([
@@ -65,6 +66,7 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     ]),
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
     follows: apps.followedParams(),
+    ...(checked.length === 0 ? {} : { checked }),
     ...followedBy(apps, [...failures, ...differing]),
     takesSeconds: Math.ceil(
       Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,

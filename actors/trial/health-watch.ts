@@ -49,6 +49,8 @@ export class HealthWatch {
   #listener: HealthListener | null = null;
   #timer: unknown = null;
   #count = 0;
+  /** The failed checks of all apps in the newest trial. A check that passes takes none of them back. */
+  #failed = { trial: 0, count: 0 };
 
   constructor(parts: HealthParts) {
     this.#parts = parts;
@@ -86,6 +88,11 @@ export class HealthWatch {
     return isAnswered ? { is: 'followed' } : { is: 'waiting', trouble: { app, code: 'health-awaited' } };
   }
 
+  /** For the leader, which begins the bake time again at each failure, also at one that it hears of late. */
+  failuresIn(trial: number): number {
+    return this.#failed.trial === trial ? this.#failed.count : 0;
+  }
+
   #look(): void {
     this.#timer = null;
     whenStoreFails(
@@ -110,7 +117,7 @@ export class HealthWatch {
       const checks = this.#checks.get(app) ?? firstChecks(row);
       this.#checks.set(app, checks);
       const isDue = clock.monotonicMs() >= checks.dueMs || checks.begunSeq < (trial.asked ?? 0);
-      if (checks.running === null && isDue) this.#check(row, checks, trial.seq);
+      if (checks.running === null && isDue) this.#check(row, checks, trial);
     }
   }
 
@@ -124,7 +131,7 @@ export class HealthWatch {
     }
   }
 
-  #check(row: AppRow, checks: Checks, seq: number): void {
+  #check(row: AppRow, checks: Checks, { id, seq }: OwnTrial): void {
     const { clock, changes } = this.#parts.ports;
     const { definition } = row;
     const values = effectiveValues(definition, readApp(this.#parts, row).values);
@@ -134,6 +141,7 @@ export class HealthWatch {
       const failures = failure === null ? 0 : Math.min(failuresMax, checks.failures + 1);
       const isNews = failures !== checks.failures || (failure === null && seq !== checks.passedSeq);
       isOver = true;
+      if (failures > checks.failures) this.#failed = { trial: id, count: this.failuresIn(id) + 1 };
       Object.assign(checks, {
         running: null,
         dueMs: clock.monotonicMs() + pauseMs,

@@ -23,11 +23,13 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const failing = standings.flatMap((standing) => (standing.is === 'failing' ? [standing.trouble] : []));
   const waiting = standings.flatMap((standing) => (standing.is === 'waiting' ? [standing.trouble] : []));
   const trouble = failing[0] ?? waiting.find((one) => !isPassing(one)) ?? waiting[0];
+  const failedChecks = needs.health.failuresIn(trial.id);
   return {
     id: trial.id,
     followed: standings.length - failing.length - waiting.length,
     waiting: waiting.length,
     failing: failing.length,
+    ...(failedChecks === 0 ? {} : { failures: failedChecks }),
     ...(trouble === undefined ? {} : { trouble }),
   };
 }

@@ -283,6 +283,8 @@ export interface AppStore {
   followingApps(): readonly { readonly app: string; readonly installed: boolean }[];
   /** Names of the grove params that apps of this node follow, ascending. */
   followedParams(): readonly string[];
+  /** Those of `followedParams` that an app with a `confirm` command follows. */
+  checkedParams(): readonly string[];
 
   /** Ascending by app and param. */
   mappings(): readonly MappingRow[];

@@ -21,6 +21,7 @@ type MappingReads =
   | 'misfits'
   | 'missingFollows'
   | 'followedParams'
+  | 'checkedParams'
   | 'unmap'
   | 'pending'
   | 'pendingOf'
@@ -136,11 +137,18 @@ function readMappings(
 }
 
 // g[impl report.missing]
-function readFollows(connection: Writer): Pick<MappingsTable, 'missingFollows' | 'followedParams'> {
+function readFollows(
+  connection: Writer,
+): Pick<MappingsTable, 'missingFollows' | 'followedParams' | 'checkedParams'> {
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
      WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
      ORDER BY app_name, app_param_name`,
+  );
+  const checked = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings
+     WHERE app_name IN (SELECT name FROM apps WHERE json_extract(definition_json, '$.confirm.command') IS NOT NULL)
+     ORDER BY grove_param_name`,
   );
   const followed = connection.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings WHERE app_name IN (SELECT name FROM apps)
@@ -148,6 +156,7 @@ function readFollows(connection: Writer): Pick<MappingsTable, 'missingFollows' |
   );
   return {
     missingFollows: () => missing.all(),
+    checkedParams: () => checked.all().map(({ name }) => name),
     followedParams: () => followed.all().map(({ name }) => name),
   };
 }

@@ -36,6 +36,8 @@ export interface TriedApps {
   readonly waiting: number;
   /** Apps that failed with the tried values, or undid them. */
   readonly failing: number;
+  /** Health checks that have failed in this trial since the process started. Absent: none, or version 0.2.0. */
+  readonly failures?: number;
   /** Of a failing app, or else of a waiting one. */
   readonly trouble?: AppTrouble;
 }
@@ -51,6 +53,8 @@ export interface OwnDetails {
   readonly troubles: readonly AppTrouble[];
   /** Names of the grove params that apps follow. */
   readonly follows: readonly string[];
+  /** Names of the grove params that apps with a health check follow. */
+  readonly checked?: readonly string[];
   /** Names of the grove params that the failing apps follow. Absent when no app fails. */
   readonly failingFollows?: readonly string[];
   /** The longest time that an app may wait and be on probation after a change. */
@@ -72,6 +76,8 @@ export interface ReportDetails {
   readonly hasAllFollows: boolean;
   /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
   readonly failingFollows: string | null;
+  /** The digests of the names that apps with a health check follow. Absent without any. */
+  readonly checked?: string;
   readonly takesSeconds: number;
   readonly trial: TriedApps | null;
 }
@@ -116,8 +122,12 @@ export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   room -= follows.length * digestCharacters;
   // All or nothing: a part of the list would clear a param that a failing app follows.
   const failing = own.failingFollows?.map(nameDigest).join('');
-  if (failing !== undefined && bytesOf({ failing_follows: failing }) <= room)
+  if (failing !== undefined && bytesOf({ failing_follows: failing }) <= room) {
     fields['failing_follows'] = failing;
+    room -= bytesOf({ failing_follows: failing });
+  }
+  const checked = (own.checked ?? []).map(nameDigest).join('');
+  if (checked !== '' && bytesOf({ checked }) <= room) fields['checked'] = checked;
   return fields;
 }
 
@@ -133,7 +143,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
-  const failing = fields['failing_follows'];
+  const { failing_follows: failing, checked } = fields;
   return {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
@@ -143,6 +153,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     follows: isDigests(follows) ? follows : '',
     hasAllFollows: words !== null && isDigests(follows) && follows_cut === undefined,
     failingFollows: isDigests(failing) ? failing : null,
+    ...(isDigests(checked) ? { checked } : {}),
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
   };
@@ -155,10 +166,17 @@ export function knowsLevels(report: Pick<ReportFacts, 'seq'>): boolean {
 
 function readTriedApps(value: Json): TriedApps | null {
   if (!isObject(value)) return null;
-  const { id, followed, waiting, failing } = value;
+  const { id, followed, waiting, failing, failures } = value;
   if (!isCount(id) || !isCount(followed) || !isCount(waiting) || !isCount(failing)) return null;
   const [trouble] = readTrouble(value['trouble'] ?? null);
-  return { id, followed, waiting, failing, ...(trouble === undefined ? {} : { trouble }) };
+  return {
+    id,
+    followed,
+    waiting,
+    failing,
+    ...(isCount(failures) ? { failures } : {}),
+    ...(trouble === undefined ? {} : { trouble }),
+  };
 }
 
 function readTrouble(value: Json): AppTrouble[] {
@@ -194,9 +212,15 @@ export function countFollowers(reports: readonly ReportDetails[]): (name: string
 /** Whether the report shows that none of its author's failing apps follows one of these params. */
 export function failsApartFrom(report: Pick<ReportFacts, 'seq'>, names: readonly string[]): boolean {
   const { failingFollows } = detailsOf(report);
-  if (failingFollows === null) return false;
-  const followed = digestsIn(failingFollows);
-  return !names.some((name) => followed.has(nameDigest(name)));
+  return failingFollows !== null && !names.some((name) => listsName(failingFollows, name));
+}
+
+/** Whether a list of digests in a report has this param. */
+export function listsName(digests: string, name: string): boolean {
+  const digest = nameDigest(name);
+  for (let at = 0; at < digests.length; at += digestCharacters)
+    if (digests.startsWith(digest, at)) return true;
+  return false;
 }
 
 function digestsIn(digests: string): ReadonlySet<string> {
