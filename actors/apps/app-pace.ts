@@ -22,6 +22,8 @@ export interface ProbationNotes {
   /** Of the last probe that failed. */
   failure: AppFailure | null;
   probes: number;
+  /** The start of the app's unit that the first passing health check saw. */
+  invocation?: string | undefined;
 }
 
 export interface AppNotes {

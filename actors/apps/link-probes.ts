@@ -1,11 +1,15 @@
 /**
  * The probes of `confirm: {link: true}`: whether new connections from this node and to it can still be made. An open
  * link proves nothing, because a stateful firewall lets it through until the next boot.
+ *
+ * A probe must not blame a change for what other machines do. So a connection to any member passes: the leader may be a
+ * laptop that was just closed. And connections to this node are required only if one could be made before the change: an
+ * inbound link alone may have come through an old NAT mapping, which no new connection finds.
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rules/index.ts';
-import type { Link } from '../../src/ports/index.ts';
+import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import { relayStateOf } from '../gossip/gossip-states.ts';
@@ -14,10 +18,15 @@ import type { LinkTable } from '../links/link-table.ts';
 
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
-/** The state of the reports, which knows the linked peers and their distance to the leader. Absent while its actor is replaced. */
-type Neighbours = Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links'> | undefined;
+/** The state of the reports, which knows the linked peers and the leader. Absent while its actor is replaced. */
+type Neighbours = Pick<RelayState, 'standing' | 'links'> | undefined;
+/** How a request for a connection to this node ended. `unreached`: a peer tried and failed, and none succeeded. */
+type DialBack = 'reached' | 'unreached' | 'unanswered';
 
-const placesMax = 6;
+const placesMax = 12;
+const addressesPerMemberMax = 2;
+/** The likeliest member is probed alone for this long, so that a probe usually costs one handshake. */
+const headStartMs = 1_000;
 export const peersAskedMax = 3;
 /** A peer's probe has five seconds. A peer of an older version never answers. */
 const answerTimeoutMs = 8_000;
@@ -29,39 +38,36 @@ export class LinkProbes {
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
   #requests = 0;
+  /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
+  #wasDialled = false;
 
   constructor(ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
     this.#ports = ports;
     this.#links = links;
   }
 
-  /** Before a change: the member that its probes will go to. The leader is preferred, since the change may cut others off too. */
+  /** Before a change: which new connections can be made. `inherited` is that of an unconfirmed change, and must still pass. */
   findTarget(
     asker: AnyActorRef,
     inherited: LinkTarget | null,
     done: (found: Verdict<LinkTarget, AppFailure>) => void,
   ): Cancel {
+    if (inherited !== null)
+      return this.probe(asker, inherited, (reason) =>
+        done(reason === null ? { ok: true, value: inherited } : { ok: false, reason }),
+      );
     const near = relayStateOf(asker.system);
     let cancel: Cancel = () => {};
-    const cancelReach = this.#reach(inherited === null ? this.#places(near) : [inherited], true, (place) => {
-      if (place === null) {
-        const whom =
-          near?.standing?.leaderFingerprint === near?.fingerprint ? 'a member' : 'a member nearer the leader';
-        const reason =
-          inherited === null
-            ? failure('outbound', `no new connection to ${whom} can be made`)
-            : this.unanswered(inherited);
-        return done({ ok: false, reason });
-      }
-      const needsInbound =
-        inherited?.needsInbound ?? this.#open(near).some(({ direction }) => direction === 'inbound');
-      const value = { fingerprint: place.fingerprint, address: place.address, needsInbound };
-      if (!needsInbound) return done({ ok: true, value });
-      cancel = this.#ask(asker, (isReached) => {
-        const why =
-          '`link` cannot be used: members link to this node, and none can make a new connection to it';
-        done(isReached ? { ok: true, value } : { ok: false, reason: failure('inbound', why) });
-      });
+    const cancelReach = this.#reach(this.#places(near), (place) => {
+      if (place === null)
+        return done({ ok: false, reason: failure('outbound', 'no new connection to a member can be made') });
+      const found = (needsInbound: boolean) => {
+        this.#wasDialled ||= needsInbound;
+        done({ ok: true, value: { ...place, needsInbound } });
+      };
+      if (this.#wasDialled || this.#open(near).some(({ direction }) => direction === 'inbound'))
+        cancel = this.#ask(asker, (answer) => found(answer === 'reached'));
+      else found(false);
     });
     return () => {
       cancelReach();
@@ -72,11 +78,11 @@ export class LinkProbes {
   /** During a probation. Null: it passes. */
   probe(asker: AnyActorRef, target: LinkTarget, done: (problem: AppFailure | null) => void): Cancel {
     let cancel: Cancel = () => {};
-    const cancelReach = this.#reach([target], false, (place) => {
-      if (place === null) done(this.unanswered(target));
+    const cancelReach = this.probeAny(asker, target, 'outbound', (passes) => {
+      if (!passes) done(this.unanswered(target));
       else if (!target.needsInbound) done(null);
       else
-        cancel = this.#ask(asker, (isReached) =>
+        cancel = this.probeAny(asker, target, 'inbound', (isReached) =>
           done(isReached ? null : failure('inbound', 'no member could make a new connection to this node')),
         );
     });
@@ -86,22 +92,36 @@ export class LinkProbes {
     };
   }
 
-  /** After an undo any member will do: the target may still be cut off by the same change. */
+  /** Whether a new connection in one direction can be made with any member. */
   probeAny(
     asker: AnyActorRef,
     target: LinkTarget,
     direction: ProbeDirection,
     done: (passes: boolean) => void,
   ): Cancel {
-    if (direction === 'inbound') return this.#ask(asker, done);
+    if (direction === 'inbound') return this.#ask(asker, (answer) => done(answer === 'reached'));
     const others = this.#places(relayStateOf(asker.system)).filter(
       ({ address }) => address !== target.address,
     );
-    return this.#reach([target, ...others], false, (place) => done(place !== null));
+    return this.#reach([target, ...others], (place) => done(place !== null));
+  }
+
+  /**
+   * Whether a change can be tried again whose probe also failed after its undo. For inbound connections any answer will do: the only
+   * member that could dial this node may be gone for good, and the next try then does without them.
+   */
+  canProbeAgain(
+    asker: AnyActorRef,
+    target: LinkTarget,
+    direction: ProbeDirection,
+    done: (can: boolean) => void,
+  ): Cancel {
+    if (direction === 'outbound') return this.probeAny(asker, target, direction, done);
+    return this.#ask(asker, (answer) => done(answer !== 'unanswered'));
   }
 
   unanswered({ address }: Place): AppFailure {
-    return failure('outbound', `no new connection to ${address} could be made`);
+    return failure('outbound', `no new connection to ${address} or another member could be made`);
   }
 
   /** A peer's answer to a request of this node. */
@@ -111,65 +131,74 @@ export class LinkProbes {
 
   /** One new connection, for a peer that asked for it. */
   dial(place: Place, done: (isReached: boolean) => void): void {
-    this.#reach([place], false, (reached) => done(reached !== null));
+    this.#reach([place], (reached) => done(reached !== null));
   }
 
-  /** The leader and the linked members nearer to it, best first. On the leader: its linked members. */
+  /** Addresses of members, the likeliest to answer first: in a large grove most members are behind NAT, and only a few are probed. */
   #places(near: Neighbours): readonly Place[] {
-    if (near?.standing == null) return [];
-    const { standing, rank, links, fingerprint: own } = near;
-    const leader = standing.leaderFingerprint;
-    const nearer = links
-      .filter((link) => leader === own || rank === null || (link.leaderCount > 0 && link.rank < rank))
-      .toSorted((left, right) => left.rank - right.rank)
-      .map(({ fingerprint }) => fingerprint);
     const open = this.#open(near);
-    const book = this.#ports.store.peers();
-    const places = [...new Set(leader === own ? nearer : [leader, ...nearer])].flatMap((fingerprint) => {
-      const linked = open.filter((link) => link.fingerprint === fingerprint).map(({ address }) => address);
-      const known = book
-        .find((peer) => peer.fingerprint === fingerprint)
-        ?.addresses.map(({ address }) => address);
-      const addresses = [...new Set([...linked, ...(known ?? [])])].filter(
-        (address) => !address.endsWith(':0'),
+    const linked = (wanted: Link['direction']) => open.filter(({ direction }) => direction === wanted);
+    const book = this.#ports.store
+      .peers()
+      .toSorted((left, right) => (right.lastSeenAt ?? '').localeCompare(left.lastSeenAt ?? ''));
+    const known = (wanted: AddressRow['reach']) =>
+      book.flatMap(({ fingerprint, addresses }) =>
+        addresses.filter(({ reach }) => reach === wanted).map(({ address }) => ({ fingerprint, address })),
       );
-      return addresses.slice(0, 2).map((address) => ({ fingerprint, address }));
-    });
-    return places.slice(0, placesMax);
+    const candidates = [
+      ...linked('outbound'),
+      ...known('dialled'),
+      ...known('marked'),
+      ...linked('inbound'),
+      ...known(undefined),
+    ];
+    const places: Place[] = [];
+    for (const { fingerprint, address } of candidates) {
+      if (places.length === placesMax) break;
+      const taken = places.filter((place) => place.fingerprint === fingerprint);
+      const isNew = !address.endsWith(':0') && taken.every((place) => place.address !== address);
+      if (isNew && taken.length < addressesPerMemberMax) places.push({ fingerprint, address });
+    }
+    return places;
   }
 
   #open(near: Neighbours): readonly Link[] {
     return (near?.links ?? []).flatMap(({ linkId }) => this.#links.get(linkId) ?? []);
   }
 
-  /** Probes all places at once. Answers with the first of the list that was reached, or without `isOrdered` the quickest. */
-  #reach(places: readonly Place[], isOrdered: boolean, done: (place: Place | null) => void): Cancel {
+  /** Probes the first place, and all others when that one fails or is slow. Answers with the quickest that was reached. */
+  #reach(places: readonly Place[], done: (place: Place | null) => void): Cancel {
     const { transport, clock } = this.#ports;
-    const reached: (boolean | undefined)[] = places.map(() => undefined);
+    const waiting = transport.probe === undefined ? [] : [...places];
+    let unanswered = waiting.length;
     let isOver = false;
-    const decide = () => {
-      const first = reached.findIndex((is) => (isOrdered ? is !== false : is === true));
-      const isOpen = first === -1 ? reached.includes(undefined) : reached[first] === undefined;
-      if (isOver || isOpen) return;
-      isOver = true;
-      done(places[first] ?? null);
-    };
-    if (transport.probe === undefined) reached.fill(false);
-    const timer = reached.includes(undefined) ? null : clock.setTimeout(decide, 0);
-    for (const [index, { address, fingerprint }] of places.entries()) {
-      transport.probe?.({ address, fingerprint }, (is) => {
-        reached[index] = is;
-        decide();
-      });
-    }
-    return () => {
+    const cancel = () => {
       isOver = true;
       clock.clearTimeout(timer);
     };
+    const end = (place: Place | null) => {
+      cancel();
+      done(place);
+    };
+    const start = ({ address, fingerprint }: Place) =>
+      transport.probe?.({ address, fingerprint }, (isReached) => {
+        if (isOver) return;
+        unanswered -= 1;
+        if (isReached) end({ address, fingerprint });
+        else startOthers();
+      });
+    const startOthers = (): void => {
+      if (unanswered === 0) end(null);
+      else for (const place of waiting.splice(0)) start(place);
+    };
+    const first = waiting.shift();
+    const timer = clock.setTimeout(startOthers, first === undefined ? 0 : headStartMs);
+    if (first !== undefined) start(first);
+    return cancel;
   }
 
   /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
-  #ask(asker: AnyActorRef, done: (isReached: boolean) => void): Cancel {
+  #ask(asker: AnyActorRef, done: (answer: DialBack) => void): Cancel {
     const near = relayStateOf(asker.system);
     const { clock } = this.#ports;
     const weightOf = ({ fingerprint, direction }: Link) =>
@@ -186,7 +215,8 @@ export class LinkProbes {
     };
     const end = (isReached: boolean) => {
       cancel();
-      done(isReached);
+      if (isReached) done('reached');
+      else done(waiting.size < peers.length ? 'unreached' : 'unanswered');
     };
     const timer = clock.setTimeout(() => end(false), peers.length === 0 ? 0 : answerTimeoutMs);
     this.#asked.set(id, (linkId, isReached) => {

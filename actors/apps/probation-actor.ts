@@ -51,7 +51,9 @@ export function probeChangeActor({
 
     const probed = (failure: AppFailure | null) => {
       const now = clock.monotonicMs();
-      probation.failure = failure ?? probation.failure;
+      if (failure !== null) probation.failure = failure;
+      else if (probation.failure?.step === 'link')
+        probation.failure = { ...probation.failure, isTransient: true };
       probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? now) : null;
       const leftMs = probation.passingSinceMs === null ? withinMs : probation.passingSinceMs + forMs - now;
       const pauseMs = Math.min(probePauseMsMax, Math.max(probePauseMsMin, withinMs / 20));
@@ -64,10 +66,15 @@ export function probeChangeActor({
       cancelCommand = ports.changes.confirm(
         { ...request, id, step: 'probe' },
         {
-          done: ({ failure, exitCode, output }) => {
+          done: ({ failure, exitCode, output, invocation }) => {
+            probation.invocation ??= invocation;
             if (failure !== null) {
               pace.of(app).probeOutput = output;
               probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
+            } else if (invocation !== undefined && invocation !== probation.invocation) {
+              // g[impl change.restarted]
+              const message = `the health check failed: ${definition.restart?.unit} restarted during the probation`;
+              probed({ step: 'confirm', message, exitCode: null });
             } else if (link === null) probed(null);
             else {
               // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
@@ -147,7 +154,7 @@ export function awaitLinkActor({ ports, pace, probes }: Needs<'pace' | 'probes',
     const { link, cause } = undone;
     let cancel = () => {};
     const look = () => {
-      cancel = probes.probeAny(self, link, cause.direction ?? 'outbound', (passes) => {
+      cancel = probes.canProbeAgain(self, link, cause.direction ?? 'outbound', (passes) => {
         if (passes) {
           pace.of(app).isLinkBack = true;
           sendBack({ type: 'link.back' } satisfies LinkBack);

@@ -8,7 +8,7 @@ import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
 import { restartUnit } from './restart-unit.ts';
 import { signalProcess } from './signal-process.ts';
-import { activeUnitsDirectory, unitStanding } from './unit-standing.ts';
+import { activeUnitsDirectory, unitInvocation, unitStanding } from './unit-standing.ts';
 import { watchFiles } from './watch-files.ts';
 
 export interface AppActionsOptions {
@@ -47,6 +47,7 @@ export function createAppActions({
     signalProcess: (signal, done) => deliver(() => signalProcess(signal), done),
     restartsNode: (command) => restartsOneOf(units, command, path),
     compareUnit: (request, done) => deliver(() => unitStanding(runner, activeUnits, request), done),
+    unitInvocation: (request, done) => deliver(() => unitInvocation(runner, request), done),
     restartUnit: (request, done) => restartUnit(runner, request, done),
   };
 }

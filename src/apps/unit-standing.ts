@@ -1,4 +1,4 @@
-/** Whether the systemd unit of an app runs. */
+/** Whether the systemd unit of an app runs, and whether it was started again. */
 import { access, constants, lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ActionOutcome, HookRunner, UnitRequest, UnitStanding } from '../ports/index.ts';
@@ -27,10 +27,31 @@ export async function unitStanding(
 }
 
 /** A unit of type oneshot is inactive once it has done its work; one that starts or stops just now will be another in a moment. */
-async function isStopped(runner: HookRunner, { id, unit }: UnitRequest): Promise<boolean> {
+async function isStopped(runner: HookRunner, request: UnitRequest): Promise<boolean> {
+  const lines = await show(runner, request, ['Type', 'ActiveState']);
+  const isInactive = lines.includes('ActiveState=inactive') || lines.includes('ActiveState=failed');
+  return isInactive && !lines.includes('Type=oneshot');
+}
+
+/** systemd gives each start of a unit a new id. A timer may start a unit of type oneshot at any time, which is no restart. */
+export async function unitInvocation(
+  runner: HookRunner,
+  request: Pick<UnitRequest, 'id' | 'unit'>,
+): Promise<ActionOutcome<string | null>> {
+  const lines = await show(runner, request, ['Type', 'InvocationID']);
+  const invocation = lines.find((line) => /^InvocationID=./.test(line)) ?? null;
+  return { ok: true, result: lines.includes('Type=oneshot') ? null : invocation };
+}
+
+/** Lines of the form `PROPERTY=value`; none of them on a machine without systemd. */
+async function show(
+  runner: HookRunner,
+  { id, unit }: Pick<UnitRequest, 'id' | 'unit'>,
+  properties: readonly string[],
+): Promise<readonly string[]> {
   const run = {
     id,
-    command: ['systemctl', 'show', '--property=Type', '--property=ActiveState', '--', unit],
+    command: ['systemctl', 'show', ...properties.map((name) => `--property=${name}`), '--', unit],
     environment: {},
     stdin: new Uint8Array(),
     timeoutMs: showTimeoutMs,
@@ -44,7 +65,5 @@ async function isStopped(runner: HookRunner, { id, unit }: UnitRequest): Promise
       ended: ({ exitCode, output }) => resolve(exitCode === 0 ? output : ''),
     });
   });
-  const lines = shown.split('\n');
-  const isInactive = lines.includes('ActiveState=inactive') || lines.includes('ActiveState=failed');
-  return isInactive && !lines.includes('Type=oneshot');
+  return shown.split('\n');
 }

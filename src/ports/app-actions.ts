@@ -50,7 +50,13 @@ export interface RenderRequest {
   readonly stamp: string;
 }
 
-export interface FileContent {
+/** An absent number stays as the file has it. */
+export interface FileOwner {
+  readonly uid?: number;
+  readonly gid?: number;
+}
+
+export interface FileContent extends FileOwner {
   readonly bytes: Uint8Array;
   readonly mode: number;
 }
@@ -130,7 +136,7 @@ export interface AppActions {
   stageFile(request: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void;
   /**
    * Writes the content to the target. Readers see the complete old or the complete new file, also after a
-   * power loss, unless the file cannot be replaced by renaming. Owner, mode, access list and security label stay, or
+   * power loss, unless the file cannot be replaced by renaming. Access list, security label and an owner that is not named stay, or
    * nothing is written. A symbolic link as target is refused. `changed` is false when the file already had the right
    * content; when it is true, the file is on the disk.
    */
@@ -151,6 +157,11 @@ export interface AppActions {
   ): () => void;
   /** Whether a unit runs. Costs no process while it does. */
   compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitStanding>) => void): () => void;
+  /** A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to keep running. */
+  unitInvocation?(
+    request: Pick<UnitRequest, 'id' | 'unit'>,
+    done: (outcome: ActionOutcome<string | null>) => void,
+  ): () => void;
   /** Whether the command asks for a restart of this node. One synchronous step. */
   restartsNode(command: readonly string[]): boolean;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */

@@ -80,6 +80,8 @@ export interface ChangeOutcome {
   /** Of the last command or check. */
   readonly exitCode: number | null;
   readonly signal: string | null;
+  /** Of a probe that passed: differs after each start of the app's unit. Absent without `for`, and when systemd does not say. */
+  readonly invocation?: string;
 }
 
 export interface ChangeHandler {

@@ -138,7 +138,6 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
 export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequest): Ending {
   if (step === 'accept') return writeJournal(run, null);
   const command = definition.confirm?.command ?? null;
-  if (command === null) return null;
   const news = {
     app: run.app,
     operation: 'confirm',
@@ -147,7 +146,10 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
     values,
     changes: [],
   } as const;
-  return yield* run.command('confirm', command, news, 'the command of confirm');
+  const failure =
+    command === null ? null : yield* run.command('confirm', command, news, 'the command of confirm');
+  if (failure === null) yield* run.noteInvocation();
+  return failure;
 }
 
 // g[impl actuation.leftovers]

@@ -77,6 +77,7 @@ export class TaskRun {
   readonly #begins: ChangeHandler['begins'];
   #output = '';
   #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
+  #probed: Pick<ChangeOutcome, 'invocation'> = {};
   #isStopped = false;
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
@@ -123,7 +124,14 @@ export class TaskRun {
   }
 
   outcome(failure: ChangeFailure | null): ChangeOutcome {
-    return { failure, isTouched: this.isTouched, remarks: this.remarks, output: this.#output, ...this.#exit };
+    return {
+      failure,
+      isTouched: this.isTouched,
+      remarks: this.remarks,
+      output: this.#output,
+      ...this.#exit,
+      ...this.#probed,
+    };
   }
 
   // i[impl app.steps]
@@ -199,6 +207,17 @@ export class TaskRun {
     if (remembers && standing === 'runs' && !request.wasRunning)
       this.remember({ target: unit, seal: 'runs', madeFrom: '' });
     return standing;
+  }
+
+  /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
+  *noteInvocation(): Steps<void> {
+    const { restart, confirm } = this.definition;
+    const ask = this.parts.actions.unitInvocation?.bind(this.parts.actions);
+    if (restart === null || ask === undefined || (confirm?.for_ms ?? 0) === 0) return;
+    const outcome = yield* this.#program<ActionOutcome<string | null>>((resume) =>
+      ask({ id: `${this.#id}-unit`, unit: restart.unit }, resume),
+    );
+    if (outcome?.ok === true && outcome.result !== null) this.#probed = { invocation: outcome.result };
   }
 
   known(target: string): AppFileRow | null {

@@ -25,6 +25,8 @@ export interface AppFailure {
   readonly exitCode: number | null;
   /** Of a link probe: whether a connection from this node or to it failed. */
   readonly direction?: ProbeDirection;
+  /** Of a link probe: a later one passed with the change still in force, so the failure had another cause. */
+  readonly isTransient?: true;
 }
 
 export type ProbeDirection = 'outbound' | 'inbound';
@@ -33,7 +35,7 @@ export type ProbeDirection = 'outbound' | 'inbound';
 export interface LinkTarget {
   readonly fingerprint: string;
   readonly address: string;
-  /** The node had inbound links, so new connections to it must be possible too. */
+  /** A peer made a new connection to this node before the change, so that must stay possible. */
   readonly needsInbound: boolean;
 }
 
@@ -118,7 +120,7 @@ export function endUndo(safety: AppSafety, isLinkDown: boolean): AppSafety {
   const { trial } = safety;
   if (trial?.phase !== 'undoing' || !trial.isBad) return { ...safety, trial: null };
   const { generation, revision, cause, link, unknowns } = trial;
-  const isInDoubt = isLinkDown && unknowns < unknownsMax;
+  const isInDoubt = (isLinkDown || cause.isTransient === true) && unknowns < unknownsMax;
   return {
     ...safety,
     trial: null,

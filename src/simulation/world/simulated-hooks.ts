@@ -102,6 +102,8 @@ export class SimulatedHooks implements HookRunner, AppActions {
   };
   /** The state of a unit; unknown unless a test sets it. */
   unitStanding: (request: UnitRequest) => UnitStanding = () => 'unknown';
+  /** Differs after each start of a unit; unknown unless a test sets it. */
+  invocation: () => string | null = () => null;
   /** Has the node hear that a file was written. */
   wrote: (path: string) => void = () => {};
   /** How the next runs go. */
@@ -197,6 +199,10 @@ export class SimulatedHooks implements HookRunner, AppActions {
 
   restartsNode(command: readonly string[]): boolean {
     return command.includes('restarts-the-node');
+  }
+
+  unitInvocation(_request: unknown, done: (outcome: ActionOutcome<string | null>) => void): () => void {
+    return this.#soon(() => done({ ok: true, result: this.invocation() }));
   }
 
   compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitStanding>) => void): () => void {

@@ -315,16 +315,6 @@ describe('a change with a link probe', () => {
     expect(standing()).toEqual(['better', 'idle', 'in-sync']);
   });
 
-  // g[verify change.link-before]
-  it('is not made on a node with inbound links that no peer can reach anew', async () => {
-    leader.transport.drops.inbound = true;
-    await begin({ confirm: linked }, leader);
-    expect([received(leader), leader.store.apps.app('web')?.lastError]).toEqual([
-      [],
-      expect.stringMatching(/`link` cannot be used/),
-    ]);
-  });
-
   // g[verify change.unknown]
   it('is tried three more times when the probe fails after the undo too', async () => {
     await begin({ confirm: linked });
