@@ -75,6 +75,7 @@ export const movedModules = {
   'machines/supervisor-requests': 'machines/supervisor/supervisor-requests',
   'machines/supervisor-services': 'machines/supervisor/supervisor-services',
   'src/apps/template-helpers': 'src/apps/rules/template-helpers',
+  'src/backup/users': 'src/files/users',
   'src/daemon/advice': 'src/daemon/problems/advice',
   'src/daemon/apps-control': 'src/daemon/control/apps-control',
   'src/daemon/change-groves': 'src/daemon/control/change-groves',

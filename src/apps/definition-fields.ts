@@ -119,6 +119,13 @@ export const commandField = z.preprocess(
   ),
 );
 
+const accountField = (kind: 'user' | 'group') =>
+  text
+    .regex(/^[A-Za-z_][A-Za-z0-9_.-]*\$?$/, `is no name of a ${kind}: write one such as root or www-data`)
+    .max(userCharactersMax, `is longer than ${userCharactersMax} characters`);
+
+export const userField = accountField('user');
+
 export const renderField = z
   .strictObject(
     {
@@ -136,9 +143,11 @@ export const renderField = z
         .transform((digits) => `0${digits.slice(-3)}`)
         .nullable()
         .default(null),
+      owner: userField.exactOptional(),
+      group: accountField('group').exactOptional(),
       check: commandField.exactOptional(),
     },
-    shapeError('must have target, and template or template_file, and may have mode and check'),
+    shapeError('must have target, and template or template_file, and may have mode, owner, group and check'),
   )
   .refine(
     ({ template, template_file }) => (template === null) !== (template_file === null),
@@ -192,10 +201,6 @@ export const followField = z
 export const onDriftField = z
   .preprocess(lowerCase, z.enum(['repair', 'report'], 'must be repair or report').nullish())
   .transform((given) => given ?? 'repair');
-
-export const userField = text
-  .regex(/^[A-Za-z_][A-Za-z0-9_.-]*\$?$/, 'is no name of a user: write one such as root or www-data')
-  .max(userCharactersMax, `is longer than ${userCharactersMax} characters`);
 
 export const patternField = text
   .max(patternCharactersMax, `is longer than ${patternCharactersMax} characters`)

@@ -212,6 +212,13 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     const problem = template === null ? null : templateProblem(template, names);
     if (problem !== null) report(['render', index, 'template'], `line ${problem.line}: ${problem.message}`);
   }
+  const { user } = definition;
+  for (const [index, { owner, group }] of definition.render.entries()) {
+    if (owner !== undefined && user !== 'root' && user !== owner)
+      report(['render', index, 'owner'], 'needs `user: root` in the app: only root can give a file away');
+    if (group !== undefined && user === undefined)
+      report(['render', index, 'group'], 'is for system apps: add `user: root` to the app');
+  }
   if (definition.check?.command.some((word) => word.includes(candidateMark)))
     report(
       ['check'],

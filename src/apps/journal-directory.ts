@@ -39,7 +39,12 @@ const entrySchema = () =>
         target: z.string(),
         isLost: z.boolean(),
         content: z
-          .object({ bytes: z.string().transform((text) => Buffer.from(text, 'base64')), mode: z.int() })
+          .object({
+            bytes: z.string().transform((text) => Buffer.from(text, 'base64')),
+            mode: z.int(),
+            uid: z.int().exactOptional(),
+            gid: z.int().exactOptional(),
+          })
           .nullable(),
       }),
     ),

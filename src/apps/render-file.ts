@@ -3,6 +3,7 @@ import { constants } from 'node:fs';
 import { mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isCode } from '../files/index.ts';
+import type { FileOwner } from '../ports/app-actions.ts';
 import type {
   ActionOutcome,
   FileDraft,
@@ -13,8 +14,9 @@ import type {
   StageRequest,
 } from '../ports/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
+import { hasOwner, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
-import { readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
+import { type HeldFile, readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { copyWithoutSecrets } from './secret-bytes.ts';
 import { renderTemplate } from './template.ts';
@@ -22,6 +24,7 @@ import { templateOfFile } from './template-file.ts';
 
 const modeOfNewSecret = 0o600;
 const modeOfNew = 0o644;
+const groupReads = 0o040;
 
 /** Writes files. Two writes of the same target run one after the other. */
 export class FileRenderer {
@@ -80,8 +83,8 @@ export class FileRenderer {
         ? await removeFile(place)
         : await replaceFile({
             ...place,
+            ...content,
             bytes: Buffer.from(content.bytes),
-            mode: content.mode,
             modeWhenNew: content.mode,
           });
     if (!written.ok) return written;
@@ -97,13 +100,15 @@ export async function draftFile(request: RenderRequest): Promise<ActionOutcome<F
     if ('ok' in made) return made;
     const held = await readHeld(target);
     if (held !== null && 'ok' in held) return held;
-    const { bytes } = made;
-    const mode = made.mode ?? held?.mode ?? (made.holdsSecret ? modeOfNewSecret : modeOfNew);
+    const { bytes, owner } = made;
+    const mode = modeOf(made, held?.mode ?? (made.holdsSecret ? modeOfNewSecret : modeOfNew));
+    // An undo gives the file back to its earlier owner.
+    const earlier = held === null || hasOwner(held, owner) ? {} : { uid: held.uid, gid: held.gid };
     const result = {
-      content: { bytes, mode },
-      found: held === null ? null : { bytes: held.bytes, mode: held.mode },
+      content: { bytes, mode, ...owner },
+      found: held === null ? null : { bytes: held.bytes, mode: held.mode, ...earlier },
       seal: held?.seal ?? null,
-      isSame: held !== null && held.mode === mode && held.bytes.equals(bytes),
+      isSame: held !== null && held.mode === mode && hasOwner(held, owner) && held.bytes.equals(bytes),
       madeFrom: made.madeFrom,
     };
     return { ok: true, result };
@@ -159,12 +164,8 @@ export async function compareFile(request: RenderRequest): Promise<ActionOutcome
         ok: true,
         result: { state: 'differs', how: 'is missing', byOthers: true, found: null, wanted, file },
       };
-    const isSame = held.bytes.equals(made.bytes);
-    if (isSame && (made.mode === null || made.mode === held.mode))
-      return { ok: true, result: { state: 'same', file } };
-    const how = isSame
-      ? `has mode ${octal(held.mode)} instead of ${octal(made.mode ?? 0)}`
-      : 'has another content';
+    const how = differenceOf(held, made);
+    if (how === null) return { ok: true, result: { state: 'same', file } };
     const byOthers = held.seal !== known?.seal;
     return {
       ok: true,
@@ -179,8 +180,22 @@ interface Made {
   readonly bytes: Buffer;
   /** Null: the mode it has. */
   readonly mode: number | null;
+  readonly owner: FileOwner;
   readonly holdsSecret: boolean;
   readonly madeFrom: string;
+}
+
+/** A group is named so that it can read the file, which a private default mode would prevent. */
+function modeOf({ mode, owner }: Made, otherwise: number): number {
+  return mode ?? (owner.gid === undefined ? otherwise : otherwise | groupReads);
+}
+
+/** Words to follow the file's name; null when the file is as it should be. */
+function differenceOf(held: HeldFile, made: Made): string | null {
+  if (!held.bytes.equals(made.bytes)) return 'has another content';
+  const mode = modeOf(made, held.mode);
+  if (mode !== held.mode) return `has mode ${octal(held.mode)} instead of ${octal(mode)}`;
+  return hasOwner(held, made.owner) ? null : 'has another owner or group';
 }
 
 // i[impl app.render]
@@ -202,8 +217,11 @@ async function make({ render, values, secretNames, stamp }: RenderRequest): Prom
     return failed('value', `${render.target} would have more than ${renderedBytesMax} bytes`);
   // A template with a secret gets a private file even before the secret has a value, because a file keeps its first mode.
   const holdsSecret = rendered.value.named.some((name) => secretNames.includes(name));
+  const owner = ownerOf(render);
+  if ('ok' in owner) return owner;
   return {
     bytes,
+    owner,
     mode: render.mode === null ? null : Number.parseInt(render.mode, 8),
     holdsSecret,
     madeFrom: holdsSecret ? [from, ...secretNames].join('\n') : from,

@@ -4,11 +4,13 @@ import { type BigIntStats, constants } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isCode } from '../files/index.ts';
+import type { FileOwner } from '../ports/app-actions.ts';
 import type { ActionOutcome } from '../ports/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import { copyAttributes } from './copy-attributes.ts';
+import { hasOwner } from './file-owner.ts';
 
-export interface WantedFile {
+export interface WantedFile extends FileOwner {
   readonly path: string;
   readonly bytes: Buffer;
   /** Null: the mode it has. */
@@ -54,7 +56,7 @@ export async function replaceFile(wanted: WantedFile): Promise<ActionOutcome<Rep
   if (held !== null && 'ok' in held) return held;
   const modeBits = mode ?? held?.mode ?? wanted.modeWhenNew;
   const isSame = held?.bytes.equals(bytes) === true;
-  if (held !== null && isSame && held.mode === modeBits)
+  if (held !== null && isSame && held.mode === modeBits && hasOwner(held, wanted))
     return done({ changed: false, seal: held.seal, kept: null });
   let kept: string | null = null;
   try {
@@ -160,7 +162,7 @@ async function write(
 
 async function writeTemporary(
   temporary: string,
-  { path, bytes }: WantedFile,
+  wanted: WantedFile,
   held: HeldFile | null,
   modeBits: number,
 ): Promise<void> {
@@ -168,12 +170,11 @@ async function writeTemporary(
   await rm(temporary, { force: true });
   const file = await open(temporary, 'wx', 0o600);
   try {
-    await file.writeFile(bytes);
-    if (held !== null) {
-      const { uid, gid } = await file.stat();
-      if (uid !== held.uid || gid !== held.gid) await file.chown(held.uid, held.gid);
-      copyAttributes(path, temporary);
-    }
+    await file.writeFile(wanted.bytes);
+    const made = await file.stat();
+    const { uid = (held ?? made).uid, gid = (held ?? made).gid } = wanted;
+    if (!hasOwner(made, { uid, gid })) await file.chown(uid, gid);
+    if (held !== null) copyAttributes(wanted.path, temporary);
     // After the owner and the access list: changing those takes some bits away.
     await file.chmod(modeBits);
     await file.sync();
@@ -188,16 +189,18 @@ async function writeTemporary(
  * half way, the old content is written back. The file is shortened only at the end, so the old content always fits.
  */
 async function writeInPlace(
-  { path, bytes, keep }: WantedFile,
+  wanted: WantedFile,
   held: HeldFile,
   modeBits: number,
   isKept: boolean,
 ): Promise<Failed | null> {
+  const { path, bytes, keep, uid = held.uid, gid = held.gid } = wanted;
   let copy: string | null = null;
   try {
     if (!isKept && held.bytes.length > 0) copy = await keep(held.bytes);
     const file = await open(path, constants.O_WRONLY | constants.O_NOFOLLOW);
     try {
+      if (!hasOwner(held, wanted)) await file.chown(uid, gid);
       await overwrite(file, bytes, held.bytes);
       if (held.mode !== modeBits) await file.chmod(modeBits);
       await file.sync();

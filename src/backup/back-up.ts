@@ -1,7 +1,7 @@
 /** Writes a backup of a node: one file with everything that the node needs to go on elsewhere. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, readBytesUpTo, replaceFileDurably, writeReason } from '../files/index.ts';
+import { fileReason, readBytesUpTo, replaceFileDurably, userName, writeReason } from '../files/index.ts';
 import { copyDatabase, StoreError } from '../store/index.ts';
 import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
 import { type ArchivedFile, contentBytesMax, firstLineBytesMax, isBackup, packBackup } from './archive.ts';
@@ -9,7 +9,6 @@ import { BackupError } from './backup-error.ts';
 import { describeNode } from './description.ts';
 import { databaseFileName, smallFiles } from './node-files.ts';
 import { readSettings } from './settings-files.ts';
-import { userName } from './users.ts';
 
 export interface BackUpOptions {
   readonly directory: string;

@@ -11,7 +11,14 @@ import {
   statSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { createFileDurably, fileReason, readBytesUpTo, syncDirectory } from '../files/index.ts';
+import {
+  createFileDurably,
+  fileReason,
+  type Owner,
+  readBytesUpTo,
+  syncDirectory,
+  userNamed,
+} from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { copyDatabase, lockDirectory, openStore, readDatabaseCopy, StoreError } from '../store/index.ts';
 import { keyFileName } from '../transport/index.ts';
@@ -21,7 +28,6 @@ import { descriptionName, type NodeDescription, readDescription } from './descri
 import { databaseFileName, filesOfNode, smallFiles } from './node-files.ts';
 import { type Revival, revive } from './revival.ts';
 import { isSetting, placeSettings } from './settings-files.ts';
-import { type Owner, userNamed } from './users.ts';
 
 export interface RestoreOptions {
   readonly file: string;

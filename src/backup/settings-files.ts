@@ -10,9 +10,16 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileReason, readBytes, replaceFileDurably } from '../files/index.ts';
+import {
+  fileReason,
+  groupName,
+  groupNamed,
+  readBytes,
+  replaceFileDurably,
+  userName,
+  userNamed,
+} from '../files/index.ts';
 import { type ArchivedFile, isBackup } from './archive.ts';
-import { groupName, groupNamed, userName, userNamed } from './users.ts';
 
 const places = ['etc/seedling', 'etc/default/seedlingd'];
 const entriesMax = 8_192;

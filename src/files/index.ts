@@ -4,3 +4,4 @@ export { type Disk, diskOf } from './disk.ts';
 export { createFileDurably, isCode, replaceFileDurably, syncDirectory } from './durable-file.ts';
 export { fileReason, writeReason } from './file-reason.ts';
 export { expandHome, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
+export { groupName, groupNamed, type Owner, userName, userNamed } from './users.ts';

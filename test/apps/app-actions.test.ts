@@ -16,7 +16,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
+import { appDefinitionSchema, createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
+import { compareFile, draftFile } from '../../src/apps/render-file.ts';
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/ports/index.ts';
@@ -312,6 +313,36 @@ describe('a missing directory', () => {
     expect(await render({ ...request, known })).toEqual(written);
     expect(readFileSync(target, 'utf8')).toBe('x');
     for (const path of [directory, join(directory, '..')]) expect(statSync(path).mode & 0o777).toBe(0o755);
+  });
+});
+
+// i[verify app.owner]
+describe('a file with an owner and a group', () => {
+  const key = (names: Partial<AppRender>) =>
+    wanted({ template: '{{token}}', target: join(temporaryDirectory(), 'key'), ...names }, { token: 'x' });
+
+  it.runIf(isRoot)('is readable for them, differs with another owner, and is repaired', async () => {
+    const request = key({ owner: 'nobody', group: 'daemon' });
+    const { target } = request.render;
+    const rights = () => execFileSync('stat', ['--printf=%U:%G %a', target], { encoding: 'utf8' });
+    expect([await render(request), rights()]).toEqual([written, 'nobody:daemon 640']);
+    expect(await render(request)).toEqual(unchanged);
+    chownSync(target, 0, 0);
+    expect(await compareFile(request)).toMatchObject({ result: { how: 'has another owner or group' } });
+    expect(await draftFile(request)).toMatchObject({ result: { isSame: false, found: { uid: 0, gid: 0 } } });
+    expect([await render(request), rights()]).toEqual([written, 'nobody:daemon 640']);
+  });
+
+  it.each(['owner', 'group'])('is not written when the machine lacks its %s', async (field) => {
+    expect(await render(key({ [field]: 'unheard-of' }))).toEqual(
+      refusedWith('file', /has no \w+ unheard-of/),
+    );
+  });
+
+  it.each(['owner', 'group'])('can name its %s in a system app only', (field) => {
+    const app = { app: 'web', render: [{ target: '/etc/key', template: 'x', [field]: 'daemon' }] };
+    expect(appDefinitionSchema.safeParse(app).error?.issues).toMatchObject([{ path: ['render', 0, field] }]);
+    expect(appDefinitionSchema.parse({ ...app, user: 'root' })).toMatchObject({ render: app.render });
   });
 });
 

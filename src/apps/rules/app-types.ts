@@ -37,6 +37,9 @@ export interface AppRender {
   readonly target: string;
   /** Octal digits such as `"0640"`; null keeps the mode a file has. */
   readonly mode: string | null;
+  /** Names of a user and a group, in a system app. Absent: the file keeps the one it has. */
+  readonly owner?: string;
+  readonly group?: string;
   /** Judges the candidate before any file is replaced. `{{file}}` in its words is the candidate's path. */
   readonly check?: AppCommand;
 }
