@@ -35,7 +35,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const release = 'bookworm';
 /** What the package depends on, the shells whose completions are tried, systemd, and the services of the recipes. */
 const included =
-  'libatomic1,zsh,fish,systemd,systemd-sysv,dbus,iproute2,sudo,curl,openssl,openssh-server,openssh-client,chrony,nginx-light,nftables,procps';
+  'libatomic1,zsh,fish,systemd,systemd-sysv,dbus,iproute2,sudo,curl,openssl,openssh-server,openssh-client,chrony,nginx-light,nftables,procps,wireguard-tools,wireguard-go,iputils-ping';
 const mark = createHash('sha256').update(included).digest('hex').slice(0, 8);
 const cleanDebian = join(root, 'node_modules/.cache/packages', `${release}-${mark}`);
 /** Debian's libraries for 64-bit Arm, which emulated programs load. */
