@@ -5,7 +5,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { pipeline } from 'node:stream/promises';
 import { bundleName } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
-import { printable } from '../protocol/index.ts';
+import { isObject, parseStrictJson, printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { type Access, isFromHere, type Session } from './access.ts';
 import type { Assets } from './assets.ts';
@@ -135,7 +135,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   }
   const body = await readBody(request, bodyBytesMax);
   if (body === null) return refuseBody(response);
-  const method = methodOf(body);
+  const method = textField(body, 'method');
   if (
     method !== null &&
     !methodsHere(parts.readOnly).includes(method) &&
@@ -156,14 +156,11 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   );
 }
 
-/** Null for what is no request: the strict reader behind says what is wrong with it. */
-function methodOf(body: Buffer): string | null {
-  try {
-    const { method } = JSON.parse(body.toString('utf8')) as { method?: unknown };
-    return typeof method === 'string' ? method : null;
-  } catch {
-    return null;
-  }
+/** The text in one field of a JSON body; null for any other body. */
+function textField(body: Buffer, name: string): string | null {
+  const read = parseStrictJson(body);
+  const value = read.ok && isObject(read.value) ? read.value[name] : null;
+  return typeof value === 'string' ? value : null;
 }
 
 function refuseBody(response: ServerResponse): void {
@@ -176,13 +173,8 @@ const tokenBodyBytesMax = 1_024;
 async function exchangeToken({ parts, request, response }: Call): Promise<void> {
   const body = await readBody(request, tokenBodyBytesMax);
   if (body === null) return refuseBody(response);
-  let token: unknown = null;
-  try {
-    token = (JSON.parse(body.toString('utf8')) as { token?: unknown } | null)?.token;
-  } catch {
-    token = null;
-  }
-  const cookie = typeof token === 'string' ? parts.access.signIn(token, request) : null;
+  const token = textField(body, 'token');
+  const cookie = token === null ? null : parts.access.signIn(token, request);
   if (cookie === null) return refuseRequest(response, 401, 'this is not the token of this node');
   response.setHeader('Set-Cookie', cookie);
   response.writeHead(204).end();

@@ -1,32 +1,12 @@
-/**
- * Short arrays of bytes, cut from shared blocks. An array with memory of its own costs a call of the system's allocator and
- * work for the garbage collector, which is more than filling it. Never for secrets: `buffer` shows the whole block.
- */
-
-const blockBytes = 16_384;
-/** Longer arrays get memory of their own. */
-const sharedBytesMax = blockBytes / 4;
+/** Arrays of bytes, and text as UTF-8. */
 
 const encoder = new TextEncoder();
-let block = new ArrayBuffer(0);
-let used = 0;
-
-/** Zeroed bytes that no other array overlaps. */
-function allocateBytes(length: number): Uint8Array {
-  if (length > sharedBytesMax) return new Uint8Array(length);
-  if (used + length > block.byteLength) {
-    block = new ArrayBuffer(blockBytes);
-    used = 0;
-  }
-  used += length;
-  return new Uint8Array(block, used - length, length);
-}
 
 /** Concatenates byte arrays into a new array. */
 export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const piece of pieces) length += piece.length;
-  const joined = allocateBytes(length);
+  const joined = new Uint8Array(length);
   let filled = 0;
   for (const piece of pieces) {
     joined.set(piece, filled);
@@ -36,10 +16,7 @@ export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
 }
 
 export function utf8Bytes(text: string): Uint8Array {
-  if (text.length > sharedBytesMax) return encoder.encode(text);
-  const bytes = allocateBytes(text.length);
-  // Only ASCII text fits into as many bytes as it has characters.
-  return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text);
+  return encoder.encode(text);
 }
 
 export function utf8Length(text: string): number {

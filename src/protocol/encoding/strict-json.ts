@@ -3,7 +3,7 @@
  * memory in proportion to the text. It refuses ambiguous text, because parsed payloads are canonicalised again and
  * verified.
  */
-import { integerMax, jsonDepthMax, jsonValuesMax, nonceDigitsMax } from '../limits.ts';
+import { integerMax, jsonDepthMax, nonceDigitsMax, type PayloadLimits, payloadLimits } from '../limits.ts';
 import type { Json, Verdict } from '../types.ts';
 
 export type JsonRefusalCode =
@@ -30,12 +30,17 @@ export interface JsonWithNonce {
   readonly nonce: string | null;
 }
 
+type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
+
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 // g[impl read.strict-json] g[impl read.no-throw]
 /** Reads one JSON value from UTF-8 bytes. Never throws. */
-export function parseStrictJson(bytes: Uint8Array): Verdict<Json, JsonRefusal> {
-  const read = parse(bytes, false);
+export function parseStrictJson(
+  bytes: Uint8Array,
+  limits: Limits = payloadLimits,
+): Verdict<Json, JsonRefusal> {
+  const read = parse(bytes, false, limits);
   return read.ok ? { ok: true, value: read.value.value } : read;
 }
 
@@ -44,11 +49,18 @@ export function parseStrictJson(bytes: Uint8Array): Verdict<Json, JsonRefusal> {
  * The same, but a whole number under the key `nonce` of the top-level object is returned as its digits, so
  * that numbers of 64 bits survive. A `nonce` that is not a number stays in the value.
  */
-export function parseStrictJsonWithNonce(bytes: Uint8Array): Verdict<JsonWithNonce, JsonRefusal> {
-  return parse(bytes, true);
+export function parseStrictJsonWithNonce(
+  bytes: Uint8Array,
+  limits: Limits = payloadLimits,
+): Verdict<JsonWithNonce, JsonRefusal> {
+  return parse(bytes, true, limits);
 }
 
-function parse(bytes: Uint8Array, nonceAsDigits: boolean): Verdict<JsonWithNonce, JsonRefusal> {
+function parse(
+  bytes: Uint8Array,
+  nonceAsDigits: boolean,
+  limits: Limits,
+): Verdict<JsonWithNonce, JsonRefusal> {
   let text: string;
   try {
     text = decoder.decode(bytes);
@@ -57,7 +69,7 @@ function parse(bytes: Uint8Array, nonceAsDigits: boolean): Verdict<JsonWithNonce
   }
   if (text.charCodeAt(0) === 0xfeff)
     return refuse('byte_order_mark', 'the text begins with a byte order mark', 0);
-  return new Reader(text, nonceAsDigits).read();
+  return new Reader(text, nonceAsDigits, limits.jsonValuesMax).read();
 }
 
 function refuse(
@@ -104,12 +116,14 @@ const literals: readonly (readonly [string, Json])[] = [
 class Reader {
   private readonly text: string;
   private readonly nonceAsDigits: boolean;
+  private readonly valuesMax: number;
   private position = 0;
   private values = 0;
   private nonce: string | null = null;
   private refusal: JsonRefusal | null = null;
 
-  constructor(text: string, nonceAsDigits: boolean) {
+  constructor(text: string, nonceAsDigits: boolean, valuesMax: number) {
+    this.valuesMax = valuesMax;
     this.text = text;
     this.nonceAsDigits = nonceAsDigits;
   }
@@ -131,7 +145,8 @@ class Reader {
   private readValue(depth: number): Step<Json> {
     this.skipSpace();
     this.values += 1;
-    if (this.values > jsonValuesMax) return this.fail('too_many_values', `more than ${jsonValuesMax} values`);
+    if (this.values > this.valuesMax)
+      return this.fail('too_many_values', `more than ${this.valuesMax} values`);
     const unit = this.text.charCodeAt(this.position);
     if (unit === quote) return this.readString();
     if (unit === minus || (unit >= digitZero && unit <= digitNine)) return this.readNumber();

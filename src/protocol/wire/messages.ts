@@ -9,7 +9,6 @@ import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes, canonicalText, rememberCanonical } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
 import { printable } from '../encoding/printable.ts';
-import { readCanonicalObject, readCompactObject } from '../encoding/read-canonical.ts';
 import { type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readReport, reportText } from '../gossip/report.ts';
@@ -22,7 +21,6 @@ import {
   nonceDigitsMax,
   type PayloadLimits,
   payloadLimits,
-  payloadSplicesMax,
   peersEntriesMax,
   peersLineBytesMax,
   peerTextCharactersMax,
@@ -91,11 +89,7 @@ function hasPayload(type: string): boolean {
 /** Reads one line without its newline. */
 export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLimits): MessageVerdict {
   if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);
-  const whole = readWholeVersion(line, limits) ?? readShortPatch(line);
-  if (whole !== null) return { ok: true, value: whole };
-  const listing = readListing(line);
-  if (listing !== null) return listing;
-  const read = parseStrictJsonWithNonce(line);
+  const read = parseStrictJsonWithNonce(line, limits);
   if (!read.ok) {
     const { code, message, at } = read.reason;
     return refuse(code, at === null ? message : `${message} (at ${at})`);
@@ -147,57 +141,6 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
 const versionHead = '{"type":"version","payload":';
 const signatureTail = ',"signature":"';
 const keyTail = '","leader_key":"';
-const versionTailBytes = signatureTail.length + 128 + keyTail.length + 64 + '"}'.length;
-
-/** A version line as this program writes it, read without looking at each letter; null for any other line. */
-function readWholeVersion(line: Uint8Array, limits: PayloadLimits): VersionMessage | null {
-  const end = line.length - versionTailBytes;
-  if (end <= versionHead.length || !beginsWith(line, versionHead)) return null;
-  const tail = String.fromCharCode(...line.subarray(end));
-  const signature = tail.slice(signatureTail.length, signatureTail.length + 128);
-  const leader_key = tail.slice(-66, -2);
-  if (tail !== `${signatureTail}${signature}${keyTail}${leader_key}"}`) return null;
-  if (!isHex(signature, 64) || !isHex(leader_key, 32)) return null;
-  const canonical = line.subarray(versionHead.length, end);
-  const payload = readCanonicalObject(canonical, limits);
-  if (payload === null) return null;
-  rememberCanonical(payload, canonical);
-  return { type: 'version', payload, signature, leader_key };
-}
-
-/** A splice with numbers of up to nine digits, and printable ASCII without escapes. */
-const plainSplice = String.raw`\[(?:(?:0|[1-9]\d{0,8}),){2}"[ !#-[\]-~]*"\]`;
-const plainPatch = new RegExp(
-  String.raw`^\{"type":"version","base":"[0-9a-f]{64}","patch":\[${plainSplice}(?:,${plainSplice}){0,${payloadSplicesMax - 1}}\],"signature":"[0-9a-f]{128}"\}$`,
-);
-const patchHead = '{"type":"version","base"';
-const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
-
-/** A short patch line that can be read in one way only, read by the platform's parser; null for any other line. */
-function readShortPatch(line: Uint8Array): PatchMessage | null {
-  if (line.length > shortLineBytesMax || !beginsWith(line, patchHead)) return null;
-  const text = lenientDecoder.decode(line);
-  if (!plainPatch.test(text)) return null;
-  const { base, patch, signature } = JSON.parse(text) as { base: string; patch: Splice[]; signature: string };
-  return { type: 'patch', base, splices: patch, signature };
-}
-
-/** A `reports` or `peers` line as this program writes it, read by the platform's parser; null for any other line. */
-function readListing(line: Uint8Array): Read<ReportsMessage | PeersMessage> | null {
-  const isReports = line.length <= shortLineBytesMax && beginsWith(line, '{"type":"reports"');
-  const isPeers = line.length <= peersLineBytesMax && beginsWith(line, '{"type":"peers"');
-  const value = isReports || isPeers ? readCompactObject(line) : null;
-  // The strict reader has a rule of its own for a nonce.
-  if (value === null || value.nonce !== undefined) return null;
-  return isReports ? readReports(value) : readPeers(value);
-}
-
-function beginsWith(line: Uint8Array, ascii: string): boolean {
-  // From the end, where the heads of lines differ.
-  for (let index = ascii.length - 1; index >= 0; index -= 1)
-    if (line[index] !== ascii.charCodeAt(index)) return false;
-  return true;
-}
 
 // g[impl message.patch]
 /** The message that a patch stands for; null when the patch does not fit the base or gives no payload. */

@@ -1,14 +1,8 @@
-/** The fast reader of canonical JSON returns the same values as the strict one. */
+/** The reader of canonical JSON takes one text for each value. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
-import {
-  canonicalText,
-  jsonDepthMax,
-  jsonValuesMax,
-  parseMessage,
-  parseStrictJson,
-} from '../../../src/protocol/index.ts';
+import { canonicalText, jsonDepthMax, jsonValuesMax, parseStrictJson } from '../../../src/protocol/index.ts';
 import type { Json } from '../../../src/protocol/types.ts';
 import { examplePayload, wireJson } from '../fixtures.ts';
 
@@ -25,7 +19,7 @@ function nested(depth: number): string {
   return `{"a":${'['.repeat(depth - 1)}${']'.repeat(depth - 1)}}`;
 }
 
-describe('the quick reader', () => {
+describe('the reader of canonical JSON', () => {
   // g[verify read.canonical]
   it('reads payloads in canonical form as the strict reader does', () => {
     const known = bytes(canonicalText(examplePayload()));
@@ -33,27 +27,9 @@ describe('the quick reader', () => {
     fc.assert(
       fc.property(wireJson, (content) => {
         const text = bytes(canonicalText({ ...examplePayload(), content }));
-        // Keys that are numbers come in another order from the platform's parser: those are left to the strict reader.
-        const quick = readCanonicalObject(text);
-        if (quick !== null) expect(quick).toEqual(readStrictly(text));
+        expect(readCanonicalObject(text)).toEqual(readStrictly(text));
       }),
       { seed: 20_260_507, numRuns: 200 },
-    );
-  });
-
-  // g[verify read.canonical]
-  it('takes no text that the strict reader refuses or reads otherwise', () => {
-    const piece = fc.constantFrom(
-      ...['{', '}', '[', ']', ',', ':', '"a"', '"b"', '""', '1', '-0', '0.5', '1e2', '9007199254740993'],
-      ...['"__proto__"', '"\\ud800"', '"\\u0041"', '"\\ud83d\\ude00"', '"é"', ' ', 'null', 'true'],
-    );
-    const text = fc.array(piece, { maxLength: 8 }).map((pieces) => bytes(`{"a":${pieces.join('')}}`));
-    fc.assert(
-      fc.property(text, (line) => {
-        const quick = readCanonicalObject(line);
-        if (quick !== null) expect(quick).toEqual(readStrictly(line));
-      }),
-      { seed: 20_260_507, numRuns: 1_000 },
     );
   });
 
@@ -104,37 +80,5 @@ describe('the quick reader', () => {
   ])('takes %s', (_title, text) => {
     expect(parseStrictJson(bytes(text)).ok).toBe(true);
     expect(readCanonicalObject(bytes(text))).toEqual(JSON.parse(text));
-  });
-});
-
-// g[verify read.canonical]
-describe('a message line with the prefix of the quick reader', () => {
-  const deep = nested(30_000);
-
-  it.each([
-    ['peers', `{"type":"peers","entries":[],"a":${deep}}`],
-    [
-      'version',
-      `{"type":"version","payload":${deep},"signature":"${'a'.repeat(128)}","leader_key":"${'b'.repeat(64)}"}`,
-    ],
-  ])('is refused when its %s message is nested deeper than the stack allows', (_type, line) => {
-    expect(parseMessage(bytes(line)).ok).toBe(false);
-  });
-
-  it.each([
-    '"a":1',
-    '"rank":2',
-    '"batch":0.5',
-    '"batch":-0',
-    '"asks":9007199254740992',
-    '"nonce":-1',
-    '"__proto__":1',
-    '"a":"\\ud800"',
-  ])('with the field %s gets the verdict of the strict reader', (field) => {
-    for (const type of ['reports', 'peers']) {
-      const line = `{"type":"${type}","rank":1,"entries":[],${field}}`;
-      // The quick reader takes no line with a space.
-      expect(parseMessage(bytes(line))).toEqual(parseMessage(bytes(`${line} `)));
-    }
   });
 });

@@ -91,6 +91,43 @@ describe('the difference of two payloads', () => {
     expect(applySplices(before ?? bytes(''), splices)).toEqual(after);
   });
 
+  const long = (name: string) => ({ name, value: name.repeat(50_000) });
+  const short = (value: string, count = 1) => Array.from({ length: count }, (_, name) => ({ name, value }));
+  const keys = (...texts: (string | null)[]) => texts.map((key) => key?.repeat(50_000) ?? null);
+
+  // g[verify payload.patch]
+  it.each<[string, Json, Json]>([
+    ['a field comes', { at: 1, params: [long('a')] }, { at: 2, params: [long('a')], trial: short('new') }],
+    ['a field takes the place of another', { a: 1, b: long('b'), c: 1 }, { aa: 1, b: long('b'), d: 1 }],
+    [
+      'two entries change',
+      [...short('1'), long('a'), ...short('2')],
+      [...short('3'), long('a'), ...short('4')],
+    ],
+    [
+      'one entry comes and another goes',
+      [...short('1'), long('a'), long('b')],
+      [long('a'), long('b'), ...short('2')],
+    ],
+    ['entries of an inner list change', { a: [{ b: [1, long('a'), 2] }] }, { a: [{ b: [3, long('a'), 4] }] }],
+    ['some of several equal entries change', keys(null, 'a', null, 'b', null), keys('', 'a', null, 'b', '')],
+    [
+      'more entries change than a patch has splices',
+      [...short('1', 20), long('a'), ...short('2', 20)],
+      [...short('3', 20), long('a'), ...short('4', 20)],
+    ],
+  ])('leaves out the long values between the changes when %s', (_title, one, other) => {
+    const [first, second] = [canonicalBytes(one), canonicalBytes(other)];
+    for (const [base, next] of [
+      [first, second],
+      [second, first],
+    ] as const) {
+      const splices = readSplices(diffCanonical(base, next)) ?? [];
+      expect(text(applySplices(base, splices) ?? bytes(''))).toBe(text(next));
+      expect(JSON.stringify(splices).length).toBeLessThan(1_000);
+    }
+  });
+
   // g[verify payload.patch]
   it('is nothing between equal payloads', () => {
     expect(diffCanonical(bytes('{"a":1}'), bytes('{"a":1}'))).toEqual([]);
@@ -171,7 +208,7 @@ describe('splices from a peer', () => {
   });
 
   // g[verify message.patch]
-  it('may bring an object whose names are numbers, which the quick reader leaves to the strict one', () => {
+  it('may bring an object whose names are numbers', () => {
     const payload = { a: 'é', b: 2 };
     const next = { a: 'é', b: { '10': 1, '9': 2 } };
     expect(patched(payload, ...diffCanonical(base, canonicalBytes(next)))?.payload).toEqual(next);

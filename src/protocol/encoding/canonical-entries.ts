@@ -1,0 +1,63 @@
+/** Finds the entries of an object or array in canonical JSON by their byte offsets. The bytes must be valid: nothing is checked here. */
+
+/** Byte offsets; `end` is the first byte behind the range. */
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+const quote = 0x22;
+const backslash = 0x5c;
+const comma = 0x2c;
+const openBrace = 0x7b;
+const closeBrace = 0x7d;
+const openBracket = 0x5b;
+const closeBracket = 0x5d;
+
+/**
+ * The elements of an array, or the fields of an object with their names. `range` holds a value, or a field with its name.
+ * A value of another type has no entries.
+ */
+export function entriesOf(canonical: Uint8Array, range: Range): readonly Range[] {
+  const last = range.end - 1;
+  if (canonical[last] !== closeBrace && canonical[last] !== closeBracket) return [];
+  const entries: Range[] = [];
+  let depth = 0;
+  let start = range.start;
+  for (let index = start; index < last; index += 1) {
+    const byte = canonical[index];
+    if (byte === quote) index = endOfString(canonical, index);
+    else if (byte === closeBrace || byte === closeBracket) depth -= 1;
+    else if (byte === openBrace || byte === openBracket) {
+      depth += 1;
+      if (depth === 1) start = index + 1;
+    } else if (byte === comma && depth === 1) {
+      entries.push({ start, end: index });
+      start = index + 1;
+    }
+  }
+  if (start < last) entries.push({ start, end: last });
+  return entries;
+}
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+export function textOf(canonical: Uint8Array, { start, end }: Range): string {
+  return decoder.decode(canonical.subarray(start, end));
+}
+
+/** The text that identifies an entry among its neighbours: the quoted name of a field, or the whole of an element. */
+export function keyOf(canonical: Uint8Array, { start, end }: Range): string {
+  const isQuoted = canonical[start] === quote;
+  return textOf(canonical, { start, end: isQuoted ? endOfString(canonical, start) + 1 : end });
+}
+
+/** The offset of the closing quote. */
+function endOfString(bytes: Uint8Array, start: number): number {
+  for (let index = bytes.indexOf(quote, start + 1); index !== -1; index = bytes.indexOf(quote, index + 1)) {
+    let escapes = 0;
+    while (bytes[index - 1 - escapes] === backslash) escapes += 1;
+    if (escapes % 2 === 0) return index;
+  }
+  return bytes.length;
+}

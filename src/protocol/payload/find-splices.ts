@@ -1,0 +1,127 @@
+/**
+ * Finds the splices that turn one canonical payload into the next.
+ *
+ * Members pay for every byte, so a patch should be as long as the change and not as long as the settings between two changes.
+ * The search follows the structure of the JSON. It pairs the fields of two objects by name and the elements of two arrays by
+ * their text, compares each pair in the same way, and replaces the bytes between the pairs.
+ *
+ * A poor pairing makes a patch longer but never wrong, because every byte lies either in a pair or between two pairs.
+ */
+import { entriesOf, keyOf, type Range, textOf } from '../encoding/canonical-entries.ts';
+import { payloadSplicesMax } from '../limits.ts';
+import type { Splice } from '../types.ts';
+
+interface Sides<Side> {
+  readonly base: Side;
+  readonly next: Side;
+}
+
+type Bytes = Sides<Uint8Array>;
+/** A range of the base, and the range that takes its place. */
+type Pair = Sides<Range>;
+
+/** About what one more splice costs in a line. Searching a shorter range for unchanged bytes cannot save anything. */
+const spliceBytes = 16;
+
+// g[impl payload.patch]
+/** What turns the canonical bytes of `base` into those of `next`: a splice for each entry that changes, comes or goes. */
+export function diffCanonical(base: Uint8Array, next: Uint8Array): readonly Splice[] {
+  const whole = { base: { start: 0, end: base.length }, next: { start: 0, end: next.length } };
+  const changes = joinNearest(changesIn({ base, next }, whole));
+  return changes.map((change) => [change.base.start, lengthOf(change.base), textOf(next, change.next)]);
+}
+
+function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
+  const differing = differingPart(bytes, pair);
+  if (differing.every(({ base, next }) => Math.min(lengthOf(base), lengthOf(next)) <= spliceBytes))
+    return differing;
+  const changes: Pair[] = [];
+  let done = { base: pair.base.start, next: pair.next.start };
+  const replaceUpTo = (base: number, next: number) =>
+    differingPart(bytes, { base: { start: done.base, end: base }, next: { start: done.next, end: next } });
+  for (const entry of pairEntries(bytes, pair)) {
+    changes.push(...replaceUpTo(entry.base.start, entry.next.start), ...changesIn(bytes, entry));
+    done = { base: entry.base.end, next: entry.next.end };
+  }
+  return [...changes, ...replaceUpTo(pair.base.end, pair.next.end)];
+}
+
+/** Walks both lists of entries once. An entry that goes where another one comes is paired with it, since it was probably edited. */
+function pairEntries(bytes: Bytes, pair: Pair): readonly Pair[] {
+  const keyed = (side: keyof Bytes) =>
+    entriesOf(bytes[side], pair[side]).map((range) => ({ range, key: keyOf(bytes[side], range) }));
+  const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
+  /** By key, how many more of the remaining entries have it in the base than in the next payload. */
+  const surplus = new Map<string, number>();
+  const count = (key: string, step: number) => surplus.set(key, (surplus.get(key) ?? 0) + step);
+  for (const { key } of before) count(key, 1);
+  for (const { key } of after) count(key, -1);
+  const pairs: Pair[] = [];
+  for (let base = before.pop(), next = after.pop(); base !== undefined && next !== undefined; ) {
+    const goes = (surplus.get(base.key) ?? 0) > 0;
+    const comes = (surplus.get(next.key) ?? 0) < 0;
+    const isPair = base.key === next.key || goes === comes;
+    if (isPair) pairs.push({ base: base.range, next: next.range });
+    if (isPair || goes) {
+      count(base.key, -1);
+      base = before.pop();
+    }
+    if (isPair || comes) {
+      count(next.key, 1);
+      next = after.pop();
+    }
+  }
+  return pairs;
+}
+
+/** The two ranges without their common beginning and end, widened to whole characters. Empty when the ranges are equal. */
+function differingPart({ base, next }: Bytes, pair: Pair): readonly Pair[] {
+  let { start, end } = pair.base;
+  let { start: nextStart, end: nextEnd } = pair.next;
+  while (start < end && nextStart < nextEnd && base[start] === next[nextStart]) {
+    start += 1;
+    nextStart += 1;
+  }
+  if (start === end && nextStart === nextEnd) return [];
+  while (end > start && nextEnd > nextStart && base[end - 1] === next[nextEnd - 1]) {
+    end -= 1;
+    nextEnd -= 1;
+  }
+  while (isContinuation(next[nextStart]) || isContinuation(base[start])) {
+    start -= 1;
+    nextStart -= 1;
+  }
+  while (isContinuation(next[nextEnd]) || isContinuation(base[end])) {
+    end += 1;
+    nextEnd += 1;
+  }
+  return [{ base: { start, end }, next: { start: nextStart, end: nextEnd } }];
+}
+
+/** Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of the patch. */
+function joinNearest(changes: readonly Pair[]): readonly Pair[] {
+  const gaps = changes.map(({ base }, index) => ({
+    index,
+    bytes: base.start - (changes[index - 1]?.base.end ?? Number.NEGATIVE_INFINITY),
+  }));
+  const longest = gaps.sort((one, other) => other.bytes - one.bytes).slice(0, payloadSplicesMax);
+  const beginsSplice = new Set(longest.map(({ index }) => index));
+  const joined: Pair[] = [];
+  for (const [index, change] of changes.entries()) {
+    const first = beginsSplice.has(index) ? change : (joined.pop() ?? change);
+    joined.push({
+      base: { start: first.base.start, end: change.base.end },
+      next: { start: first.next.start, end: change.next.end },
+    });
+  }
+  return joined;
+}
+
+function lengthOf({ start, end }: Range): number {
+  return end - start;
+}
+
+/** A byte inside a UTF-8 character. */
+function isContinuation(byte: number | undefined): boolean {
+  return byte !== undefined && (byte & 0xc0) === 0x80;
+}

@@ -1,0 +1,42 @@
+/** Text as bytes, and values as canonical text, compared with the platform and the reference package. */
+import canonicalize from 'canonicalize';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import {
+  canonicalText,
+  exceedsBytes,
+  joinBytes,
+  utf8Bytes,
+  utf8Length,
+} from '../../../src/protocol/index.ts';
+import { wireJson } from '../fixtures.ts';
+
+const encoder = new TextEncoder();
+
+it('any text is encoded, joined and measured as UTF-8', () => {
+  const text = fc
+    .tuple(fc.oneof(fc.string(), fc.string({ unit: 'binary' })), fc.nat(700))
+    .map(([unit, times]) => unit.repeat(times));
+  fc.assert(
+    fc.property(fc.array(text), fc.nat(9_000), (texts, bytesMax) => {
+      const made = texts.map((one) => joinBytes([utf8Bytes(one), utf8Bytes('.')]));
+      expect(made.map((bytes) => Buffer.from(bytes).toString())).toEqual(texts.map((one) => `${one}.`));
+      for (const one of texts) {
+        const { length } = encoder.encode(one);
+        expect([utf8Length(one), exceedsBytes(one, bytesMax)]).toEqual([length, length > bytesMax]);
+      }
+    }),
+  );
+});
+
+// g[verify payload.canonical]
+it('values have the canonical text of the reference package, whether or not their fields are sorted', () => {
+  const reference = canonicalize as unknown as (value: unknown) => string;
+  fc.assert(
+    fc.property(wireJson, (value) => {
+      const text = reference(value);
+      expect([canonicalText(value), canonicalText(JSON.parse(text))]).toEqual([text, text]);
+    }),
+    { examples: [[{ 9: 1, 10: 2, a: [{ b: 1, a: 2 }] }]] },
+  );
+});
