@@ -1,10 +1,23 @@
 /**
  * The broadcast tree along which payloads travel, after Plumtree (Leitão, Pereira, Rodrigues, "Epidemic Broadcast
- * Trees", 2007). Payloads are pushed over eager links; over lazy links they are only announced. A peer that misses an
- * announced payload grafts the link, a peer that gets a second copy prunes it. The announcement is a `hello`.
+ * Trees", 2007).
  *
- * Everything a node knows of payloads on their way is here: one function from state and event to state and outputs,
- * without clock, randomness or IO.
+ * Every member needs every payload quickly, and many members pay for each byte. Sending a payload over all links is quick and
+ * survives failures, but costs a copy for each link. A fixed tree costs one copy for each member, but one dead node cuts off all
+ * members behind it.
+ *
+ * So each link is eager or lazy, as the receiver chooses. Over an eager link a payload is sent at once. Over a lazy link it is only
+ * announced, with a short `hello`. A node that gets a second copy prunes the link that brought it, which makes the link lazy. A node
+ * that hears an announcement and gets no payload grafts the announcing link, which makes it eager. The eager links thus settle into
+ * a tree of the quickest paths, and the lazy links repair that tree.
+ *
+ * What must always hold:
+ * - Only verified payloads are sent, and a hello claims only a payload that is stored.
+ * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or told of it.
+ * - A missing payload is requested from one announcer at a time, so that a slow line carries one copy.
+ * - A removed member is sent no payload but the one that removes it.
+ *
+ * This file is one function from state and event to state and outputs, without clock, randomness or IO.
  */
 
 import { leaderLinksMax } from '../dialling/dial-limits.ts';
@@ -273,7 +286,7 @@ class Turn {
   readonly outputs: TreeOutput[] = [];
 
   constructor(state: TreeState) {
-    this.state = copyOfState(state);
+    this.state = { ...state };
   }
 
   take(event: TreeEvent): void {
@@ -933,7 +946,7 @@ class Turn {
 
   /** Replaces the link by a copy, which the caller changes. */
   #edit(link: TreeLink): Writable<TreeLink> {
-    const copy = copyOfLink(link);
+    const copy = { ...link };
     this.state.links = this.state.links.map((known) => (known === link ? copy : known));
     return copy;
   }
@@ -1016,47 +1029,4 @@ function longestUntold(links: readonly TreeLink[], max: number): readonly TreeLi
 
 function newerOf(newest: Version | null, { version }: Announcer): Version {
   return newest !== null && !isLater(version, newest) ? newest : version;
-}
-
-/** Names every field, because V8 copies an object with `...` many times slower once that object is itself such a copy. */
-function copyOfState(state: TreeState): Writable<TreeState> {
-  return {
-    fingerprint: state.fingerprint,
-    boot: state.boot,
-    announceFirstBytes: state.announceFirstBytes,
-    claim: state.claim,
-    newest: state.newest,
-    links: state.links,
-    source: state.source,
-    search: state.search,
-    refused: state.refused,
-    quietRounds: state.quietRounds,
-    fullRounds: state.fullRounds,
-    announcing: state.announcing,
-    isInBurst: state.isInBurst,
-    isRested: state.isRested,
-    isRecovering: state.isRecovering,
-  };
-}
-
-function copyOfLink(link: TreeLink): Writable<TreeLink> {
-  return {
-    linkId: link.linkId,
-    fingerprint: link.fingerprint,
-    boot: link.boot,
-    theirs: link.theirs,
-    claimedSeq: link.claimedSeq,
-    theyWant: link.theyWant,
-    weWant: link.weWant,
-    wishUnsaid: link.wishUnsaid,
-    beganLazy: link.beganLazy,
-    grafted: link.grafted,
-    lacksPush: link.lacksPush,
-    readsPatches: link.readsPatches,
-    needsWhole: link.needsWhole,
-    sent: link.sent,
-    told: link.told,
-    isNew: link.isNew,
-    retiring: link.retiring,
-  };
 }

@@ -5,7 +5,6 @@
 
 import { hexByteAt } from '../encoding/hex.ts';
 
-/** A map, because V8 makes a hidden class for every set of keys that an object has. */
 type Part<Value> = ReadonlyMap<string, Value>;
 
 /** Entries in a part, on average, before there are more parts. */

@@ -1,7 +1,21 @@
 /**
- * How reports reach the leader. The leader's own report is passed on over every link, and each node notes how many links
- * it took: its rank. Reports of members go the other way, each node handing them to a neighbour of lower rank, so that
- * they never travel in a circle. One function from state and event to state and outputs, without clock, randomness or IO.
+ * How the reports of members reach the leader.
+ *
+ * The leader needs a report from every member, but has links with only a few of them, and no node has a map of the grove. Sending
+ * every report over every link would cost each member traffic in proportion to the size of the grove.
+ *
+ * So only the leader's own report goes over every link. Each node counts the links that this report took to arrive, and calls the
+ * count its rank. Reports of members go the opposite way: a node hands them to one neighbour of lower rank, in numbered batches.
+ * The neighbour confirms a batch when it has handed the reports on in turn. Without a confirmation the batch goes to another
+ * neighbour. A node that has no neighbour left asks the leader for a new report, which sets all ranks anew.
+ *
+ * What must always hold:
+ * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
+ * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it.
+ * - A node keeps one report of each member, the one with the highest count. That bounds every list here.
+ * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
+ *
+ * This file is one function from state and event to state and outputs, without clock, randomness or IO.
  */
 
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
@@ -16,7 +30,7 @@ import {
 import { isListed } from '../payload/member-list.ts';
 import type { Report, ReportsMessage, Version, Writable } from '../types.ts';
 import { judgeBoot } from '../wire/judge-boot.ts';
-import { ByFingerprint, recordWith } from './by-fingerprint.ts';
+import { ByFingerprint } from './by-fingerprint.ts';
 import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
 import { reportText } from './report.ts';
 import { detailsOf } from './report-details.ts';
@@ -257,7 +271,7 @@ class Turn {
   readonly outputs: RelayOutput[] = [];
 
   constructor(state: RelayState) {
-    this.state = copyOfState(state);
+    this.state = { ...state };
   }
 
   take(event: RelayEvent): void {
@@ -720,7 +734,7 @@ class Turn {
 
   #change(linkId: string, changes: Partial<RelayLink>): void {
     this.state.links = this.state.links.map((link) =>
-      link.linkId === linkId ? Object.assign(copyOfLink(link), changes) : link,
+      link.linkId === linkId ? { ...link, ...changes } : link,
     );
   }
 
@@ -760,10 +774,7 @@ class Turn {
       const authors = outbox.slice(taken, taken + reportsEntriesMax);
       const entries = fillLine(authors.map((author) => known.get(author)?.report));
       taken += entries.length;
-      const counts = recordWith(
-        {},
-        entries.map(({ count }, index): [string, number] => [authors[index] ?? '', count]),
-      );
+      const counts = Object.fromEntries(entries.map(({ count }, index) => [authors[index] ?? '', count]));
       const batch = batches + handed.length + 1;
       handed.push({ linkId, batch, counts, age: 'new' });
       this.#send(linkId, { entries, batch });
@@ -813,7 +824,7 @@ class Turn {
   #forgetHanded(isGone: (author: string, count: number) => boolean): void {
     this.state.handed = this.state.handed.map((batch) => {
       const counts = Object.entries(batch.counts).filter(([author, count]) => !isGone(author, count));
-      return { ...batch, counts: recordWith({}, counts) };
+      return { ...batch, counts: Object.fromEntries(counts) };
     });
   }
 
@@ -946,9 +957,6 @@ function withBoot(known: KnownReport, before: KnownReport | undefined): KnownRep
 }
 
 function withMore(some: readonly string[], more: readonly string[]): readonly string[] {
-  const [only] = more;
-  // Most calls add one author, for which a set costs more than a search.
-  if (only !== undefined && more.length === 1) return some.includes(only) ? some : [...some, only];
   return [...new Set([...some, ...more])];
 }
 
@@ -963,43 +971,4 @@ function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
     entries.push(report);
   }
   return entries;
-}
-
-/** Names every field, because V8 copies an object with `...` many times slower once that object is itself such a copy. */
-function copyOfState(state: RelayState): Writable<RelayState> {
-  return {
-    fingerprint: state.fingerprint,
-    standing: state.standing,
-    links: state.links,
-    known: state.known,
-    rank: state.rank,
-    lost: state.lost,
-    isDegraded: state.isDegraded,
-    outbox: state.outbox,
-    isSending: state.isSending,
-    handed: state.handed,
-    ways: state.ways,
-    isWatching: state.isWatching,
-    askedCount: state.askedCount,
-    unsaved: state.unsaved,
-    owes: state.owes,
-    isPaced: state.isPaced,
-    restMs: state.restMs,
-    burst: state.burst,
-    telling: state.telling,
-    told: state.told,
-  };
-}
-
-function copyOfLink(link: RelayLink): Writable<RelayLink> {
-  return {
-    linkId: link.linkId,
-    fingerprint: link.fingerprint,
-    readsReports: link.readsReports,
-    leaderCount: link.leaderCount,
-    rank: link.rank,
-    batches: link.batches,
-    unconfirmed: link.unconfirmed,
-    isSilent: link.isSilent,
-  };
 }
