@@ -13,6 +13,9 @@ const connectionRefused = 0x2;
 
 export const protocolNotOffered = 'the peer does not offer this protocol';
 
+/** The reason that goes with `ok` when a connection is given up for the other carrier. The dialler acts on this very text. */
+export const longPacketsReason = 'long-packets-dropped';
+
 const tlsAlerts: { readonly [alert: number]: string } = {
   40: 'no common signature algorithm: only Ed25519 keys are accepted',
   42: 'the certificate is malformed',

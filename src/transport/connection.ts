@@ -7,7 +7,7 @@
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
-import { encodeReason, printableReason } from './close-reasons.ts';
+import { encodeReason, longPacketsReason, printableReason } from './close-reasons.ts';
 import { inboundKeepAliveFactor, type TransportLimits } from './limits.ts';
 import type { SharedTimer } from './shared-timer.ts';
 import { StreamTable } from './stream-table.ts';
@@ -121,6 +121,11 @@ export class CarriedConnection implements Connection {
 
   get fingerprint(): string {
     return this.#key.fingerprint;
+  }
+
+  /** How the connection closes or closed; null before. */
+  get end(): LinkClosed | null {
+    return this.#end;
   }
 
   /** Monotonic milliseconds of the last sign of life. */
@@ -256,6 +261,7 @@ export class CarriedConnection implements Connection {
     if (this.#wire === null) return;
     if (this.#phase === 'open' || this.#phase === 'flushing') this.#streams?.attend(wire);
     this.#lookAtWear();
+    if (wire.dropsLongPackets === true) this.closeNow(closeCodes.ok, longPacketsReason);
     if (this.#wire === null) return;
     wire.tidy();
     this.#pump(wire);

@@ -1,11 +1,12 @@
 /**
  * Dials other nodes, each with one protocol and one expected fingerprint. QUIC starts first. TCP joins after a
- * moment, or at once where QUIC failed the last time. The first connection wins.
+ * moment, or at once where QUIC failed the last time. The first connection wins. Where a path dropped long datagrams,
+ * TCP starts first and has half of the dial's time to itself.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
 import type { Carrier, WireTarget } from './carrier.ts';
-import { dialFailureOf } from './close-reasons.ts';
+import { dialFailureOf, longPacketsReason } from './close-reasons.ts';
 import type { CarriedConnection } from './connection.ts';
 import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
@@ -42,7 +43,9 @@ export const shuttingDown: DialFailure = {
   detail: 'this node is stopping',
 };
 const cancelled: LinkClosed = { by: 'us', code: closeCodes.ok, reason: 'cancelled' };
-/** Addresses that QUIC did not reach and TCP did; the one used longest ago is forgotten. */
+/** When a dial over TCP starts, compared with the one over QUIC. */
+type TcpStart = 'later' | 'together' | 'first';
+/** Addresses at which TCP does not start later; the one used longest ago is forgotten. */
 const tcpAddressesMax = 1_024;
 
 export class Dialler {
@@ -51,7 +54,7 @@ export class Dialler {
   readonly #carriers: readonly Carrier[];
   readonly #sources: readonly ListenAddress[];
   readonly #pending = new Set<Dial>();
-  readonly #tcpAddresses = new Set<string>();
+  readonly #tcpStarts = new Map<string, TcpStart>();
   #proxied: ProxyDial | null = null;
   #closed = false;
 
@@ -82,19 +85,25 @@ export class Dialler {
         isCancelled = true;
       };
     }
+    const tcpStart = this.#tcpStarts.get(target.address) ?? 'later';
     const dial = new Dial(this.#core, routes, target, {
       connected: (connection, carrier) => {
         this.#pending.delete(dial);
-        this.#remember(target.address, carrier);
+        if (carrier.name === 'quic') this.#tcpStarts.delete(target.address);
+        else this.#remember(target.address, tcpStart === 'first' ? 'first' : 'together');
         callbacks.connected(connection);
       },
       failed: (failure) => {
         this.#pending.delete(dial);
         callbacks.failed(failure);
       },
+      // t[impl carrier.long-datagrams]
+      ended: ({ end }) => {
+        if (end?.reason === longPacketsReason) this.#remember(target.address, 'first');
+      },
     });
     this.#pending.add(dial);
-    dial.start(this.#tcpAddresses.has(target.address));
+    dial.start(tcpStart);
     return () => {
       this.#pending.delete(dial);
       dial.cancel();
@@ -133,23 +142,23 @@ export class Dialler {
     }));
   }
 
-  #remember(address: string, { name }: Route): void {
-    this.#tcpAddresses.delete(address);
-    if (name !== 'tcp' || this.#carriers.length === 1) return;
-    this.#tcpAddresses.add(address);
-    const oldest = this.#tcpAddresses.values().next();
-    if (this.#tcpAddresses.size > tcpAddressesMax && oldest.done !== true)
-      this.#tcpAddresses.delete(oldest.value);
+  #remember(address: string, start: TcpStart): void {
+    this.#tcpStarts.delete(address);
+    this.#tcpStarts.set(address, start);
+    const [oldest = address] = this.#tcpStarts.keys();
+    if (this.#tcpStarts.size > tcpAddressesMax) this.#tcpStarts.delete(oldest);
   }
 }
 
 interface DialEnd {
   connected(connection: CarriedConnection, carrier: Route): void;
   failed(failure: DialFailure): void;
+  /** The connection that the dial made is over. */
+  ended(connection: CarriedConnection): void;
 }
 
 // t[impl dial.carriers]
-/** One dial over up to two carriers. Calls one method of `end` once, unless it is cancelled first. */
+/** One dial over up to two carriers. Calls `connected` or `failed` once, unless it is cancelled first. */
 class Dial {
   readonly #core: EndpointCore;
   readonly #target: DialTarget;
@@ -171,12 +180,14 @@ class Dial {
     this.#deadline = core.timers.monotonicMs() + (target.timeoutMs ?? core.limits.dialTimeoutMs);
   }
 
-  start(together: boolean): void {
+  start(tcp: TcpStart): void {
     const { timers, limits } = this.#core;
+    if (tcp === 'first') this.#waiting.reverse();
+    const headStartMs =
+      tcp === 'first' ? (this.#deadline - timers.monotonicMs()) / 2 : limits.secondCarrierMs;
     this.#startNext();
-    if (together) this.#startNext();
-    else if (this.#waiting.length > 0)
-      this.#timer = timers.setTimeout(() => this.#startNext(), limits.secondCarrierMs);
+    if (tcp === 'together') this.#startNext();
+    else if (this.#waiting.length > 0) this.#timer = timers.setTimeout(() => this.#startNext(), headStartMs);
   }
 
   cancel(): void {
@@ -219,6 +230,7 @@ class Dial {
       established: (established, alpn, fingerprint) =>
         this.#established(attempt, established, alpn, fingerprint),
       failed: (end) => this.#attemptFailed(connection, attempt, attempt.failure ?? dialFailureOf(end)),
+      ended: this.#end.ended,
       gone: () => this.#attempts.delete(connection),
     });
     this.#attempts.set(connection, attempt);

@@ -70,7 +70,7 @@ export class EndpointCore {
   }
 
   /** A connection whose handshake begins. */
-  connect(options: NewConnection): CarriedConnection {
+  connect(options: NewConnection & Partial<Pick<ConnectionOptions, 'ended'>>): CarriedConnection {
     connectionCount += 1;
     const connection = new CarriedConnection({
       ...options,
@@ -82,6 +82,7 @@ export class EndpointCore {
       streamRefused: () => this.refuse('streams_max'),
       ended: (ended) => {
         this.protocols.remove(ended);
+        options.ended?.(ended);
         this.#someoneLeft?.();
       },
       lingers: (lingering) => this.#linger(lingering),

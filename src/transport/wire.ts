@@ -71,6 +71,8 @@ export interface Wire extends StreamWire {
   readonly heldBytes: number;
   /** Why a dial has had no answer, where the cause lies before the peer. */
   readonly silence?: string | null;
+  /** The peer answers short packets, and long ones do not reach it. Absent where the idle time-out ends such a connection. */
+  readonly dropsLongPackets?: boolean;
   /** Called once, by the connection. Nothing is told before. */
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */

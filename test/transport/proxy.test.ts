@@ -22,12 +22,15 @@ import {
 /** The proxy finds every host on this machine. `refusal`: its answer in place of a tunnel; null for none at all. */
 async function startProxy(refusal?: string | null) {
   const asked: string[] = [];
+  const credentials: (string | undefined)[] = [];
   const sockets: Duplex[] = [];
-  const server = createServer().on('connect', ({ url = '' }, near) => {
+  const server = createServer().on('connect', ({ url = '', headers }, near) => {
     asked.push(url);
+    credentials.push(headers['proxy-authorization']);
     sockets.push(near.on('error', () => near.destroy()));
     if (refusal === null) return;
     if (refusal !== undefined) return void near.end(refusal);
+    near.write('HTTP/1.1 100 Continue\r\n\r\n');
     const far = connect(Number(url.split(':').at(-1)), '127.0.0.1', () => {
       near.write('HTTP/1.1 200 Connection established\r\nVia: test\r\n\r\n');
       near.pipe(far).pipe(near);
@@ -41,7 +44,7 @@ async function startProxy(refusal?: string | null) {
     return new Promise((resolve) => server.close(resolve));
   };
   afterThisTest(stop);
-  return { port, asked, stop };
+  return { port, asked, credentials, stop };
 }
 
 async function behind(proxy: string, { quic = false } = {}) {
@@ -74,6 +77,17 @@ describe('a dial with a proxy', () => {
     expect([asked, outbound.address]).toEqual([[address], address]);
   });
 
+  it.each(['p%40ss%2F%C3%A4:100%25', 'p@ss/ä:100%'])(
+    'gives the proxy the password %s, and does not show it when it is refused',
+    async (typed) => {
+      const { port, credentials } = await startProxy('HTTP/1.1 407 Who\r\n\r\n');
+      const { client, server } = await behind(`http://clinic:${typed}@127.0.0.1:${port}`);
+      const { detail } = await dialFailure(client, server);
+      expect(credentials).toEqual([`Basic ${Buffer.from('clinic:p@ss/ä:100%').toString('base64')}`]);
+      expect(detail).toMatch(/^the proxy 127[^@]* check the user and password[^@]*$/);
+    },
+  );
+
   it('still pins the fingerprint', async () => {
     const { client, server } = await behind(`http://127.0.0.1:${(await startProxy()).port}`);
     const failure = await dialFailure(client, server, { fingerprint: client.fingerprint });
@@ -82,7 +96,9 @@ describe('a dial with a proxy', () => {
 
   it.each([
     ['HTTP/1.1 403 Forbidden\r\n\r\n', /answered 403 Forbidden for .* allow CONNECT to that port/],
-    ['HTTP/1.0 407 Who\r\n\r\n', /without a password/],
+    ['HTTP/1.0 407 Who\r\n\r\n', /it wants a password/],
+    ['HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 502 Down\r\n\r\n', /answered 502 Down/],
+    ['HTTP/1.1 100 Continue\r\n\r\n'.repeat(1_000), /does not answer in HTTP/],
     ['SSH-2.0\r\n\r\n', /does not answer in HTTP/],
     [`HTTP/1.1 200 OK\r\n${'x'.repeat(20_000)}`, /does not answer in HTTP/],
     ['', /closed the connection without an answer/],
@@ -119,7 +135,7 @@ describe('a dial with a proxy', () => {
       'proxy:3128',
       'https://proxy:3128',
       'http://proxy',
-      'http://me:secret@proxy:3128',
+      'http://me:secret@proxy',
       'http://proxy:3128/a',
     ];
     expect(others.map(parseProxy)).toEqual(others.map(() => null));

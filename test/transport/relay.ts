@@ -20,6 +20,7 @@ export interface Relay extends PlainRelay {
   onClientDatagram: (datagram: Buffer) => void;
   /** Whether this datagram from the client is lost. */
   dropsClientDatagram: (datagram: Buffer) => boolean;
+  dropsServerDatagram: (datagram: Buffer) => boolean;
 }
 
 /** A relay for the carrier of this test. */
@@ -27,7 +28,7 @@ export function startRelayOfCarrier(serverAddress: string): Promise<PlainRelay> 
   return currentCarrier() === 'quic' ? startRelay(serverAddress) : startTcpRelay(serverAddress);
 }
 
-async function startTcpRelay(serverAddress: string): Promise<PlainRelay> {
+export async function startTcpRelay(serverAddress: string, port = 0): Promise<PlainRelay> {
   const serverPort = Number(serverAddress.split(':')[1]);
   const passed = new Inbox<'to-server' | 'to-client'>();
   let swallowing = false;
@@ -49,7 +50,7 @@ async function startTcpRelay(serverAddress: string): Promise<PlainRelay> {
     pass(front, back, 'to-server');
     pass(back, front, 'to-client');
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
   afterThisTest(() => {
     for (const socket of sockets) socket.destroy();
     return new Promise<void>((resolve) => server.close(() => resolve()));
@@ -65,16 +66,16 @@ async function startTcpRelay(serverAddress: string): Promise<PlainRelay> {
   };
 }
 
-export async function startRelay(serverAddress: string): Promise<Relay> {
+export async function startRelay(serverAddress: string, port = 0): Promise<Relay> {
   const serverPort = Number(serverAddress.split(':')[1]);
-  const front = await bind();
+  const front = await bind(port);
   let back = await bind();
   let clientPort = 0;
   let swallowing = false;
   const passed = new Inbox<'to-server' | 'to-client'>();
   const listenBack = (socket: Socket): void => {
     socket.on('message', (datagram) => {
-      if (swallowing) return;
+      if (swallowing || relay.dropsServerDatagram(datagram)) return;
       front.send(datagram, clientPort, '127.0.0.1');
       passed.put('to-client');
     });
@@ -91,6 +92,7 @@ export async function startRelay(serverAddress: string): Promise<Relay> {
     },
     onClientDatagram: () => {},
     dropsClientDatagram: () => false,
+    dropsServerDatagram: () => false,
   };
   front.on('message', (datagram, from) => {
     clientPort = from.port;
@@ -103,9 +105,9 @@ export async function startRelay(serverAddress: string): Promise<Relay> {
   return relay;
 }
 
-async function bind(): Promise<Socket> {
+async function bind(port = 0): Promise<Socket> {
   const socket = createSocket('udp4');
-  await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => socket.bind(port, '127.0.0.1', resolve));
   afterThisTest(() => new Promise<void>((resolve) => socket.close(() => resolve())));
   return socket;
 }

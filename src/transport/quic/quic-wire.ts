@@ -8,6 +8,7 @@ import type { TransportLimits } from '../limits.ts';
 import type { TransportTimers } from '../timers.ts';
 import { type ProvenKey, StreamBroken, type Wire, type WireEvents, type WirePeer } from '../wire.ts';
 import { Acknowledgement } from './acknowledgement.ts';
+import { LongDatagrams, probeBytes } from './long-datagrams.ts';
 import {
   type NativeConnection,
   type NativeHost,
@@ -44,6 +45,7 @@ export class QuicWire implements Wire {
   readonly #native: NativeConnection;
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
+  readonly #long: LongDatagrams;
   /** The part of `packet` that one datagram may fill. */
   readonly #room: Uint8Array;
   #events: WireEvents | null = null;
@@ -52,6 +54,7 @@ export class QuicWire implements Wire {
   #heldBytes = 0;
   #heardAt: number;
   #isSilent = false;
+  #hasStreamData = false;
 
   constructor(options: QuicWireOptions) {
     const { remote } = options;
@@ -62,11 +65,16 @@ export class QuicWire implements Wire {
     this.#heardAt = options.timers.monotonicMs();
     this.#room = packet.subarray(0, options.limits.datagramBytesMax);
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
+    this.#long = new LongDatagrams(options.limits);
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
 
   get heldBytes(): number {
     return this.#heldBytes;
+  }
+
+  get dropsLongPackets(): boolean {
+    return this.#long.areDropped;
   }
 
   start(events: WireEvents): void {
@@ -77,7 +85,9 @@ export class QuicWire implements Wire {
   receive(id: number, into: Uint8Array): readonly [number, boolean] | null {
     try {
       const received = this.#native.streamRecv(id, into);
-      if (received !== null) this.#heldBytes = 0;
+      if (received === null) return null;
+      this.#heldBytes = 0;
+      this.#hasStreamData = true;
       return received;
     } catch (error) {
       throw broken(error, 'reset the stream');
@@ -97,6 +107,7 @@ export class QuicWire implements Wire {
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
+    this.#long.heard(this.#heardAt, () => this.#native.stats().lostBytes);
     // Only data fills a datagram, once the handshake is over.
     if (datagram.length * 2 > limits.datagramBytesMax) this.#heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
@@ -140,8 +151,13 @@ export class QuicWire implements Wire {
     if (socket.queued() > limits.datagramsQueuedMax) return true;
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
-      const made = this.#native.send(this.#room);
-      if (made === null) return false;
+      const made = this.#native.send(this.#long.owesProbe ? packet.subarray(0, probeBytes) : this.#room);
+      if (made === null) {
+        this.#long.flushed(() => this.isDelivered());
+        return false;
+      }
+      // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished it.
+      if (this.#hasStreamData) this.#long.sent(made[0]);
       const datagram = Buffer.allocUnsafe(made[0]);
       packet.copy(datagram, 0, 0, made[0]);
       if (reporting === undefined) socket.send(datagram, remote);
@@ -197,6 +213,7 @@ export class QuicWire implements Wire {
   timeoutOver(): void {
     this.#isSilent = this.#silenceLeftMs() <= 0;
     this.#acknowledgement.hasWords();
+    this.#long.timedOut();
     this.#native.onTimeout();
   }
 

@@ -11,20 +11,37 @@ export interface HostPort {
   readonly port: number;
 }
 
+export interface HttpProxy extends HostPort {
+  /** `user:password`, for Basic authentication (RFC 7617). */
+  readonly credentials?: string;
+}
+
 /** No tunnel came about. The message says what the operator can do. */
 export class ProxyError extends Error {
   override readonly name = 'ProxyError';
 }
 
-export const proxyRule = 'must be http://HOST:PORT, without user, password or path';
+export const proxyRule = 'must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, without a path';
 
 const answerBytesMax = 16_384;
 const statusCharactersMax = 80;
 const endOfHeaders = '\r\n\r\n';
 
-/** Reads `http://HOST:PORT`; null for anything else. */
-export function parseProxy(text: string): HostPort | null {
-  return parseHostPort(/^http:\/\/([^/]+)\/?$/i.exec(text)?.[1] ?? '');
+/**
+ * Reads `http://[USER:PASSWORD@]HOST:PORT`; null for anything else. Percent escapes are decoded. People also paste passwords as they
+ * are, so the last `@` ends the password, and a `%` that begins no escape stands for itself.
+ */
+export function parseProxy(text: string): HttpProxy | null {
+  const [, user, password = '', authority = ''] =
+    /^http:\/\/(?:([^:/]+)(?::(.*))?@)?([^/@]+)\/?$/i.exec(text) ?? [];
+  const proxy = parseHostPort(authority);
+  return proxy === null || user === undefined
+    ? proxy
+    : { ...proxy, credentials: decodePercent(`${user}:${password}`) };
+}
+
+function decodePercent(text: string): string {
+  return text.replace(/(?:%[0-9a-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 }
 
 /** Reads `ip:port`, `[ip]:port` or `name:port`; null for anything else, and for an address that names no single host. */
@@ -41,18 +58,25 @@ export class ProxyTunnel extends Duplex {
   readonly #socket: Socket;
   readonly #proxy: string;
   readonly #to: string;
+  readonly #hasCredentials: boolean;
   readonly #lookUp = new AbortController();
   /** The proxy's answer so far; null once the tunnel is open. */
   #answer: Buffer | null = Buffer.alloc(0);
+  /** Where the head of the next response begins in the answer. */
+  #headAt = 0;
 
-  constructor(proxy: HostPort, to: HostPort) {
+  constructor({ credentials, ...proxy }: HttpProxy, to: HostPort) {
     super();
+    this.#hasCredentials = credentials !== undefined;
     this.#proxy = authorityOf(proxy);
     this.#to = authorityOf(to);
     this.cork();
     const socket = createConnection({ ...proxy, noDelay: true, lookup: lookUpUntil(this.#lookUp.signal) });
     this.#socket = socket;
-    socket.write(`CONNECT ${this.#to} HTTP/1.1\r\nHost: ${this.#to}${endOfHeaders}`);
+    const head = [`CONNECT ${this.#to} HTTP/1.1`, `Host: ${this.#to}`];
+    if (credentials !== undefined)
+      head.push(`Proxy-Authorization: Basic ${Buffer.from(credentials).toString('base64')}`);
+    socket.write(`${head.join('\r\n')}${endOfHeaders}`);
     socket.on('data', (bytes: Buffer) => this.#arrived(bytes));
     socket.on('end', () => {
       if (this.#answer === null) this.push(null);
@@ -97,15 +121,23 @@ export class ProxyTunnel extends Duplex {
       if (!this.push(bytes)) this.#socket.pause();
       return;
     }
-    const answer = Buffer.concat([this.#answer, bytes]);
-    this.#answer = answer;
-    const end = answer.indexOf(endOfHeaders);
+    this.#answer = Buffer.concat([this.#answer, bytes]);
+    this.#readResponse(this.#answer);
+  }
+
+  #readResponse(answer: Buffer): void {
+    const end = answer.subarray(0, answerBytesMax).indexOf(endOfHeaders, this.#headAt);
     if (end === -1 && answer.length <= answerBytesMax) return;
-    const [, code, words = ''] = /^HTTP\/1\.[01] (\d{3})([^\r\n]*)/.exec(answer.toString('latin1')) ?? [];
+    const head = answer.toString('latin1', this.#headAt, end);
+    const [, code, words = ''] = /^HTTP\/1\.[01] (\d{3})([^\r\n]*)/.exec(head) ?? [];
     if (end === -1 || code === undefined) this.#fail('does not answer in HTTP: check the setting proxy');
-    else if (!code.startsWith('2'))
+    else if (code.startsWith('1')) {
+      // An interim response, such as `100 Continue`, precedes the real one (RFC 9110, section 15.2).
+      this.#headAt = end + endOfHeaders.length;
+      this.#readResponse(answer);
+    } else if (!code.startsWith('2'))
       this.#fail(
-        `answered ${code}${printable(words, statusCharactersMax)} for ${this.#to}: ${adviceOn(code)}`,
+        `answered ${code}${printable(words, statusCharactersMax)} for ${this.#to}: ${adviceOn(code, this.#hasCredentials)}`,
       );
     else {
       this.#answer = null;
@@ -120,8 +152,10 @@ export class ProxyTunnel extends Duplex {
   }
 }
 
-function adviceOn(code: string): string {
-  if (code === '407') return 'it has to let this machine through without a password';
+function adviceOn(code: string, hasCredentials: boolean): string {
+  if (code === '407' && hasCredentials)
+    return 'check the user and password in the setting proxy, and that the proxy takes Basic authentication';
+  if (code === '407') return 'it wants a password: set proxy to http://USER:PASSWORD@HOST:PORT';
   if (code.startsWith('5')) return 'check that the proxy can reach that address';
   return 'it has to allow CONNECT to that port, or the member can also listen on port 443';
 }

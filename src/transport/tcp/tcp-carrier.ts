@@ -9,7 +9,7 @@ import type { Carrier, WireTarget } from '../carrier.ts';
 import type { EndpointCore } from '../endpoint-core.ts';
 import type { Gate } from '../gate.ts';
 import { hostOfSocketHost, type ListenAddress, listenAddress, listenError } from '../listen-address.ts';
-import { type HostPort, ProxyTunnel } from './proxy-tunnel.ts';
+import { type HostPort, type HttpProxy, ProxyTunnel } from './proxy-tunnel.ts';
 import { TlsWire } from './tls-wire.ts';
 
 // An import would also load all root certificates, which no link needs.
@@ -69,7 +69,7 @@ export class TcpCarrier implements Carrier {
   // t[impl dial.proxy]
   /** The peer sees the proxy's address, so it is told no port to dial there. */
   connectThrough(
-    proxy: HostPort,
+    proxy: HttpProxy,
     to: HostPort,
     { alpn, unreachable }: Pick<WireTarget, 'alpn' | 'unreachable'>,
   ): TlsWire {
