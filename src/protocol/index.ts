@@ -71,4 +71,5 @@ export * from './wire/judge-boot.ts';
 export * from './wire/judge-duplicate-links.ts';
 export * from './wire/judge-hello.ts';
 export * from './wire/messages.ts';
+export * from './wire/peek-type.ts';
 export * from './wire/probe-message.ts';

@@ -153,6 +153,12 @@ export class CarriedConnection implements Connection {
     this.#worn = { bytesMax, handler };
   }
 
+  // t[impl flow.repeated-version]
+  repeatNextDatagram(): void {
+    const repeat = this.#wire?.keepNextDatagram?.();
+    if (repeat !== undefined) this.#options.unacknowledged.add(repeat);
+  }
+
   // t[impl close.flush]
   close(code: number, reason: string): void {
     if (this.#phase !== 'open') return;

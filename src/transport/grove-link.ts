@@ -1,6 +1,6 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import { closeCodes, joinBytes, LineSplitter, linkBufferedBytesMax } from '../protocol/index.ts';
+import { closeCodes, joinBytes, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -24,6 +24,8 @@ const wearFactor = 2;
 const wearBytesMin = 65_536;
 /** Hellos are shorter. They do not count as progress, or a peer could stretch a time-out by announcing. */
 const countedLineBytesMin = 1_024;
+/** A line of this length fits one datagram. */
+const repeatedLineBytesMax = 1_100;
 const renewReason = 'renew';
 const newline = Uint8Array.of(0x0a);
 
@@ -103,6 +105,9 @@ export class GroveLink implements Link {
     if (this.#closing || this.#end !== null) return false;
     const bytes = joinBytes([line, newline]);
     const fits = this.#stream.bufferedBytes + bytes.length <= linkBufferedBytesMax;
+    // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a time-out.
+    if (line.length <= repeatedLineBytesMax && peekType(line) === 'version')
+      this.#connection.repeatNextDatagram?.();
     // A flush to disk may follow in the same turn of the event loop.
     if (!fits || !this.#stream.writeNow(bytes)) {
       this.#closing = true;

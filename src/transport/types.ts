@@ -72,6 +72,8 @@ export interface Connection {
    * them for as long as the connection lasts. Never called over TCP. Set once.
    */
   onWorn(bytesMax: number, handler: () => void): void;
+  /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
+  repeatNextDatagram?(): void;
   /** Flushes what is queued (for at most a second), then closes with code and reason. Idempotent. */
   close(code: number, reason: string): void;
 }

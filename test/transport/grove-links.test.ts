@@ -21,6 +21,7 @@ import {
   startEndpoint,
   text,
 } from './fixture.ts';
+import { startRelay } from './relay.ts';
 
 interface OpenLink {
   readonly link: Link;
@@ -57,10 +58,10 @@ async function startNode(options: GroveLinksOptions = {}): Promise<GroveNode> {
   return { endpoint, links, inbound };
 }
 
-function dialLink(from: GroveNode, to: GroveNode): Promise<Link> {
+function dialLink(from: GroveNode, to: GroveNode, address = firstAddress(to.endpoint)): Promise<Link> {
   return new Promise((resolve, reject) => {
     from.links.dial(
-      { address: firstAddress(to.endpoint), fingerprint: to.endpoint.fingerprint },
+      { address, fingerprint: to.endpoint.fingerprint },
       { connected: resolve, failed: (failure: DialFailure) => reject(new Error(failure.detail)) },
     );
   });
@@ -399,4 +400,19 @@ describe('flushing', () => {
       sent.mockRestore();
     }
   });
+});
+
+// t[verify flow.repeated-version]
+it('repeats the very datagram of a short version that was lost', async () => {
+  const [server, client] = [await startNode(), await startNode()];
+  const relay = await startRelay(firstAddress(server.endpoint));
+  const { link } = openLink(await dialLink(client, server, relay.address));
+  link.send(text('hello'));
+  const { lines } = openLink(await server.inbound.next());
+  await lines.next();
+  // Only the second copy of a datagram passes. A retransmission is a new packet, and is lost too.
+  const seen = new Set<string>();
+  relay.dropsClientDatagram = (datagram) => seen.size < seen.add(datagram.toString('hex')).size;
+  link.send(text('{"type":"version"}'));
+  expect(await lines.next()).toBe('{"type":"version"}');
 });

@@ -55,6 +55,8 @@ export class QuicWire implements Wire {
   #heardAt: number;
   #isSilent = false;
   #hasStreamData = false;
+  /** The datagram that may be sent a second time. */
+  #kept: Buffer | 'the-next' | null = null;
 
   constructor(options: QuicWireOptions) {
     const { remote } = options;
@@ -160,11 +162,25 @@ export class QuicWire implements Wire {
       if (this.#hasStreamData) this.#long.sent(made[0]);
       const datagram = Buffer.allocUnsafe(made[0]);
       packet.copy(datagram, 0, 0, made[0]);
+      if (this.#kept === 'the-next') this.#kept = datagram;
       if (reporting === undefined) socket.send(datagram, remote);
       else socket.sendReporting(datagram, remote, reporting);
     }
     return true;
   }
+
+  keepNextDatagram(): () => void {
+    this.#kept = 'the-next';
+    return this.#repeat;
+  }
+
+  /** A peer that gets both copies discards the second by its packet number (RFC 9000, section 12.3). */
+  readonly #repeat = (): void => {
+    const kept = this.#kept;
+    this.#kept = null;
+    if (Buffer.isBuffer(kept) && this.#events !== null && !this.isDelivered())
+      this.#options.socket.send(kept, this.#options.remote);
+  };
 
   /**
    * Quiche does not report unacknowledged data. While there is any, its next timer is the retransmission timer,
