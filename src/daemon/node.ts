@@ -49,9 +49,10 @@ import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
 import { keysProblems } from './problems/operator-keys.ts';
 import { UnlistedMembers } from './problems/unlisted-members.ts';
+import { describeSettings, listenDefault } from './settings-table.ts';
 import { systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
-export const listenDefault = '127.0.0.1:7891';
+export { listenDefault };
 
 /** What a running node can change. */
 export interface ReloadableNode {
@@ -285,7 +286,7 @@ function assemble(
     now: () => systemClock.now(),
     elapsedMs: uptimeMs,
     debug: (seconds) =>
-      debugState({ system, endpoint, configuration: describeOptions(options), hub }, seconds),
+      debugState({ system, endpoint, configuration: describeSettings(options), hub }, seconds),
     reload: () =>
       options.reload?.({
         applyDefinitions: (directory) => definitions.apply(directory, control.apps),
@@ -405,24 +406,6 @@ function repairProblems(store: NodeStore, { supervisor }: GroveSystem): readonly
   if (repaired.length === 0) return [];
   const message = `the disk had damaged parts of the stored grove (${repaired.join(', ')}), which are repaired. ${look}`;
   return [{ code: 'store-repaired', message }];
-}
-
-/** As a bug report tells it. */
-function describeOptions(options: NodeOptions) {
-  const { dataDir, listen, advertise, quic = true, tcp = true, strictTimestampWindow, inspector } = options;
-  return {
-    dataDir,
-    listen: [...(listen ?? [listenDefault])],
-    advertise: [...(advertise ?? [])],
-    quic,
-    tcp,
-    ...(options.proxy === undefined ? {} : { proxy: options.proxy }),
-    strictTimestampWindow: strictTimestampWindow ?? false,
-    inspector:
-      inspector === undefined
-        ? null
-        : { ...inspector, hosts: [...inspector.hosts], tls: inspector.tls !== null },
-  };
 }
 
 function createSystem(

@@ -32,15 +32,14 @@ export async function openDoor(
   options: DoorOptions,
   load: (certificate: Certificate | null) => Promise<Answering>,
 ): Promise<Door> {
-  checkAddress(options);
-  const certificate = options.tls === null ? null : await readCertificate(options.tls);
+  const certificate = await checkDoor(options);
   const expired = certificate === null ? null : expiredAt(certificate, options.clock.now());
   if (expired !== null)
     options.log.warn({ expired }, 'the certificate of the page has expired: browsers warn of it');
   return accept(options, { name: 'the inspector', flag: '--inspect' }, () => load(certificate));
 }
 
-/** The same for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */
+/** As `openDoor`, for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */
 export function openMetricsDoor(
   options: Pick<DoorOptions, 'address' | 'log' | 'clock'>,
   load: () => Promise<Answering>,
@@ -50,6 +49,12 @@ export function openMetricsDoor(
     { name: 'the server for metrics', flag: '--metrics' },
     load,
   );
+}
+
+/** Tests the page's address and certificate without listening, and returns the certificate. Throws `InspectorError`. */
+export async function checkDoor(options: Pick<DoorOptions, 'address' | 'tls'>): Promise<Certificate | null> {
+  checkAddress(options);
+  return options.tls === null ? null : readCertificate(options.tls);
 }
 
 /** How messages call a server, and the flag that sets its address. */
@@ -91,7 +96,7 @@ async function accept(options: DoorOptions, naming: Naming, load: () => Promise<
  * Requires TLS for addresses other than loopback, because the page can change the grove and its token travels with
  * the requests.
  */
-function checkAddress({ address, tls }: DoorOptions): void {
+function checkAddress({ address, tls }: Pick<DoorOptions, 'address' | 'tls'>): void {
   const parsed = parseAddress(address, 0);
   if (parsed === null) throw new InspectorError(`the inspector cannot listen on ${address}: give ADDR:PORT`);
   if (parsed.kind === 'loopback' || tls !== null) return;

@@ -1,5 +1,6 @@
 /** Exports of the inspector's server for the daemon. */
 export { reportMachines } from './debug-report.ts';
+export { checkDoor } from './door.ts';
 export { watchTimers } from './feed/armed-timers.ts';
 export type { FeedHub } from './feed/feed-hub.ts';
 export type { InspectedNode, InspectorLog, NodeNumbers } from './inspected-node.ts';

@@ -1,5 +1,5 @@
 /** The daemon's start: its options, and its messages when it cannot start. */
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -53,6 +53,18 @@ describe('what the daemon is told', () => {
     expect(file).toMatchObject({ code: 2, stdout: '' });
     expect(file.stderr).toMatch(/^seedlingd: /);
     expect(file.stderr).toContain(path);
+  });
+
+  // i[verify daemon.check]
+  it('is tested by --check, which creates nothing', async () => {
+    const check = (text: string) =>
+      place.run(['--check', '--data-dir', place.directory('b'), '--config', writeConfig('next.yaml', text)]);
+    expect(await check('log_level: loud')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('log_level'),
+    });
+    expect(await check('{inspect: true, metrics: true}')).toMatchObject({ code: 0, stderr: '' });
+    expect(existsSync(place.directory('b'))).toBe(false);
   });
 
   it('is explained on request', async () => {

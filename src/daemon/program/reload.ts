@@ -4,6 +4,7 @@ import { type MethodOutcome, refuse } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { NodeLog } from '../log.ts';
 import type { ReloadableNode } from '../node.ts';
+import { settingRows, valueIn } from '../settings-table.ts';
 import { type Configuration, ConfigurationError } from './configuration.ts';
 
 export interface ReloadOptions {
@@ -54,11 +55,9 @@ export class ConfigurationReload {
     const configuration = read();
     const { warnings, logLevel, appsDir = null } = configuration;
     const wanted = settingsOf(configuration);
-    const changed = Object.keys(wanted).filter(
-      (name) => !isDeepStrictEqual(wanted[name], this.#inForce[name]),
-    );
-    const applied = changed.filter((name) => changesAtOnce.has(name));
-    const afterRestart = changed.filter((name) => !changesAtOnce.has(name));
+    const changed = settingRows.filter(({ name }) => !isDeepStrictEqual(wanted[name], this.#inForce[name]));
+    const applied = changed.flatMap(({ name, changesAtOnce }) => (changesAtOnce ? [name] : []));
+    const afterRestart = changed.flatMap(({ name, changesAtOnce }) => (changesAtOnce ? [] : [name]));
 
     log.level = logLevel;
     for (const warning of warnings) log.warn({}, warning);
@@ -82,29 +81,6 @@ export class ConfigurationReload {
   }
 }
 
-const changesAtOnce: ReadonlySet<string> = new Set(['log_level', 'apps_dir']);
-
 function settingsOf(configuration: Configuration): Settings {
-  const { inspector } = configuration;
-  return {
-    listen: [...configuration.listen],
-    advertise: [...configuration.advertise],
-    quic: configuration.quic,
-    tcp: configuration.tcp,
-    proxy: configuration.proxy ?? null,
-    log_level: configuration.logLevel,
-    log_format: configuration.logFormat ?? 'auto',
-    strict_timestamp_window: configuration.strictTimestampWindow,
-    announce_first_bytes: configuration.announceFirstBytes,
-    metered: configuration.metered ?? false,
-    inbound_links_max: configuration.inboundLinksMax ?? null,
-    apps_dir: configuration.appsDir ?? null,
-    join: configuration.join ?? null,
-    inspect: inspector?.address ?? null,
-    inspect_read_only: inspector?.readOnly ?? false,
-    inspect_hosts: [...(inspector?.hosts ?? [])],
-    inspect_tls_cert: inspector?.tls?.certificate ?? null,
-    inspect_tls_key: inspector?.tls?.key ?? null,
-    metrics: configuration.metrics ?? null,
-  };
+  return Object.fromEntries(settingRows.map((row) => [row.name, valueIn(configuration, row)]));
 }

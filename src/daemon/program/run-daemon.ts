@@ -34,6 +34,7 @@ export function runDaemon(stops: StopSignals): Promise<void> {
 async function run(stops: StopSignals): Promise<void> {
   const configuration = configure();
   if (configuration === null) return;
+  if (configuration.check) return check(configuration);
   if (configuration.newIdentity) {
     const { renewIdentity } = await import('../new-identity.ts');
     process.stdout.write(`${renewIdentity(configuration.dataDir).join('\n')}\n`);
@@ -105,6 +106,17 @@ async function run(stops: StopSignals): Promise<void> {
   if (node.metricsUrl !== null) log.info({ url: node.metricsUrl }, 'metrics are served');
   // i[impl daemon.problems]
   for (const { code, message } of node.control.status().problems) log.warn({ code }, message);
+}
+
+async function check(configuration: Configuration): Promise<void> {
+  const { startProblem } = await import('./check-settings.ts');
+  for (const warning of configuration.warnings) process.stderr.write(`warning: ${warning}\n`);
+  const problem = await startProblem(configuration);
+  if (problem === null) process.stdout.write('the settings are valid\n');
+  else {
+    writeRefusal(problem);
+    process.exitCode = exitUsage;
+  }
 }
 
 function read(): Configuration {

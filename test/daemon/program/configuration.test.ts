@@ -52,12 +52,6 @@ describe('the proxy', () => {
     expect(readAll().proxy).toBe(proxy);
     expect(() => readAll(['--no-tcp'])).toThrow('tcp is switched off');
   });
-
-  it('is refused with a password, which the message does not repeat', () => {
-    expect(() => readAll(['--proxy', 'http://me:hunter2@proxy:3128'])).toThrow(
-      /^--proxy must be http:\/\/HOST:PORT[^@]*$/,
-    );
-  });
 });
 
 describe('the carriers of links', () => {

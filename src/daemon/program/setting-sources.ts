@@ -1,0 +1,46 @@
+/** How the command line, the environment and the config file spell the rows of the table of settings. Schemas judge the results. */
+import { Option } from 'commander';
+import type { SettingRow } from '../settings-table.ts';
+
+export function optionOf(row: SettingRow): Option {
+  const { flag, help, variable, form } = row;
+  const standard = String((form === 'switch' ? row.whenTrue : row.default) ?? '');
+  const named = flag.startsWith('--no-') ? `${variable}=false` : variable;
+  const option = new Option(flag, `${help} [${named}]${standard === '' ? '' : ` (default ${standard})`}`);
+  if (form === 'list') return option.argParser((value, earlier: string[] = []) => [...earlier, value]);
+  return form === 'number' ? option.argParser((text) => fromText(row, text)) : option;
+}
+
+/** `options` are commander's. An option `--no-…` that was not given is true there, and says nothing. */
+export function fromOptions(row: SettingRow, options: object): unknown {
+  const option = optionOf(row);
+  const value: unknown = Reflect.get(options, option.attributeName());
+  return option.negate && value === true ? undefined : value;
+}
+
+/** Reads a variable, or a text in the file. A text that does not have the setting's form stays as it is. */
+export function fromText({ form }: SettingRow, text: string | undefined): unknown {
+  if (text === undefined) return undefined;
+  if (form === 'list') return text.split(/[\s,]+/).filter(Boolean);
+  if (form === 'number') return /^[0-9]+$/.test(text) ? Number(text) : text;
+  return form === 'switch' ? truth(text) : text;
+}
+
+/** A single value in the file may stand for a list. */
+export function fromFile(row: SettingRow, value: unknown): unknown {
+  if (typeof value === 'string' || value === undefined) return fromText(row, value);
+  return row.form === 'list' && !Array.isArray(value) ? [value] : value;
+}
+
+/** By the names of the settings, without those for which `read` has nothing. */
+export function gather(rows: readonly SettingRow[], read: (row: SettingRow) => unknown): object {
+  return Object.fromEntries(
+    rows.map((row) => [row.name, read(row)]).filter(([, value]) => value !== undefined),
+  );
+}
+
+/** Returns other texts unchanged. */
+export function truth(text: string | undefined): string | boolean | undefined {
+  const word = text?.trim().toLowerCase();
+  return word === 'true' ? true : word === 'false' ? false : text;
+}

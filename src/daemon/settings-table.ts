@@ -1,0 +1,292 @@
+/**
+ * Every setting of `seedlingd`, declared once. From its row follow its flag and help, its variable, its key in the config file, its field
+ * of `Configuration`, and what `reload` and a bug report say of it. The row `log_level` is `SEEDLING_LOG_LEVEL` and `logLevel`.
+ */
+import * as z from 'zod';
+import {
+  type AddressKind,
+  announceFirstBytesMax,
+  decodeEnrolmentToken,
+  inboundLinksSettingMax,
+  parseAddress,
+  peerAddressProblem,
+  versionLineBytesMax,
+} from '../protocol/index.ts';
+import type { Json } from '../protocol/types.ts';
+import { listenMax, parseProxy, proxyRule } from '../transport/index.ts';
+import { logFormats, logLevels } from './log.ts';
+import { type InspectorSettings, inspectDefault, metricsDefault } from './node-inspector.ts';
+
+export const listenDefault = '127.0.0.1:7891';
+
+export interface Setting {
+  readonly flag: string;
+  readonly help: string;
+  /** How a text is read before the schema judges it. A `switch` may be `true` or `false`, and a `path` may begin with `~`. */
+  readonly form: 'text' | 'path' | 'list' | 'number' | 'switch';
+  readonly schema: z.ZodType;
+  /** The value of the field when no source has the setting. Without one, the field is absent then, and also for `false`. */
+  readonly default?: Json;
+  /** What an absent field means, where a source could also say so. */
+  readonly whenAbsent?: Json;
+  /** The address that `true` stands for. */
+  readonly whenTrue?: string;
+  /** `reload` puts a new value in force. Other settings wait for a restart. */
+  readonly changesAtOnce?: true;
+  /** For a value that may hold a secret: what a bug report shows. No error message repeats such a value. */
+  readonly redact?: (value: string) => string;
+  /** The settings of the page have no field each: they lie together in `inspector`. */
+  readonly ofPage?: (page: InspectorSettings) => Json | undefined;
+}
+
+/** Names a browser may use for one node. */
+const hostsMax = 16;
+
+const listenSchema = z
+  .string('must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891')
+  .refine((text) => parseAddress(text, 0) !== null, 'must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891')
+  .refine(
+    (text) => !isOneOf(text, ['multicast', 'broadcast']),
+    'is nobody’s address: nothing can answer from it',
+  );
+/** What members would not dial anyway, whoever names it to them. */
+const advertiseSchema = z
+  .string('must be ADDR:PORT or NAME:PORT with the port others dial')
+  .superRefine((text, context) => {
+    const problem = peerAddressProblem(text);
+    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
+  });
+
+/** The address syntax was checked before. */
+function isOneOf(text: string, kinds: readonly AddressKind[]): boolean {
+  const address = parseAddress(text, 0);
+  return address !== null && kinds.includes(address.kind);
+}
+
+const addresses = (one: z.ZodString) =>
+  z.array(one, 'must be a list of addresses').max(listenMax, `has more than ${listenMax} addresses`);
+const onOff = { form: 'switch', schema: z.boolean('must be true or false') } as const;
+
+function wholeNumber(min: number, max: number, rule: string) {
+  return { form: 'number', schema: z.int(rule).min(min, rule).max(max, rule) } as const;
+}
+
+function server(whenTrue: string) {
+  const rule = `must be true, false, or IP:PORT such as ${whenTrue}`;
+  const address = z.string(rule).refine((text) => parseAddress(text, 0) !== null, rule);
+  return { form: 'switch', schema: z.union([z.boolean(), address], rule), whenTrue } as const;
+}
+
+/** A full path, or one in the user's home directory. */
+function isPath(text: string): boolean {
+  return /^(?:~?\/|~$)/.test(text);
+}
+
+// i[impl daemon.configuration]
+/** In the order of the help. */
+export const settingsTable = {
+  listen: {
+    flag: '--listen <addr:port>',
+    help: 'where to listen, may be repeated',
+    form: 'list',
+    schema: addresses(listenSchema).min(1, 'names no address').readonly(),
+    default: [listenDefault],
+  },
+  advertise: {
+    flag: '--advertise <addr:port>',
+    help: 'an address others reach this node at, may be repeated',
+    form: 'list',
+    schema: addresses(advertiseSchema).readonly(),
+    default: [],
+  },
+  quic: { flag: '--no-quic', help: 'link over TCP only', ...onOff, default: true },
+  tcp: { flag: '--no-tcp', help: 'link over QUIC only', ...onOff, default: true },
+  proxy: {
+    flag: '--proxy <url>',
+    help: 'dial over TCP through the proxy http://[USER:PASSWORD@]HOST:PORT',
+    form: 'text',
+    schema: z.string(proxyRule).refine((text) => parseProxy(text) !== null, proxyRule),
+    redact: withoutCredentials,
+  },
+  log_level: {
+    flag: '--log-level <level>',
+    help: logLevels.join(', '),
+    form: 'text',
+    schema: z.preprocess(
+      (given) => (typeof given === 'string' ? given.toLowerCase() : given),
+      z.enum(logLevels, `must be one of ${logLevels.join(', ')}`),
+    ),
+    default: 'info',
+    changesAtOnce: true,
+  },
+  log_format: {
+    flag: '--log-format <format>',
+    help: 'auto, or json also on a terminal and under systemd',
+    form: 'text',
+    schema: z.enum(logFormats, `must be ${logFormats.join(' or ')}`),
+    whenAbsent: 'auto',
+  },
+  strict_timestamp_window: {
+    flag: '--strict-timestamp-window',
+    help: 'refuse versions older than five minutes',
+    ...onOff,
+    default: false,
+  },
+  announce_first_bytes: {
+    flag: '--announce-first-bytes <n>',
+    help: 'announce longer versions before sending them',
+    ...wholeNumber(0, versionLineBytesMax, `must be a whole number of bytes, at most ${versionLineBytesMax}`),
+    default: announceFirstBytesMax,
+  },
+  metered: { flag: '--metered', help: 'keep one link only, to save bytes', ...onOff, whenAbsent: false },
+  inbound_links_max: {
+    flag: '--inbound-links-max <n>',
+    help: 'accept links of at most so many members (default: of all)',
+    ...wholeNumber(1, inboundLinksSettingMax, `must be a whole number from 1 to ${inboundLinksSettingMax}`),
+  },
+  apps_dir: {
+    flag: '--apps-dir <dir>',
+    help: 'definitions of apps, applied at the start',
+    form: 'path',
+    schema: z.string().refine(isPath, 'must be a full path, beginning with / or ~/'),
+    changesAtOnce: true,
+  },
+  join: {
+    flag: '--join <token>',
+    help: 'become a member with what `grove token create` printed, or with the path of a file that holds it',
+    form: 'path',
+    schema: z.string().superRefine((text, context) => {
+      const token = isPath(text) ? null : decodeEnrolmentToken(text);
+      if (token?.ok === false)
+        context.addIssue({ code: 'custom', message: `is neither a token nor a full path: ${token.reason}` });
+    }),
+    redact: (text) => (isPath(text) ? text : '[secret]'),
+  },
+  inspect: {
+    flag: '--inspect [addr:port]',
+    help: 'serve the page that shows and steers the node',
+    ...server(inspectDefault),
+    ofPage: ({ address }) => address,
+  },
+  inspect_read_only: {
+    flag: '--inspect-read-only',
+    help: 'the page shows and changes nothing',
+    ...onOff,
+    whenAbsent: false,
+    ofPage: ({ readOnly }) => readOnly,
+  },
+  inspect_hosts: {
+    flag: '--inspect-host <name>',
+    help: 'a name browsers use for the page, may be repeated',
+    form: 'list',
+    schema: z
+      .array(
+        z
+          .string()
+          .regex(
+            /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i,
+            'must be a host name, without a scheme or a port',
+          ),
+      )
+      .max(hostsMax),
+    whenAbsent: [],
+    ofPage: ({ hosts }) => hosts,
+  },
+  inspect_tls_cert: {
+    flag: '--inspect-tls-cert <file>',
+    help: 'certificate of the page, PEM',
+    form: 'path',
+    schema: z.string().min(1),
+    ofPage: ({ tls }) => tls?.certificate,
+  },
+  inspect_tls_key: {
+    flag: '--inspect-tls-key <file>',
+    help: 'its key, PEM',
+    form: 'path',
+    schema: z.string().min(1),
+    ofPage: ({ tls }) => tls?.key,
+  },
+  metrics: {
+    flag: '--metrics [addr:port]',
+    help: 'serve /metrics, /healthz and /readyz without the page',
+    ...server(metricsDefault),
+  },
+} satisfies { readonly [name: string]: Setting };
+
+type Table = typeof settingsTable;
+type NamesWith<Column extends keyof Setting> = {
+  [Name in keyof Table]: Column extends keyof Table[Name] ? Name : never;
+}[keyof Table];
+type FieldOf<Name> = Name extends `${infer Head}_${infer Rest}`
+  ? `${Head}${Capitalize<FieldOf<Rest>>}`
+  : Name & string;
+type ValueOf<Name extends keyof Table> = z.output<Table[Name]['schema']>;
+
+/** What one source says, by the names of the config file. */
+export type GivenSettings = { readonly [Name in keyof Table]?: ValueOf<Name> | undefined };
+
+/** The settings as a node takes them, without those of the page. */
+export type SettingFields = { readonly [Name in NamesWith<'default'> as FieldOf<Name>]: ValueOf<Name> } & {
+  readonly [Name in Exclude<keyof Table, NamesWith<'default' | 'ofPage'>> as FieldOf<Name>]?: Exclude<
+    ValueOf<Name>,
+    Name extends NamesWith<'whenTrue'> ? boolean : false
+  >;
+};
+
+export interface SettingRow extends Setting {
+  readonly name: keyof Table;
+  readonly field: string;
+  readonly variable: string;
+}
+
+export const settingRows: readonly SettingRow[] = Object.entries(settingsTable).map(([name, setting]) => ({
+  ...setting,
+  name: name as keyof Table,
+  field: name.replaceAll(/_./g, (part) => part.slice(1).toUpperCase()),
+  variable: `SEEDLING_${name.toUpperCase()}`,
+}));
+
+const rowsWithField = settingRows.filter(({ ofPage }) => ofPage === undefined);
+
+/** `home` reads `~` in a path. */
+export function fieldsOf(given: GivenSettings, home: (path: string) => string): SettingFields {
+  return Object.fromEntries(
+    rowsWithField.flatMap((row): [string, Json][] => {
+      const value = given[row.name] ?? row.default ?? false;
+      if (value === false && row.default === undefined) return [];
+      if (value === true) return [[row.field, row.whenTrue ?? true]];
+      return [[row.field, row.form === 'path' ? home(String(value)) : value]];
+    }),
+  ) as SettingFields;
+}
+
+/** A `Configuration`, or the options of a node inside another program. */
+interface Configured {
+  readonly dataDir: string;
+  readonly inspector?: InspectorSettings;
+}
+
+/** Null for a setting that has no value. */
+export function valueIn(configured: Configured, row: SettingRow): Json {
+  const { inspector } = configured;
+  const value: Json | undefined =
+    row.ofPage === undefined ? Reflect.get(configured, row.field) : inspector && row.ofPage(inspector);
+  return value ?? row.default ?? row.whenAbsent ?? null;
+}
+
+// i[impl daemon.settings-hidden]
+/** For a bug report: every setting that has a value, without secrets. */
+export function describeSettings(configured: Configured): { readonly [field: string]: Json } {
+  const { dataDir, inspector } = configured;
+  const fields = rowsWithField.flatMap((row) => {
+    const value = valueIn(configured, row);
+    return value === null ? [] : [[row.field, row.redact?.(String(value)) ?? value]];
+  });
+  const page = inspector === undefined ? null : { ...inspector, tls: inspector.tls !== null };
+  return { dataDir, ...Object.fromEntries(fields), inspector: page };
+}
+
+/** Leaves out the user and the password of a URL in the text. */
+export function withoutCredentials(text: string): string {
+  return text.replace(/\/\/.*@/s, '//');
+}
