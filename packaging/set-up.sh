@@ -14,7 +14,11 @@ getent passwd seedling >/dev/null ||
 [ -d "$data" ] || install -d -m 0700 -o seedling -g seedling "$data"
 
 [ -d /etc/seedling ] || install -d -m 0755 /etc/seedling
-if [ ! -e "$settings" ] && [ -e "$data/seedling.yaml" ]; then
+# The link below leads into the data directory, where the node's user can send it on to any name. Root must not create that file.
+[ -e "$settings" ] || rm -f "$settings"
+if [ -L "$settings" ]; then
+	:
+elif [ ! -e "$settings" ] && [ -e "$data/seedling.yaml" ]; then
 	ln -s "$data/seedling.yaml" "$settings"
 elif [ ! -e "$settings" ]; then
 	# Without IPv6 in the kernel, [::] cannot be listened on.

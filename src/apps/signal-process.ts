@@ -1,7 +1,7 @@
 /** A signal to the process a pid file names. */
 import { constants } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
-import { isCode } from '../files/index.ts';
+import { isCode, safePath } from '../files/index.ts';
 import type { ActionOutcome } from '../ports/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import type { AppSignal } from './rules/app-types.ts';
@@ -35,7 +35,7 @@ export async function signalProcess({
 async function readPid(path: string): Promise<number | Failed> {
   let text: string;
   try {
-    const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    const file = await open(safePath(path), constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       if (!(await file.stat()).isFile()) return failed('file', `${path} is not a plain file`);
       const { buffer, bytesRead } = await file.read(Buffer.alloc(pidFileBytesMax), 0, pidFileBytesMax, 0);

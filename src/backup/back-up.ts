@@ -1,7 +1,16 @@
 /** Writes a backup of a node: one file with everything that the node needs to go on elsewhere. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, readBytesUpTo, replaceFileDurably, userName, writeReason } from '../files/index.ts';
+import {
+  fileReason,
+  inDataDirectory,
+  readBytesUpTo,
+  replaceFileDurably,
+  safePath,
+  UnsafeLinkError,
+  userName,
+  writeReason,
+} from '../files/index.ts';
 import { copyDatabase, StoreError } from '../store/index.ts';
 import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
 import { type ArchivedFile, contentBytesMax, firstLineBytesMax, isBackup, packBackup } from './archive.ts';
@@ -40,7 +49,7 @@ export async function backUp(options: BackUpOptions): Promise<BackedUp> {
   const fingerprint = fingerprintOf(directory);
   const database = await databaseOf(directory);
   // After the database: a key made meanwhile is in the backup, and no secret is without its key.
-  const others = smallFiles.flatMap(({ name, bytesMax }) => readNodeFile(directory, name, bytesMax));
+  const { others, links } = readSmallFiles(directory);
   const files = [{ name: databaseFileName, mode: 0o600, bytes: database }, ...others];
   const settings = settingsRoot === undefined ? { files: [], leftOut: [] } : readSettings(settingsRoot);
   if ([...files, ...settings.files].reduce((sum, { bytes }) => sum + bytes.length, 0) > contentBytesMax) {
@@ -62,7 +71,7 @@ export async function backUp(options: BackUpOptions): Promise<BackedUp> {
     settings: settings.files.flatMap(({ name }) =>
       name.endsWith('/') ? [] : [join(settingsRoot ?? '/', name)],
     ),
-    leftOut: settings.leftOut,
+    leftOut: [...links, ...settings.leftOut],
   };
 }
 
@@ -70,7 +79,7 @@ export async function backUp(options: BackUpOptions): Promise<BackedUp> {
 function refuseOtherFile(file: string): void {
   let what = 'no file';
   try {
-    const stats = statSync(file, { throwIfNoEntry: false });
+    const stats = statSync(safePath(file), { throwIfNoEntry: false });
     if (stats === undefined) return;
     if (stats.isFile()) {
       if (stats.size === 0 || isBackup(readBytesUpTo(file, firstLineBytesMax))) return;
@@ -90,9 +99,9 @@ function fingerprintOf(directory: string): string {
   // Loading would create a missing key.
   if (!existsSync(path)) throw noNode(directory);
   try {
-    return loadIdentityFile(path).fingerprint;
+    return inDataDirectory(directory, [keyFileName], () => loadIdentityFile(path).fingerprint);
   } catch (cause) {
-    if (!(cause instanceof IdentityError)) throw cause;
+    if (!(cause instanceof IdentityError || cause instanceof UnsafeLinkError)) throw cause;
     throw new BackupError('damaged_node', `nothing was written: ${cause.message}`, { cause });
   }
 }
@@ -102,7 +111,7 @@ async function databaseOf(directory: string): Promise<Uint8Array> {
     const database = await copyDatabase(directory);
     if (database !== null) return database;
   } catch (cause) {
-    if (!(cause instanceof StoreError)) throw cause;
+    if (!(cause instanceof StoreError || cause instanceof UnsafeLinkError)) throw cause;
     throw new BackupError('damaged_node', `nothing was written: ${cause.message}`, { cause });
   }
   throw noNode(directory);
@@ -115,15 +124,27 @@ function noNode(directory: string): BackupError {
   );
 }
 
+/** A link in the place of a setting is left out and named. A backup without one of the node's keys would be of no use. */
+function readSmallFiles(directory: string): { others: ArchivedFile[]; links: string[] } {
+  const others: ArchivedFile[] = [];
+  const links: string[] = [];
+  for (const { name, bytesMax } of smallFiles) {
+    try {
+      others.push(...inDataDirectory(directory, [name], () => readNodeFile(directory, name, bytesMax)));
+    } catch (cause) {
+      const { message } = cause as Error;
+      if (cause instanceof UnsafeLinkError && !name.endsWith('.key')) links.push(message);
+      else throw new BackupError('damaged_node', `nothing was written: ${message}`, { cause });
+    }
+  }
+  return { others, links };
+}
+
 function readNodeFile(directory: string, name: string, bytesMax: number): readonly ArchivedFile[] {
   const path = join(directory, name);
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return [];
-  try {
-    const bytes = readBytesUpTo(path, bytesMax + 1);
-    if (bytes.length <= bytesMax) return [{ name, mode: stats.mode & 0o777, bytes }];
-  } catch (cause) {
-    throw new BackupError('damaged_node', `nothing was written: ${(cause as Error).message}`, { cause });
-  }
-  throw new BackupError('damaged_node', `nothing was written: ${path} is longer than ${bytesMax} bytes`);
+  const bytes = readBytesUpTo(path, bytesMax + 1);
+  if (bytes.length > bytesMax) throw new Error(`${path} is longer than ${bytesMax} bytes`);
+  return [{ name, mode: stats.mode & 0o777, bytes }];
 }

@@ -1,6 +1,7 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
 import { secretKeyFileName } from '../apps/index.ts';
 import { addressFileName, keysFileName } from '../operator/index.ts';
+import { databaseFiles } from '../store/index.ts';
 import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
 export const databaseFileName = 'grove.db';
@@ -23,9 +24,7 @@ export const smallFiles: readonly NodeFile[] = [
 
 /** Files that would contradict a restored node if they stayed. SQLite would play an old log into the new database. */
 export const filesOfNode: readonly string[] = [
-  databaseFileName,
-  `${databaseFileName}-wal`,
-  `${databaseFileName}-shm`,
+  ...databaseFiles,
   ...smallFiles.map(({ name }) => name),
   fingerprintFileName,
   addressFileName,

@@ -3,21 +3,29 @@ import {
   chmodSync,
   chownSync,
   existsSync,
+  lchownSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   renameSync,
   rmSync,
   statSync,
+  unlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import {
   createFileDurably,
   fileReason,
+  inDataDirectory,
+  isLink,
+  makeDirectory,
   type Owner,
   readBytesUpTo,
+  safePath,
   syncDirectory,
+  UnsafeLinkError,
   userNamed,
+  withSafePath,
 } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { copyDatabase, lockDirectory, openStore, readDatabaseCopy, StoreError } from '../store/index.ts';
@@ -28,6 +36,8 @@ import { descriptionName, type NodeDescription, readDescription } from './descri
 import { databaseFileName, filesOfNode, smallFiles } from './node-files.ts';
 import { type Revival, revive } from './revival.ts';
 import { isSetting, placeSettings } from './settings-files.ts';
+
+const stageName = 'restore.new';
 
 export interface RestoreOptions {
   readonly file: string;
@@ -70,11 +80,15 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   if (!replace) refuseNode(directory, service !== undefined);
   service?.stop();
   const home = rethrown(() => homeIn(directory, node));
-  const lock = rethrown(() => lockDirectory(directory));
+  rethrown(() => makeHome(home));
+  // Only these are opened. Other files, and links, are moved or deleted.
+  const opened = ['lock.db', stageName].filter((name) => !isLink(join(directory, name)));
+  const asOwner = <Result>(work: () => Result) => rethrown(() => inDataDirectory(directory, opened, work));
+  const lock = asOwner(() => lockDirectory(directory));
   try {
     // Checked again under the lock: a node may have started and stopped since the first check.
     if (!replace) refuseNode(directory, service !== undefined);
-    const replaced = rethrown(() => place(files, home));
+    const replaced = asOwner(() => place(files, home));
     const unwritten = outside.length === 0 ? [] : null;
     const settings =
       settingsRoot === undefined ? unwritten : rethrown(() => placeSettings(outside, settingsRoot));
@@ -150,13 +164,18 @@ async function isUnused(directory: string): Promise<boolean> {
       store.close();
     }
   } catch (error) {
-    if (error instanceof StoreError) return false;
+    if (error instanceof StoreError || error instanceof UnsafeLinkError) return false;
     throw error;
   }
 }
 
+/** Also links that lead nowhere. */
+function nodeFilesIn(directory: string): readonly string[] {
+  return filesOfNode.filter((name) => isLink(join(directory, name)) || existsSync(join(directory, name)));
+}
+
 function refuseNode(directory: string, isService: boolean): void {
-  const there = filesOfNode.filter((name) => existsSync(join(directory, name)));
+  const there = nodeFilesIn(directory);
   if (there.length === 0) return;
   const next = isService
     ? 'add --replace, which stops it and moves its files aside'
@@ -186,10 +205,21 @@ function homeIn(directory: string, { owner }: NodeDescription): Home {
   return { directory, isNew, owner: recorded ?? { uid: present.uid, gid: present.gid } };
 }
 
+function makeHome({ directory, isNew, owner }: Home): void {
+  if (!isNew) return;
+  const path = safePath(directory);
+  makeDirectory(path, 0o700);
+  withSafePath(path, (made) => {
+    chmodSync(made, 0o700);
+    if (owner !== null) chownSync(made, owner.uid, owner.gid);
+  });
+}
+
 /** All files are flushed under temporary names before the first rename. Returns where earlier files are now. */
-function place(files: readonly ArchivedFile[], { directory, isNew, owner }: Home): string | null {
-  const give = (path: string) => owner !== null && chownSync(path, owner.uid, owner.gid);
-  const stage = join(directory, 'restore.new');
+function place(files: readonly ArchivedFile[], { directory, owner }: Home): string | null {
+  const give = (path: string) => owner !== null && lchownSync(path, owner.uid, owner.gid);
+  const stage = join(directory, stageName);
+  if (isLink(stage)) unlinkSync(stage);
   rmSync(stage, { recursive: true, force: true });
   try {
     mkdirSync(stage, { mode: 0o700 });
@@ -202,8 +232,6 @@ function place(files: readonly ArchivedFile[], { directory, isNew, owner }: Home
     // The key comes last: with a part of its files, the node would start under a new key and report it.
     for (const { name } of files) renameSync(join(stage, name), join(directory, name));
     give(join(directory, 'lock.db'));
-    if (isNew) chmodSync(directory, 0o700);
-    give(directory);
     syncDirectory(directory);
     return replaced;
   } finally {
@@ -212,7 +240,7 @@ function place(files: readonly ArchivedFile[], { directory, isNew, owner }: Home
 }
 
 function moveAside(directory: string, give: (path: string) => unknown): string | null {
-  const there = filesOfNode.filter((name) => existsSync(join(directory, name)));
+  const there = nodeFilesIn(directory);
   if (there.length === 0) return null;
   const aside = mkdtempSync(join(directory, 'replaced-'));
   give(aside);

@@ -14,10 +14,13 @@ import {
   fileReason,
   groupName,
   groupNamed,
+  isLink,
   readBytes,
   replaceFileDurably,
+  safePath,
   userName,
   userNamed,
+  withSafePath,
 } from '../files/index.ts';
 import { type ArchivedFile, isBackup } from './archive.ts';
 
@@ -35,7 +38,7 @@ export function isSetting(name: string): boolean {
 }
 
 // i[impl backup.settings]
-/** Links are followed, so that the backup has what they lead to. `leftOut` names each file that is not in it, with the reason. */
+/** Links are followed where that is safe, so that the backup has what they lead to. `leftOut` names each file that is not in it, with the reason. */
 export function readSettings(root: string): { files: ArchivedFile[]; leftOut: string[] } {
   const files: ArchivedFile[] = [];
   const leftOut: string[] = [];
@@ -48,7 +51,7 @@ export function readSettings(root: string): { files: ArchivedFile[]; leftOut: st
       break;
     }
     try {
-      const stats = statSync(path);
+      const stats = statSync(safePath(path));
       const rights = {
         mode: stats.mode & 0o777,
         user: userOf(stats.uid) ?? '',
@@ -59,7 +62,7 @@ export function readSettings(root: string): { files: ArchivedFile[]; leftOut: st
         waiting.push(...names.sort().map((inner) => `${name}/${inner}`));
         files.push({ name: `${name}/`, bytes: new Uint8Array(), ...rights });
       } else if (stats.isFile()) {
-        const bytes = readBytes(path, fileBytesMax);
+        const bytes = withSafePath(path, (safe) => readBytes(safe, fileBytesMax));
         // Otherwise each backup that is kept there would contain the one before.
         if (!isBackup(bytes)) files.push({ name, bytes, ...rights });
       }
@@ -71,19 +74,22 @@ export function readSettings(root: string): { files: ArchivedFile[]; leftOut: st
 }
 
 // i[impl restore.settings]
-/** A different file that is there already is kept beside the restored one. Returns the paths. Throws the errors of the file system. */
+/** A link or a different file that is there already is kept beside the restored one. Returns the paths. Throws the errors of the file system. */
 export function placeSettings(files: readonly ArchivedFile[], root: string): readonly string[] {
   const [uidOf, gidOf] = [remembered((user: string) => userNamed(user)?.uid), remembered(groupNamed)];
   return files.flatMap(({ name, mode, bytes, user = '', group = '' }) => {
     const path = join(root, name);
     const isDirectory = name.endsWith('/');
-    mkdirSync(isDirectory ? path : dirname(path), { recursive: true, mode: 0o755 });
+    mkdirSync(safePath(isDirectory ? path : dirname(path)), { recursive: true, mode: 0o755 });
     if (!isDirectory) {
-      if (existsSync(path) && !readFileSync(path).equals(bytes)) renameSync(path, `${path}${replacedEnding}`);
+      if (isLink(path) || (existsSync(path) && !readFileSync(path).equals(bytes)))
+        renameSync(path, `${path}${replacedEnding}`);
       replaceFileDurably(path, bytes, 0o600);
     }
-    if (process.getuid?.() === 0) chownSync(path, uidOf(user) ?? nobody, gidOf(group) ?? nobody);
-    chmodSync(path, mode & 0o777);
+    withSafePath(path, (safe) => {
+      if (process.getuid?.() === 0) chownSync(safe, uidOf(user) ?? nobody, gidOf(group) ?? nobody);
+      chmodSync(safe, mode & 0o777);
+    });
     return isDirectory ? [] : [path];
   });
 }

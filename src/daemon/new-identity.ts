@@ -1,10 +1,18 @@
 /** `seedlingd --new-identity`: makes a copied data directory that of a node of its own. */
+
 import { lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
 import { isService, localKeyFileName } from '../operator/index.ts';
-import { type NodeStore, openStore } from '../store/index.ts';
-import { hasIdentity, IdentityError, keyFileName, loadIdentity } from '../transport/index.ts';
+import { databaseFiles, loadStore, type NodeStore, openStore } from '../store/index.ts';
+import {
+  fingerprintFileName,
+  hasIdentity,
+  IdentityError,
+  keyFileName,
+  loadIdentity,
+} from '../transport/index.ts';
 
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
 const copiedSecrets = [keyFileName, localKeyFileName, tokenFileName];
@@ -19,6 +27,13 @@ export function renewIdentity(dataDir: string): readonly string[] {
     throw new IdentityError(
       `no node has run in ${dataDir}, so its first start makes a new key anyway. For another directory, add --data-dir DIR`,
     );
+  loadStore();
+  return inDataDirectory(dataDir, [...databaseFiles, fingerprintFileName, 'lock.db'], () =>
+    replaceKeys(dataDir),
+  );
+}
+
+function replaceKeys(dataDir: string): readonly string[] {
   const store = openStore({ directory: dataDir, isUsed: true });
   let lines: readonly string[];
   try {
@@ -55,9 +70,9 @@ function leaveGrove(store: NodeStore, dataDir: string): boolean {
   return true;
 }
 
-/** Run by root, the command would leave files that the node's user cannot read. */
+/** Where root has kept its rights, the command would leave files that the node's user cannot read. */
 function giveToOwner(dataDir: string): void {
-  if (process.getuid?.() !== 0) return;
+  if (!isRoot()) return;
   const { uid, gid } = statSync(dataDir);
   const made = readdirSync(dataDir).filter((name) => name.startsWith('oi.') || name === 'lock.db');
   for (const name of made) lchownSync(join(dataDir, name), uid, gid);

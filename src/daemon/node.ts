@@ -6,6 +6,7 @@
 import { hostname } from 'node:os';
 import type { InspectionEvent } from 'xstate';
 import { createGroveSystem, type GrovePorts, type GroveSystem, shareKeys } from '../../actors/index.ts';
+import { refuseUnsafeLinks } from '../files/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
   type AuthorisedKeys,
@@ -123,6 +124,7 @@ export interface GroveNode {
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do. */
 export async function startNode(options: NodeOptions): Promise<GroveNode> {
   const { dataDir, log = silentNodeLog, listen = [listenDefault], quic = true, tcp = true } = options;
+  refuseUnsafeLinks(dataDir);
   const store = openStore({
     directory: dataDir,
     log: (message, details) => log.info(details, message),

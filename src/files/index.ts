@@ -4,4 +4,13 @@ export { type Disk, diskOf } from './disk.ts';
 export { createFileDurably, isCode, replaceFileDurably, syncDirectory } from './durable-file.ts';
 export { fileReason, writeReason } from './file-reason.ts';
 export { expandHome, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
+export {
+  inDataDirectory,
+  isLink,
+  isRoot,
+  refuseUnsafeLinks,
+  safePath,
+  UnsafeLinkError,
+  withSafePath,
+} from './root-access.ts';
 export { groupName, groupNamed, type Owner, userName, userNamed } from './users.ts';

@@ -14,7 +14,14 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
-import { fileReason, readBytes, readTextFile, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import {
+  fileReason,
+  readBytes,
+  readTextFile,
+  replaceFileDurably,
+  syncDirectory,
+  withSafePath,
+} from '../files/index.ts';
 import { ownUsers } from './accounts.ts';
 import { InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 import { pathProblem } from './trusted-paths.ts';
@@ -122,7 +129,7 @@ function templatesOf(directory: string, app: string): string {
 function copyTemplate(source: string, directory: string, gid: number): string {
   let bytes: Buffer;
   try {
-    bytes = readBytes(source, templateFileBytesMax);
+    bytes = withSafePath(source, (safe) => readBytes(safe, templateFileBytesMax));
   } catch (cause) {
     throw new Error(`the template ${source} cannot be read: ${fileReason(cause)}`, { cause });
   }

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { fileReason, readBytes } from '../files/index.ts';
+import { fileReason, inDataDirectory, readBytes } from '../files/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
 import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
@@ -66,7 +66,7 @@ export function readInspectorUrl(directory: string): string {
   readNodeAddresses(directory);
   const path = join(directory, inspectorUrlFileName);
   try {
-    return readBytes(path, nodeFileBytesMax).toString().trim();
+    return readText(directory, inspectorUrlFileName).trim();
   } catch (cause) {
     const missing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const how = isService(directory)
@@ -90,10 +90,16 @@ function dialableHere(text: string): string | null {
 function readNodeFile(directory: string, name: string): string {
   const path = join(directory, name);
   try {
-    return readBytes(path, nodeFileBytesMax).toString();
+    return readText(directory, name);
   } catch (cause) {
     throw new OperatorError('local_files', unreadable(path, directory, cause), { cause });
   }
+}
+
+function readText(directory: string, name: string): string {
+  return inDataDirectory(directory, [name], () =>
+    readBytes(join(directory, name), nodeFileBytesMax),
+  ).toString();
 }
 
 /** The error for an unreadable file of the data directory, with advice. */

@@ -4,7 +4,7 @@
  */
 import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileReason, makeDirectory } from '../files/index.ts';
+import { fileReason, inDataDirectory, makeDirectory } from '../files/index.ts';
 import { type Identity, IdentityError, loadIdentityFile } from '../transport/index.ts';
 import { type Environment, localKeyFileName, unreadable, userStateDirectory } from './data-directory.ts';
 import { OperatorError } from './operator-error.ts';
@@ -24,7 +24,10 @@ export function readLocalOperatorKey(dataDirectory: string): Identity {
     accessSync(path, constants.R_OK);
     return loadIdentityFile(path);
   };
-  return asOperatorError(load, (cause) => unreadable(path, dataDirectory, cause));
+  return asOperatorError(
+    () => inDataDirectory(dataDirectory, [localKeyFileName], load),
+    (cause) => unreadable(path, dataDirectory, cause),
+  );
 }
 
 /** The user's own key, for nodes elsewhere: made at first use, in a directory of the user's own. Throws `OperatorError`. */

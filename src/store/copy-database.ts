@@ -1,6 +1,9 @@
 /** Copies a node's database, also while the node runs, and checks a copy before a node is built on it. */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inDataDirectory, isRoot } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { Connection } from './database.ts';
 import { refuseNewerSchema, schemaVersion, shippedMigrations } from './migrate.ts';
@@ -8,23 +11,19 @@ import { openStore } from './open-store.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
 
 const databaseName = 'grove.db';
+export const databaseFiles = ['', '-wal', '-shm', '-journal'].map((ending) => databaseName + ending);
 
 /**
  * The content of the database of a data directory. Null when the directory has no database. Throws `StoreError`, with
- * code `corrupt` when the database is damaged.
+ * code `corrupt` when the database is damaged, and `UnsafeLinkError`.
  */
 export async function copyDatabase(directory: string): Promise<Uint8Array | null> {
   // SQLite would create a missing database.
   if (!existsSync(join(directory, databaseName))) return null;
-  // The copy is as secret as the database, so it stays in the same directory until it is read.
-  const aside = join(directory, `backup.${process.pid}.new`);
-  wrapErrors(directory, () => {
-    rmSync(aside, { recursive: true, force: true });
-    mkdirSync(aside, { mode: 0o700 });
-  });
+  const aside = wrapErrors(directory, () => makeAside(directory));
   try {
     const path = join(aside, databaseName);
-    const source = new Connection({ path: join(directory, databaseName), durability: 'full' });
+    const source = openSource(directory);
     try {
       await source.copyTo(path);
     } finally {
@@ -40,6 +39,30 @@ export async function copyDatabase(directory: string): Promise<Uint8Array | null
   } finally {
     rmSync(aside, { recursive: true, force: true });
   }
+}
+
+/**
+ * A private directory for the copy, which is as secret as the database and so stays beside it. Root's copy of another user's database lies
+ * elsewhere: that user could put a link in its place.
+ */
+function makeAside(directory: string): string {
+  if (isRoot() && statSync(directory).uid !== 0) return mkdtempSync(join(tmpdir(), 'seedling-backup-'));
+  const aside = join(directory, `backup.${process.pid}.new`);
+  rmSync(aside, { recursive: true, force: true });
+  mkdirSync(aside, { mode: 0o700 });
+  return aside;
+}
+
+function openSource(directory: string): Connection {
+  loadStore();
+  const path = join(directory, databaseName);
+  return inDataDirectory(directory, databaseFiles, () => new Connection({ path, durability: 'full' }));
+}
+
+/** Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights of another user. */
+export function loadStore(): void {
+  shippedMigrations();
+  new Connection({ path: ':memory:', durability: 'normal' }).close();
 }
 
 /** What the node of a copied database is a member of. Throws `StoreError`: `corrupt` or `newer_schema`. */

@@ -1,6 +1,6 @@
 /** Exports of the store: the SQLite implementation of the store port, and the lock on a data directory. */
 
-export { copyDatabase, readDatabaseCopy } from './copy-database.ts';
+export { copyDatabase, databaseFiles, loadStore, readDatabaseCopy } from './copy-database.ts';
 export type { PayloadCells } from './encoding.ts';
 export { flushDelayMs } from './limits.ts';
 export { type DirectoryLock, lockDirectory } from './lock.ts';

@@ -3,13 +3,15 @@
  * the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid` beside it
  * only makes the refusal readable.
  */
-import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { makeDirectory, readBytes } from '../files/index.ts';
+import { isLink, makeDirectory, readBytes } from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
+
+const lockFiles = ['lock.db', 'lock.db-journal', 'lock.pid', 'lock.pid.new'];
 
 export interface DirectoryLock {
   readonly directory: string;
@@ -25,6 +27,8 @@ export interface DirectoryLock {
 export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock {
   return wrapErrors(directory, () => {
     makeDirectory(directory, 0o700);
+    // The lock's files hold nothing of value, so a link in the place of one is deleted and never followed.
+    for (const path of lockFiles.map((name) => join(directory, name))) if (isLink(path)) unlinkSync(path);
     // No file function may ever open lock.db: closing such a descriptor would drop the locks of this process.
     const database = new SqliteDatabase(join(directory, 'lock.db'), { timeout: lockAttemptTimeoutMs });
     try {

@@ -10,7 +10,7 @@ import {
   renderedBytesMax,
   templateFileBytesMax,
 } from '../../apps/rules/index.ts';
-import { fileReason, isCode, readBytes, readTextFile } from '../../files/index.ts';
+import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
 import type { Installation } from '../../helper/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { appAnswer, appDifferenceAnswer, appPreviewAnswer, paramsAnswer, read } from '../answers.ts';
@@ -196,7 +196,7 @@ async function compareFiles({ params, render }: AppDefinition, given: AppValues)
     });
     try {
       const rendered = renderTemplate(
-        template ?? readTextFile(template_file ?? '', templateFileBytesMax),
+        template ?? readTextFile(safePath(template_file ?? ''), templateFileBytesMax),
         values,
       );
       if (!rendered.ok) return unknown(rendered.reason.message);
@@ -221,7 +221,7 @@ async function compareFiles({ params, render }: AppDefinition, given: AppValues)
 function readIfThere(path: string, bytesMax: number): string | null {
   try {
     if (!statSync(path).isFile()) throw new Error('it is not a plain file');
-    return readBytes(path, bytesMax).toString();
+    return withSafePath(path, (safe) => readBytes(safe, bytesMax)).toString();
   } catch (error) {
     if (isCode(error, 'ENOENT')) return null;
     throw error;

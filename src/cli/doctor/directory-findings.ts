@@ -1,7 +1,7 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
 import { accessSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskOf, isCode } from '../../files/index.ts';
+import { diskOf, isCode, isLink } from '../../files/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
 /** As the table of files to watch in docs/operating/running.md says. */
@@ -84,6 +84,11 @@ function rightsFindings(directory: string, owner: Stats): readonly Finding[] {
     return file === null ? [] : [{ path, file, isPrivate: privateFiles.includes(name) }];
   });
   for (const { path, file, isPrivate } of files) {
+    // `chmod` and `chown` follow links, so advice to run them would hand the link's destination to the node's user.
+    if (isLink(path) && (file.uid !== owner.uid || (isPrivate && (file.mode & 0o077) !== 0))) {
+      findings.push(bad('rights', `${path} is a symbolic link`, 'delete it, or put the file itself there'));
+      continue;
+    }
     if (isPrivate && (file.mode & 0o077) !== 0)
       findings.push(bad('rights', `${path} is open to other users`, `run chmod 600 ${path}`));
     if (file.uid !== owner.uid) {

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
-import { expandHome, readTextFile } from '../../files/index.ts';
+import { expandHome, readTextFile, safePath } from '../../files/index.ts';
 import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
 import { assert, printable } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
@@ -160,6 +160,7 @@ function readFile(
   if (path === null) return { settings: {}, warnings: [] };
   let text: string;
   try {
+    safePath(path);
     text = readTextFile(path, configBytesMax);
   } catch (error) {
     throw new ConfigurationError(error instanceof Error ? error.message : String(error));
