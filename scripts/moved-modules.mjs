@@ -173,8 +173,41 @@ export const movedModules = {
  */
 export const movedExports = {
   'src/operator/handlers/grove': {
-    'src/operator/change': ['change', 'changeOptions', 'membership', 'numbered'],
+    'src/operator/change': ['change', 'membership', 'numbered'],
+    'src/operator/contract/params': ['changeOptions'],
   },
+  'src/operator/change': { 'src/operator/contract/params': ['requestIdSchema', 'changeOptions'] },
+  'src/operator/settings/publish': { 'src/operator/contract/params': ['tryOptions', 'settingsOptions'] },
+  'src/operator/settings/read': {
+    'src/operator/contract/params': [
+      'paramsParams',
+      'valuesParams',
+      'type ParamsRequest',
+      'type ValuesRequest',
+    ],
+  },
+  'src/operator/settings/apply': {
+    'src/operator/contract/params': [
+      'setParams',
+      'unsetParams',
+      'applyParams',
+      'type SetRequest',
+      'type UnsetRequest',
+      'type SettingsRequest',
+    ],
+  },
+  'src/operator/settings/groups': { 'src/operator/contract/params': ['groupParams', 'type GroupRequest'] },
+  'src/operator/settings/revert': { 'src/operator/contract/params': ['revertParams', 'type RevertRequest'] },
+  'src/operator/settings/trial': {
+    'src/operator/contract/params': [
+      'stepParams',
+      'resumeParams',
+      'type TrialStepRequest',
+      'type ResumeRequest',
+    ],
+  },
+  'src/operator/handlers/standbys': { 'src/operator/contract/params': ['recoverySchema'] },
+  'src/operator/roles': { 'src/operator/contract/methods': ['methodRoles', 'roleNeededFor'] },
   'src/cli/apply-file': {
     'src/settings/index': [
       'parseSettingsFile as parseApplyFile',

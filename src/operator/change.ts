@@ -1,42 +1,33 @@
 /** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
-import * as z from 'zod';
-import { paramValueProblem, shortFingerprint } from '../protocol/index.ts';
+
+import { shortFingerprint } from '../protocol/index.ts';
 import type { Change, Json, Refusal, Verdict } from '../protocol/types.ts';
+import type { ResultOf } from './contract/methods.ts';
+import type { Changed, Dismissed, Joined, MembersChanged } from './contract/results.ts';
 import type { GroveCommand } from './control.ts';
-import { messageCharactersMax } from './limits.ts';
 import type { MethodCall } from './method.ts';
-import { seqSchema } from './schemas.ts';
 import { watchReaders } from './secret-readers.ts';
 
 /** The node, and who asks it. An embedding program has no key and so no role. */
 export type Caller = Pick<MethodCall, 'control' | 'actor'> & Partial<Pick<MethodCall, 'role'>>;
 
-type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
+/** The fields with which the node's actors settle a command. They arrive as plain JSON, and get the contract's types here. */
+type Settled = Joined &
+  Dismissed &
+  MembersChanged &
+  ResultOf<'/grove/withdraw'> & { readonly unchanged?: boolean };
+
+/** The named fields of a settled command. */
+export type SettledFields<Field extends string> = string extends Field
+  ? { readonly [key: string]: Json }
+  : Pick<Settled, Field & keyof Settled>;
 
 /** The documented fields of the answer to each kind of command. */
-export const membership = ['grove_id', 'seq', 'leader_fp', 'already_member'];
-export const counted = ['seq', 'members_count'];
-export const numbered = ['seq'];
+export const membership = ['grove_id', 'seq', 'leader_fp', 'already_member'] satisfies (keyof Joined)[];
+export const joined = [...membership, 'members_back'] satisfies (keyof Joined)[];
+export const counted = ['seq', 'members_count'] satisfies (keyof MembersChanged)[];
+export const numbered = ['seq'] satisfies (keyof Changed)[];
 
-export const requestIdSchema = z.string().regex(/^[\w-]{8,64}$/, 'must be 8 to 64 letters, digits, - and _');
-
-// i[impl settings.message]
-const messageSchema = z
-  .string()
-  .trim()
-  .refine(
-    (text) => [...text].length <= messageCharactersMax,
-    `must have at most ${messageCharactersMax} characters`,
-  )
-  .refine((text) => paramValueProblem('text', text) === null, 'must be one line without control characters');
-
-/** Every change of a grove can be made conditional, hurried, explained, and withdrawn while it waits. */
-export const changeOptions = {
-  expect_seq: seqSchema.optional(),
-  force: z.boolean().optional(),
-  request_id: requestIdSchema.optional(),
-  message: messageSchema.optional(),
-};
 export type ChangeOptions = {
   readonly expect_seq?: number | undefined;
   readonly force?: boolean | undefined;
@@ -45,13 +36,13 @@ export type ChangeOptions = {
 };
 
 /** `secretValues`: in the order of the change's `secrets`. */
-export async function change(
+export async function change<Field extends string>(
   call: Caller,
   wanted: Change,
   { expect_seq, force, request_id, message = '' }: ChangeOptions,
-  answered: readonly string[],
+  answered: readonly Field[],
   secretValues: readonly string[] = [],
-): Promise<Answer> {
+): Promise<Verdict<SettledFields<Field> & Pick<Changed, 'secret_advice'>, Refusal>> {
   const command: GroveCommand = {
     type: 'change',
     change: message === '' ? wanted : { ...wanted, message },
@@ -67,15 +58,15 @@ export async function change(
 }
 
 /** Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not. */
-export async function execute(
+export async function execute<Field extends string>(
   call: Caller,
   command: GroveCommand,
-  answered: readonly string[],
-): Promise<Answer> {
+  answered: readonly Field[],
+): Promise<Verdict<SettledFields<Field>, Refusal>> {
   const outcome = await call.control.execute(command, call.actor);
   if (!outcome.ok) return outcome;
-  const fields = Object.entries(outcome.value).filter(([name]) => answered.includes(name));
-  return { ok: true, value: Object.fromEntries(fields) };
+  const fields = Object.entries(outcome.value).filter(([name]) => answered.some((field) => field === name));
+  return { ok: true, value: Object.fromEntries(fields) as SettledFields<Field> };
 }
 
 // i[impl grove.not-leader]

@@ -14,6 +14,14 @@ export {
   connectOperator,
   probeFingerprint,
 } from './connect.ts';
+export {
+  type AnswerOf,
+  type MethodName,
+  methodRoles,
+  type RequestOf,
+  type ResultOf,
+  roleNeededFor,
+} from './contract/methods.ts';
 export type * from './control.ts';
 export {
   addressFileName,
@@ -49,7 +57,7 @@ export type { MethodOutcome, Surroundings } from './method.ts';
 export { methodNames } from './methods.ts';
 export { OperatorError, type OperatorFailure } from './operator-error.ts';
 export { packageRoot, packageVersion } from './package-root.ts';
-export { methodRoles, type Role, roleNeededFor, roles } from './roles.ts';
+export { type Role, roles } from './roles.ts';
 export { ownWords } from './schema-words.ts';
 export { findNamed } from './schemas.ts';
 export { type OperatorServer, type OperatorServerOptions, serveOperators } from './server.ts';

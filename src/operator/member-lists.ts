@@ -1,8 +1,11 @@
 /** Adds to the lists of members and of peers how each one stands. */
+
 import type { Json } from '../protocol/types.ts';
+import type { MethodName } from './contract/methods.ts';
+import type { MemberProgress } from './contract/results.ts';
 import type { Method } from './method.ts';
 
-const lists: readonly string[] = ['/grove/members', '/grove/peers'];
+const lists: readonly string[] = ['/grove/members', '/grove/peers'] satisfies MethodName[];
 
 type Row = { readonly fingerprint: string; readonly [key: string]: Json };
 
@@ -22,7 +25,16 @@ export function withStanding(method: Method): Method {
         const standing = known.get(row.fingerprint);
         if (standing === undefined) return row;
         const { state, since, text, seq: last_seq, lost, program, is_older } = standing;
-        return { ...row, last_seq, state, since, text, lost, program, is_older };
+        const progress: Record<keyof MemberProgress, unknown> = {
+          last_seq,
+          state,
+          since,
+          text,
+          lost,
+          program,
+          is_older,
+        };
+        return { ...row, ...progress };
       });
       return { ok: true, value: members as unknown as Json };
     },

@@ -1,7 +1,10 @@
-/** The types of an operator method: its node, its call, and the check of its parameters. */
+/** What a handler gets, and how it is tied to its entry in the contract. */
+
 import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
+import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
+import type { Surroundings } from './contract/results.ts';
 import type { NodeControl } from './control.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
@@ -11,13 +14,7 @@ import type { Role } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { refuseShape } from './schemas.ts';
 
-/** Addresses, carriers and clock difference, which only the running node knows. */
-export interface Surroundings {
-  /** Why a carrier is not used; null for one that is. */
-  readonly carriers: { readonly quic: string | null; readonly tcp: string | null };
-  /** Whole seconds by which the leader's clock is ahead, negative when it is behind; null on the leader and when unknown. */
-  readonly leader_clock_ahead_secs: number | null;
-}
+export type { Surroundings };
 
 /** The parts of the node that methods use. */
 export interface MethodNode {
@@ -55,10 +52,31 @@ export function asJson(verdict: Verdict<unknown, Refusal>): MethodOutcome {
   return verdict.ok ? { ok: true, value: verdict.value as Json } : verdict;
 }
 
-export interface Method {
-  readonly name: string;
+export interface Method<Name extends string = string> {
+  readonly name: Name;
   run(call: MethodCall, params: { readonly [key: string]: Json }): MethodOutcome | Promise<MethodOutcome>;
 }
+
+/** Ties a handler to its entry in the contract. A result with a field that the contract lacks is no `Method`, and so does not compile. */
+export function implement<Name extends MethodName, Outcome extends Verdict<ResultOf<Name>, Refusal>>(
+  name: Name,
+  handle: (call: MethodCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
+): MethodUnless<Name, Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<ResultOf<Name>>>>;
+export function implement(
+  name: MethodName,
+  handle: (call: MethodCall, params: never) => Verdict<unknown, Refusal> | Promise<Verdict<unknown, Refusal>>,
+): unknown {
+  return defineMethod<z.ZodType>(name, contract[name].params, async (call, params) =>
+    asJson(await handle(call, params as never)),
+  );
+}
+
+type MethodUnless<Name extends string, Undeclared> = [Undeclared] extends [never]
+  ? Method<Name>
+  : { readonly notInContract: Undeclared };
+type ValueOf<Outcome> = Outcome extends { readonly ok: true; readonly value: infer Value } ? Value : never;
+/** The fields of a result, or of the rows of a list. */
+type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof Value;
 
 /**
  * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. If `schema` is a function, it runs at

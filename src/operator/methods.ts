@@ -1,6 +1,8 @@
-/** The table of methods: every name the interface answers to. */
+/** Finds the handler of a request, and checks the role that the contract demands. */
+
 import { printable } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { type MethodName, roleNeededFor } from './contract/methods.ts';
 import { refuse } from './errors.ts';
 import { appsMethods } from './handlers/apps.ts';
 import { eventsMethods } from './handlers/events.ts';
@@ -16,22 +18,25 @@ import { tokenMethods } from './handlers/tokens.ts';
 import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
-import { refuseBelow, roleNeededFor } from './roles.ts';
+import { refuseBelow } from './roles.ts';
+
+/** A method of the contract that has no handler does not compile here. */
+const handlers: { readonly [Name in MethodName]: Method } = byName([
+  ...serverMethods,
+  ...eventsMethods,
+  ...keysMethods,
+  ...groveMethods,
+  ...inviteMethods,
+  ...settingsMethods,
+  ...settingsFileMethods,
+  revokeMethod,
+  ...successionMethods,
+  ...tokenMethods,
+  ...appsMethods,
+]);
 
 const methods: ReadonlyMap<string, Method> = new Map(
-  [
-    ...serverMethods,
-    ...eventsMethods,
-    ...keysMethods,
-    ...groveMethods,
-    ...inviteMethods,
-    ...settingsMethods,
-    ...settingsFileMethods,
-    revokeMethod,
-    ...successionMethods,
-    ...tokenMethods,
-    ...appsMethods,
-  ].map((method) => [method.name, withStanding(withPages(method))]),
+  Object.entries(handlers).map(([name, method]) => [name, withStanding(withPages(method))]),
 );
 
 export const methodNames: readonly string[] = [...methods.keys()];
@@ -47,4 +52,8 @@ export async function runMethod(
   if (method === undefined)
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
   return refuseBelow(roleNeededFor(name, params), call.role, name) ?? (await method.run(call, params));
+}
+
+function byName<Listed extends Method>(listed: readonly Listed[]): Record<Listed['name'], Method> {
+  return Object.fromEntries(listed.map((method) => [method.name, method])) as Record<Listed['name'], Listed>;
 }

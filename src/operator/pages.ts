@@ -1,23 +1,11 @@
 /** Pages of the lists that grow with a grove or a node. Without `limit` and `offset` a list is whole. */
+
 import * as z from 'zod';
 import type { Json } from '../protocol/types.ts';
+import { entries } from './contract/methods.ts';
 import type { Method } from './method.ts';
 import { ownWords } from './schema-words.ts';
 import { countSchema, refuseShape } from './schemas.ts';
-
-/** The methods with pages, and the field of the answer that has the list; null where the answer is the list. */
-const lists: ReadonlyMap<string, string | null> = new Map([
-  ['/grove/members', null],
-  ['/grove/peers', null],
-  ['/grove/params', null],
-  ['/grove/groups', null],
-  ['/grove/values', null],
-  ['/grove/mappings', null],
-  ['/grove/rollout', 'members'],
-  ['/grove/token/list', null],
-  ['/apps/list', null],
-  ['/keys/list', null],
-]);
 
 /** More than the longest list has. */
 const entriesMax = 100_000;
@@ -30,7 +18,7 @@ const pageSchema = z.object({
 // i[impl request.pages]
 /** Adds `limit` and `offset` to a method that answers with a list. Other methods are returned as they are. */
 export function withPages(method: Method): Method {
-  const field = lists.get(method.name);
+  const field = entries.get(method.name)?.paged;
   if (field === undefined) return method;
   return {
     name: method.name,
@@ -41,7 +29,7 @@ export function withPages(method: Method): Method {
       if (!whole.ok) return whole;
       const { offset: first, limit: most } = page.data;
       const cut = (list: Json | undefined) => (list as readonly Json[]).slice(first, first + most);
-      if (field === null) return { ok: true, value: cut(whole.value) };
+      if (field === true) return { ok: true, value: cut(whole.value) };
       const answer = whole.value as { readonly [key: string]: Json };
       return { ok: true, value: { ...answer, [field]: cut(answer[field]) } };
     },

@@ -1,4 +1,5 @@
 /** Tells an operator who reads a secret, and which secrets need a new value after a member has gone, has left a group, or no longer leads. */
+
 import {
   describePlace,
   describeSecretKey,
@@ -9,16 +10,15 @@ import {
   secretsByKey,
   secretsOf,
 } from '../protocol/index.ts';
-import type { Change, Json, Payload, Secret } from '../protocol/types.ts';
+import type { Change, Payload, Secret } from '../protocol/types.ts';
+import type { Changed, SecretAdvice } from './contract/results.ts';
 import type { NodeControl } from './control.ts';
-
-type Fields = { readonly [key: string]: Json };
 
 /**
  * Call it before a change, and the result after it: that gives the field `secret_advice` of the answer, when the change
  * removed a member, ended the role of a leader or standby that could read secrets, or named a next leader.
  */
-export function watchReaders(control: NodeControl, change: Change): () => Fields {
+export function watchReaders(control: NodeControl, change: Change): () => Pick<Changed, 'secret_advice'> {
   const isReplacing = 'replace' in change && change.replace === true;
   const mayDrop =
     isReplacing || ['revoke', 'standby', 'no-standby', 'hand-over', 'take-over'].includes(change.kind);
@@ -102,7 +102,7 @@ export function formerReaderNotes(before: Payload, after: Payload): readonly str
 
 // g[impl secret.exposed]
 /** The own secrets of a removed member go with it, so no later advice of the status can name them. */
-function ofOwnSecrets(before: Payload, after: Payload): readonly Fields[] {
+function ofOwnSecrets(before: Payload, after: Payload): readonly SecretAdvice[] {
   const staying = new Set(after.members.map(({ fp }) => fp));
   const kept = new Set(levelSecrets(after).map(({ value }) => value));
   const dropped = levelSecrets(before).filter(({ value }) => !kept.has(value));
@@ -120,7 +120,7 @@ function isReader(secret: Secret, fingerprint: string): boolean {
 }
 
 // g[impl secret.exposed]
-function ofRemoved(control: NodeControl, before: Payload, after: Payload): readonly Fields[] {
+function ofRemoved(control: NodeControl, before: Payload, after: Payload): readonly SecretAdvice[] {
   const removed = new Set(before.members.map(({ fp }) => fp));
   for (const { fp } of after.members) removed.delete(fp);
   return removed.size === 0 ? [] : exposedInStatus(control, (fingerprint) => removed.has(fingerprint));
@@ -128,7 +128,7 @@ function ofRemoved(control: NodeControl, before: Payload, after: Payload): reado
 
 // g[impl secret.next-leader]
 /** Each node has its own record of removals, and no payload tells a member of those before it joined. */
-function forNextLeader(control: NodeControl, change: Change, held: Payload): readonly Fields[] {
+function forNextLeader(control: NodeControl, change: Change, held: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
   const exposed = exposedInStatus(control, () => true);
   if (exposed.length === 0) return [];
@@ -137,7 +137,10 @@ function forNextLeader(control: NodeControl, change: Change, held: Payload): rea
   return [...exposed, { code: 'next-leader-may-not-know', message, commands: [] }];
 }
 
-function exposedInStatus(control: NodeControl, isAbout: (fingerprint: string) => boolean): readonly Fields[] {
+function exposedInStatus(
+  control: NodeControl,
+  isAbout: (fingerprint: string) => boolean,
+): readonly SecretAdvice[] {
   const status = control.status();
   return (status.is_member ? (status.advice ?? []) : [])
     .filter(({ code, fingerprint }) => code === 'secrets-exposed' && isAbout(fingerprint ?? ''))
@@ -146,7 +149,7 @@ function exposedInStatus(control: NodeControl, isAbout: (fingerprint: string) =>
 
 // g[impl secret.former-leaders]
 /** The payload does not tell a named reader from a former leader or standby, so only the operator can drop one. */
-function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly Fields[] {
+function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
   const staying = [nextLeader, ...standbysOf(after)];
   const former = [before.leader_fp, ...standbysOf(before)].filter((fp) => !staying.includes(fp));

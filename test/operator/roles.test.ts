@@ -29,11 +29,6 @@ async function connectAs(role: Role) {
 
 describe('the roles of keys', () => {
   // i[verify roles.table]
-  it('every method has a row in the table of roles, and every row a method', () => {
-    expect(Object.keys(methodRoles).sort()).toEqual([...methodNames].sort());
-  });
-
-  // i[verify roles.table]
   it('only methods of params and trials are open to publish, and no method that changes keys or apps to read', () => {
     const needing = (role: Role) => methodNames.filter((name) => methodRoles[name] === role);
     const ofParamsOrTrials = /^\/grove\/(params|trial|apply|revert|withdraw)\b/;

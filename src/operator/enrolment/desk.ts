@@ -2,6 +2,7 @@
  * The leader's side of enrolment: makes tokens, keeps their hashes, and publishes the machines that come with one as members, several
  * in one payload.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import {
@@ -11,7 +12,8 @@ import {
   hashOfSecret,
   type Invite,
 } from '../../protocol/index.ts';
-import type { Change, Json, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { ListedToken } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
@@ -371,7 +373,7 @@ const groveIsFull = refuse(
   'the grove has as many members as there can be: revoke one on the leader',
 );
 
-export type TokenView = { readonly [key: string]: Json } & { readonly id: string };
+export type TokenView = ListedToken;
 
 // i[impl token.list]
 function viewOf(use: TokenUse, now: number): TokenView {
@@ -388,7 +390,7 @@ function viewOf(use: TokenUse, now: number): TokenView {
     withdrawn_at: token.withdrawnAt,
     withdrawn_because: token.withdrawnAt === null ? null : (token.withdrawnBecause ?? 'operator'),
     members: enrolments
-      .filter(({ label }) => label !== null)
+      .flatMap(({ label, ...rest }) => (label === null ? [] : [{ label, ...rest }]))
       .map(({ fingerprint, label, host, at, groupsLeftOut }) => ({
         fingerprint,
         label,

@@ -1,133 +1,86 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
-import * as z from 'zod';
-import {
-  appDefinitionSchema,
-  definitionToJson,
-  parseDefinitionFile,
-  unreadVariables,
-} from '../../apps/index.ts';
+import { definitionToJson, parseDefinitionFile, unreadVariables } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import { holdMsMax } from '../../apps/rules/index.ts';
-import { isFollowable, nameRule } from '../../protocol/index.ts';
-import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
+import type { ResultOf } from '../contract/methods.ts';
+import type { AppApplied, Mapped, ShownApp, Warned } from '../contract/results.ts';
+import type { Refused } from '../errors.ts';
 import { operationsShownMax } from '../limits.ts';
-import { defineMethod, type Method, type MethodCall, type MethodOutcome } from '../method.ts';
-import { noParams, paramNameSchema } from '../schemas.ts';
-
-const followedNameSchema = z.string().refine(isFollowable, `must be ${nameRule}`);
-const appParams = z.strictObject({ app: paramNameSchema });
-const mappingParams = z.strictObject({ app: paramNameSchema, app_param: paramNameSchema });
+import { implement, type Method, type MethodCall } from '../method.ts';
 
 // i[impl apps.methods]
-export const appsMethods: readonly Method[] = [
-  defineMethod('/apps/create', appDefinitionSchema, (call, definition) =>
-    create(call, definition, ['generation']),
-  ),
+export const appsMethods = [
+  implement('/apps/create', (call, definition) => create(call, definition, ['generation'])),
   // i[impl app.definition-text]
-  defineMethod(
-    '/apps/create-from',
-    () => z.strictObject({ text: z.string() }),
-    async (call, { text }) => {
-      const file = parseDefinitionFile(text);
-      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-      return create(call, file.definition, ['app', 'generation'], file.warnings);
-    },
-  ),
+  implement('/apps/create-from', async (call, { text }) => {
+    const file = parseDefinitionFile(text);
+    if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+    return create(call, file.definition, ['app', 'generation'], file.warnings);
+  }),
   // g[impl apps.apply]
-  defineMethod(
-    '/apps/apply',
-    () => z.strictObject({ text: z.string(), dry_run: z.boolean().default(false) }),
-    async (call, { text, dry_run }) => {
-      const file = parseDefinitionFile(text);
-      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-      const { definition, warnings } = file;
-      if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
-      const left = filesLeft(call.control.apps.show(definition.name), definition);
-      const outcome = dry_run
-        ? shown(await call.control.apps.preview(definition))
-        : only(await ask(call, definition.name, { what: 'apply', definition }), applied);
-      return withWarnings(call, outcome, definition, warnings, left);
-    },
-  ),
-  defineMethod('/apps/diff', appParams, async (call, { app }) => shown(await call.control.apps.diff(app))),
-  defineMethod('/apps/overwritten', appParams, async (call, { app }) =>
-    shown(await call.control.apps.overwritten(app)),
-  ),
-  defineMethod(
-    '/apps/overwritten/text',
-    () => z.strictObject({ app: paramNameSchema, name: z.string() }),
-    async (call, { app, name }) => {
-      const text = await call.control.apps.overwrittenText(app, name);
-      return text.ok ? { ok: true, value: { text: text.value } } : text;
-    },
-  ),
+  implement('/apps/apply', async (call, { text, dry_run }) => {
+    const file = parseDefinitionFile(text);
+    if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+    const { definition, warnings } = file;
+    if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
+    const left = filesLeft(call.control.apps.show(definition.name), definition);
+    const outcome: Verdict<ResultOf<'/apps/apply'>, Refusal> = dry_run
+      ? await call.control.apps.preview(definition)
+      : await ask(call, definition.name, { what: 'apply', definition }, applied);
+    return withWarnings(call, outcome, definition, warnings, left);
+  }),
+  implement('/apps/diff', (call, { app }) => call.control.apps.diff(app)),
+  implement('/apps/overwritten', (call, { app }) => call.control.apps.overwritten(app)),
+  implement('/apps/overwritten/text', async (call, { app, name }) => {
+    const text = await call.control.apps.overwrittenText(app, name);
+    return text.ok ? { ok: true, value: { text: text.value } } : text;
+  }),
   ...(['run', 'retry', 'cancel', 'resume'] as const).map((what) =>
-    defineMethod(`/apps/${what}`, appParams, async (call, { app }) =>
-      only(await ask(call, app, { what }), scheduled),
-    ),
+    implement(`/apps/${what}`, (call, { app }) => ask(call, app, { what }, scheduled)),
   ),
-  defineMethod(
-    '/apps/hold',
-    () =>
-      z.strictObject({
-        app: paramNameSchema,
-        last_good: z.boolean().default(false),
-        for_ms: z.int().positive().max(holdMsMax).nullable().default(null),
-      }),
-    async (call, { app, last_good: lastGood, for_ms: forMs }) =>
-      only(await ask(call, app, { what: 'hold', lastGood, forMs }), scheduled),
+  implement('/apps/hold', (call, { app, last_good: lastGood, for_ms: forMs }) =>
+    ask(call, app, { what: 'hold', lastGood, forMs }, scheduled),
   ),
-  defineMethod('/apps/list', noParams, (call) => ({ ok: true, value: json(call.control.apps.list()) })),
-  defineMethod('/apps/show', appParams, (call, { app }) => {
+  implement('/apps/list', (call) => ({ ok: true, value: call.control.apps.list() })),
+  implement('/apps/show', (call, { app }) => {
     const view = call.control.apps.show(app);
     return view.ok ? { ok: true, value: viewOf(view.value) } : view;
   }),
-  defineMethod('/apps/remove', appParams, async (call, { app }) =>
-    only(await ask(call, app, { what: 'remove' }), []),
+  implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
+  implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
+  implement('/apps/params/set', (call, { app, name, value }) =>
+    ask(call, app, { what: 'set', name, value }, scheduled),
   ),
-  defineMethod('/apps/install/invoke', appParams, async (call, { app }) =>
-    only(await ask(call, app, { what: 'install' }), scheduled),
+  implement('/apps/params/unset', (call, { app, name }) =>
+    ask(call, app, { what: 'unset', name }, scheduled),
   ),
-  defineMethod(
-    '/apps/params/set',
-    () => z.strictObject({ app: paramNameSchema, name: paramNameSchema, value: z.string() }),
-    async (call, { app, name, value }) => only(await ask(call, app, { what: 'set', name, value }), scheduled),
+  implement('/grove/map', (call, { app, app_param: appParam, grove_param: groveParam }) =>
+    ask(call, app, { what: 'map', appParam, groveParam }, mapped),
   ),
-  defineMethod(
-    '/apps/params/unset',
-    () => z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
-    async (call, { app, name }) => only(await ask(call, app, { what: 'unset', name }), scheduled),
+  implement('/grove/unmap', (call, { app, app_param: appParam }) =>
+    ask(call, app, { what: 'unmap', appParam }, []),
   ),
-  defineMethod(
-    '/grove/map',
-    () => z.strictObject({ ...mappingParams.shape, grove_param: followedNameSchema }),
-    async (call, { app, app_param: appParam, grove_param: groveParam }) =>
-      only(await ask(call, app, { what: 'map', appParam, groveParam }), mapped),
-  ),
-  defineMethod('/grove/unmap', mappingParams, async (call, { app, app_param: appParam }) =>
-    only(await ask(call, app, { what: 'unmap', appParam }), []),
-  ),
-  defineMethod('/grove/mappings', noParams, (call) => {
-    const mappings = call.control.apps.mappings();
-    return mappings.ok ? { ok: true, value: json(mappings.value) } : mappings;
-  }),
-];
+  implement('/grove/mappings', (call) => call.control.apps.mappings()),
+] satisfies Method[];
 
-const applied = ['app', 'created', 'changed', 'schedule', 'generation'];
-const scheduled = ['schedule', 'generation'];
-const mapped = ['app', 'app_param', 'grove_param', 'applied', 'seq', 'schedule', 'generation'];
+/** The fields with which an app settles a request. */
+type Settled = AppApplied & Mapped;
 
-async function create(
+const applied = ['app', 'created', 'changed', 'schedule', 'generation'] as const;
+const scheduled = ['schedule', 'generation'] as const;
+const mapped = ['app', 'app_param', 'grove_param', 'applied', 'seq', 'schedule', 'generation'] as const;
+
+async function create<Field extends keyof Settled>(
   call: MethodCall,
   definition: AppDefinition,
-  answered: readonly string[],
+  answered: readonly Field[],
   doubts: readonly FileProblem[] = [],
-): Promise<MethodOutcome> {
+): Promise<Verdict<Pick<Settled, Field> & Warned, Refusal>> {
   if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
-  const created = only(await ask(call, definition.name, { what: 'create', definition }), answered);
+  const created = await ask(call, definition.name, { what: 'create', definition }, answered);
   return withWarnings(call, created, definition, doubts);
 }
 
@@ -137,19 +90,19 @@ function isSystemAppFromAfar({ actor }: MethodCall, { user }: AppDefinition): bo
   return user !== undefined && actor.user === undefined;
 }
 
-function notFromAfar({ name: app, user }: AppDefinition): MethodOutcome {
+function notFromAfar({ name: app, user }: AppDefinition): Refused {
   const message = `${app} has \`user: ${user}\`, and a system app is not installed over the network or from the page: copy the file to the node's machine, and run \`sudo seedling-ctl apps apply FILE\` there`;
   return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
 }
 
 /** Beside the result stands what will probably not do what its author meant. */
-function withWarnings(
+function withWarnings<Value extends object>(
   call: MethodCall,
-  outcome: MethodOutcome,
+  outcome: Verdict<Value, Refusal>,
   definition: AppDefinition,
   doubts: readonly FileProblem[],
   more: readonly string[] = [],
-): MethodOutcome {
+): Verdict<Value & Warned, Refusal> {
   const warnings = [
     ...more,
     ...(call.control.apps.doubts?.(definition) ?? []),
@@ -157,7 +110,7 @@ function withWarnings(
     ...unreadVariables(definition),
   ];
   if (!outcome.ok || warnings.length === 0) return outcome;
-  return { ok: true, value: { ...(outcome.value as { readonly [field: string]: Json }), warnings } };
+  return { ok: true, value: { ...outcome.value, warnings } };
 }
 
 // g[impl apps.left-file]
@@ -171,38 +124,36 @@ function filesLeft(before: Verdict<AppView, Refusal>, { name, render }: AppDefin
     );
 }
 
-function ask(call: MethodCall, app: string, wanted: AppAsk) {
-  return call.control.apps.ask(app, wanted, call.actor);
+/** Asks the app, and keeps the named fields of its answer. They arrive as plain JSON, and get the contract's types here. */
+async function ask<Field extends keyof Settled>(
+  call: MethodCall,
+  app: string,
+  wanted: AppAsk,
+  answered: readonly Field[],
+): Promise<Verdict<Pick<Settled, Field>, Refusal>> {
+  const outcome = await call.control.apps.ask(app, wanted, call.actor);
+  if (!outcome.ok) return outcome;
+  const fields = Object.entries(outcome.value).filter(([name]) => answered.some((field) => field === name));
+  return { ok: true, value: Object.fromEntries(fields) as Pick<Settled, Field> };
 }
 
 function mistakes(problems: readonly FileProblem[]): Refusal {
   const message = describeProblems(problems, null);
-  return { code: 'invalid_request', message, details: { problems: json(problems) } };
-}
-
-function shown(verdict: Verdict<unknown, Refusal>): MethodOutcome {
-  return verdict.ok ? { ok: true, value: json(verdict.value) } : verdict;
-}
-
-/** Keeps the documented fields of an answer and drops all others. */
-function only(outcome: Awaited<ReturnType<typeof ask>>, answered: readonly string[]): MethodOutcome {
-  if (!outcome.ok) return outcome;
-  const fields = Object.entries(outcome.value).filter(([name]) => answered.includes(name));
-  return { ok: true, value: Object.fromEntries(fields) };
+  return {
+    code: 'invalid_request',
+    message,
+    details: { problems: problems.map((problem) => ({ ...problem })) },
+  };
 }
 
 // i[impl apps.round-trip]
 /** The app's definition in the form that creates it, together with its state. */
-function viewOf({ definition, params, operations, ...state }: AppView): Json {
-  return json({
+function viewOf({ definition, params, operations, ...state }: AppView): ShownApp {
+  return {
     ...definitionToJson(definition),
+    app: definition.name,
     params,
     ...state,
     operations: operations.slice(0, operationsShownMax),
-  });
-}
-
-/** The views are plain JSON, which their types do not express. */
-function json(value: unknown): Json {
-  return value as Json;
+  };
 }

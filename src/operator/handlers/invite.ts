@@ -1,31 +1,18 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
-import * as z from 'zod';
 import { encodeInvite, printable, usesLevels } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
-import { change, changeOptions, counted, execute } from '../change.ts';
+import { change, counted, execute } from '../change.ts';
 import { refuse } from '../errors.ts';
 import { findMember, findRevoked } from '../find-member.ts';
 import { buildInvite } from '../invite-builder.ts';
-import { asJson, defineMethod, type Method, type MethodCall } from '../method.ts';
-import { groupsSchema, labelSchema, nameSchema, peerAddressSchema } from '../schemas.ts';
+import { implement, type Method, type MethodCall } from '../method.ts';
 import { Names } from '../settings/names.ts';
 import { publishChange } from '../settings/publish.ts';
 
-const replaceSchema = z.boolean().optional();
-
 // i[impl settings.invite]
-const inviteMethod = defineMethod(
+const inviteMethod = implement(
   '/grove/invite',
-  () =>
-    z.strictObject({
-      fingerprint: nameSchema,
-      label: labelSchema.optional(),
-      at: peerAddressSchema.optional(),
-      replace: replaceSchema,
-      groups: groupsSchema.optional(),
-      ...changeOptions,
-    }),
   async (call, { fingerprint: name, label, at, replace, groups: named = [], ...options }) => {
     const held = call.control.version();
     const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
@@ -46,10 +33,10 @@ const inviteMethod = defineMethod(
         joins.length === 0 ? null : await publishChange(call, { kind: 'settings', groups: joins }, options);
       if (joined?.ok === false) return joined;
       const invite = await inviteText(call, fingerprint, at);
-      return asJson({
+      return {
         ok: true,
         value: { seq, ...joined?.value, members_count, invite, already_member: true },
-      });
+      };
     }
     const known = member.ok || isUnclear(member) ? member : findRevoked(call.control, name);
     if (!known.ok && isUnclear(known)) return known;
@@ -73,7 +60,7 @@ const inviteMethod = defineMethod(
         : await publishChange(call, { ...wanted, groups }, options, { answered: counted });
     if (!outcome.ok) return outcome;
     const invite = await inviteText(call, fingerprint, at);
-    return asJson({ ok: true, value: { ...withKeyNotes(call, leading, outcome.value), invite } });
+    return { ok: true, value: { ...withKeyNotes(call, leading, outcome.value), invite } };
   },
 );
 
@@ -118,29 +105,19 @@ function withKeyNotes<Answer extends object>(
   return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
 }
 
-const renameMethod = defineMethod(
-  '/grove/rename',
-  () =>
-    z.strictObject({
-      fingerprint: nameSchema,
-      label: labelSchema,
-      replace: replaceSchema,
-      ...changeOptions,
-    }),
-  async (call, { fingerprint, label, replace, ...options }) => {
-    const member = findMember(call.control, fingerprint);
-    if (!member.ok) return member;
-    const { fingerprint: fp } = member.value;
-    const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
-    const held = call.control.version();
-    // The member gets the groups and own values of the one that it replaces.
-    const mayInherit = replace === true && held.ok && usesLevels(held.value);
-    const leading = leadingMembers(call);
-    const outcome = mayInherit
-      ? await publishChange(call, wanted, options, { answered: counted })
-      : await change(call, wanted, options, counted);
-    return outcome.ok ? asJson({ ok: true, value: withKeyNotes(call, leading, outcome.value) }) : outcome;
-  },
-);
+const renameMethod = implement('/grove/rename', async (call, { fingerprint, label, replace, ...options }) => {
+  const member = findMember(call.control, fingerprint);
+  if (!member.ok) return member;
+  const { fingerprint: fp } = member.value;
+  const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
+  const held = call.control.version();
+  // The member gets the groups and own values of the one that it replaces.
+  const mayInherit = replace === true && held.ok && usesLevels(held.value);
+  const leading = leadingMembers(call);
+  const outcome = mayInherit
+    ? await publishChange(call, wanted, options, { answered: counted })
+    : await change(call, wanted, options, counted);
+  return outcome.ok ? { ok: true, value: withKeyNotes(call, leading, outcome.value) } : outcome;
+});
 
-export const inviteMethods: readonly Method[] = [inviteMethod, renameMethod];
+export const inviteMethods = [inviteMethod, renameMethod] satisfies Method[];

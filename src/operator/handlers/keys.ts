@@ -1,12 +1,10 @@
 /** The methods `/keys/…`: the keys of operators. */
-import * as z from 'zod';
-import { defineMethod, type Method } from '../method.ts';
-import { roles } from '../roles.ts';
-import { findNamed, fingerprintSchema, labelSchema, nameSchema, noParams } from '../schemas.ts';
+import { implement, type Method } from '../method.ts';
+import { findNamed } from '../schemas.ts';
 
-export const keysMethods: readonly Method[] = [
+export const keysMethods = [
   // i[impl keys.list]
-  defineMethod('/keys/list', noParams, ({ keys }) => {
+  implement('/keys/list', ({ keys }) => {
     const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
     const value = keys.list().map(({ fingerprint, label, role, source }) => ({
       fingerprint,
@@ -19,7 +17,7 @@ export const keysMethods: readonly Method[] = [
   }),
 
   // i[impl keys.confirm]
-  defineMethod('/keys/confirm', noParams, ({ keys, control, actor }) => {
+  implement('/keys/confirm', ({ keys, control, actor }) => {
     const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));
     keys.confirm();
     if (confirmed.length > 0) {
@@ -30,47 +28,34 @@ export const keysMethods: readonly Method[] = [
   }),
 
   // i[impl keys.authorise]
-  defineMethod(
-    '/keys/authorise',
-    () =>
-      z.strictObject({
-        fingerprint: fingerprintSchema,
-        label: labelSchema,
-        role: z.enum(roles, { error: `must be one of ${roles.join(', ')}` }).optional(),
-      }),
-    (call, { fingerprint, label, role }) => {
-      const before = call.keys.find(fingerprint);
-      if (before !== null && before.role === role && before.label === label)
-        return { ok: true, value: { role, role_before: role } };
-      const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
-      if (!authorised.ok) return authorised;
-      // i[impl keys.audit]
-      call.control.record({
-        method: '/keys/authorise',
-        summary: `authorised ${label} (${fingerprint})${role === undefined ? '' : ` with the role ${role}`}`,
-        actor: call.actor,
-      });
-      return { ok: true, value: role === undefined ? {} : { role, role_before: before?.role ?? null } };
-    },
-  ),
+  implement('/keys/authorise', (call, { fingerprint, label, role }) => {
+    const before = call.keys.find(fingerprint);
+    if (before !== null && before.role === role && before.label === label)
+      return { ok: true, value: { role, role_before: role } };
+    const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
+    if (!authorised.ok) return authorised;
+    // i[impl keys.audit]
+    call.control.record({
+      method: '/keys/authorise',
+      summary: `authorised ${label} (${fingerprint})${role === undefined ? '' : ` with the role ${role}`}`,
+      actor: call.actor,
+    });
+    return { ok: true, value: role === undefined ? {} : { role, role_before: before?.role ?? null } };
+  }),
 
   // i[impl keys.revoke]
-  defineMethod(
-    '/keys/revoke',
-    () => z.strictObject({ fingerprint: nameSchema }),
-    (call, params) => {
-      const named = findNamed(params.fingerprint, call.keys.list(), '`keys list`');
-      if (!named.ok) return named;
-      const { fingerprint } = named.value;
-      const revoked = call.keys.revoke(fingerprint);
-      if (!revoked.ok) return revoked;
-      call.control.record({
-        method: '/keys/revoke',
-        summary: `revoked ${revoked.value.label} (${fingerprint})`,
-        actor: call.actor,
-      });
-      call.recheckTrust();
-      return { ok: true, value: {} };
-    },
-  ),
-];
+  implement('/keys/revoke', (call, params) => {
+    const named = findNamed(params.fingerprint, call.keys.list(), '`keys list`');
+    if (!named.ok) return named;
+    const { fingerprint } = named.value;
+    const revoked = call.keys.revoke(fingerprint);
+    if (!revoked.ok) return revoked;
+    call.control.record({
+      method: '/keys/revoke',
+      summary: `revoked ${revoked.value.label} (${fingerprint})`,
+      actor: call.actor,
+    });
+    call.recheckTrust();
+    return { ok: true, value: {} };
+  }),
+] satisfies Method[];

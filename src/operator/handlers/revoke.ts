@@ -1,25 +1,18 @@
 /** `/grove/revoke`: removes a member, and says what the removal does not end. */
-import * as z from 'zod';
+
 import { shortFingerprint } from '../../protocol/index.ts';
-import type { Json } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
-import { change, changeOptions, counted, numbered } from '../change.ts';
+import { change, counted, numbered } from '../change.ts';
+import type { Revoked } from '../contract/results.ts';
+import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
-import { defineMethod, type MethodCall } from '../method.ts';
+import { implement, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { findNamed, nameSchema } from '../schemas.ts';
-import { recoverySchema } from './standbys.ts';
+import { findNamed } from '../schemas.ts';
 
 // g[impl removal.revoke]
-export const revokeMethod = defineMethod(
+export const revokeMethod = implement(
   '/grove/revoke',
-  () =>
-    z.strictObject({
-      fingerprint: nameSchema,
-      recovery: recoverySchema.optional(),
-      destroyed: z.boolean().optional(),
-      ...changeOptions,
-    }),
   async (call, { fingerprint: name, recovery, destroyed = false, ...options }) => {
     const member = findMember(call.control, name);
     const key =
@@ -27,18 +20,17 @@ export const revokeMethod = defineMethod(
     if (!key.ok) return key;
     const { fingerprint } = key.value;
     const status = call.control.status();
+    if (!status.is_member) return refuse('not_found', 'this node is in no grove');
     // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
-    const mayRecover = status.is_member && status.role === 'leader' && fingerprint !== status.own_fp;
+    const mayRecover = status.role === 'leader' && fingerprint !== status.own_fp;
     let { expect_seq } = options;
-    let answer: { readonly [key: string]: Json } = status.is_member
-      ? { seq: status.current_seq, members_count: status.members_count }
-      : {};
+    let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
     // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
     if (recovery !== undefined && mayRecover) {
       const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
       const recovered = outdated ?? (await change(call, { kind: 'take-over', recovery }, options, numbered));
       if (!recovered.ok) return recovered;
-      answer = { ...answer, ...(recovered.value as typeof answer), recovered: true };
+      answer = { ...answer, ...recovered.value, recovered: true };
       expect_seq = undefined;
     }
     if (member.ok || !mayRecover) {
@@ -80,7 +72,7 @@ function noteDestroyed({ control, actor }: MethodCall, { fingerprint, label }: N
 }
 
 /** Each field is absent when there is nothing to say. */
-function whatRemains({ control }: MethodCall, fingerprint: string): { readonly [key: string]: Json } {
+function whatRemains({ control }: MethodCall, fingerprint: string) {
   const key = control.leadingKeys().find((known) => known.fingerprint === fingerprint);
   const older = control
     .rollout()

@@ -1,17 +1,16 @@
 /** `/server/…`: the node itself. */
-import * as z from 'zod';
-import type { Json } from '../../protocol/types.ts';
-import { auditLinesDefault, auditLinesMax, debugSecondsMax } from '../limits.ts';
-import { defineMethod, type Method } from '../method.ts';
-import { countSchema, noParams } from '../schemas.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { DebugReport, Reloaded } from '../contract/results.ts';
+import { auditLinesDefault } from '../limits.ts';
+import { implement, type Method } from '../method.ts';
 import { whoAsked } from '../who-asked.ts';
 
-export const serverMethods: readonly Method[] = [
+export const serverMethods = [
   // i[impl server.ping]
-  defineMethod('/server/ping', noParams, () => ({ ok: true, value: {} })),
+  implement('/server/ping', () => ({ ok: true, value: {} })),
 
   // i[impl server.status]
-  defineMethod('/server/status', noParams, (call) => ({
+  implement('/server/status', (call) => ({
     ok: true,
     value: {
       version: call.version,
@@ -22,36 +21,31 @@ export const serverMethods: readonly Method[] = [
       addresses: [...call.dialableAddresses()],
       ...call.surroundings(),
       connections: call.endpoint.stats().connections,
-      grove: call.control.status() as unknown as Json,
+      grove: call.control.status(),
     },
   })),
 
   // i[impl server.audit]
-  defineMethod(
-    '/server/audit',
-    () => z.strictObject({ limit: countSchema(1, auditLinesMax).optional() }),
-    (call, { limit = auditLinesDefault }) => ({
-      ok: true,
-      value: call.control.audit(limit).map(({ at, actor, method, summary }) => {
-        return { at, ...whoAsked(actor), method, summary };
-      }),
+  implement('/server/audit', (call, { limit = auditLinesDefault }) => ({
+    ok: true,
+    value: call.control.audit(limit).map(({ at, actor, method, summary }) => {
+      return { at, ...whoAsked(actor), method, summary };
     }),
-  ),
+  })),
 
   // i[impl server.debug]
-  defineMethod(
-    '/server/debug',
-    () => z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
-    async (call, { seconds }) => ({ ok: true, value: await call.debug(seconds) }),
-  ),
+  implement('/server/debug', async (call, { seconds }) => ({
+    ok: true,
+    value: (await call.debug(seconds)) as DebugReport,
+  })),
 
   // i[impl server.reload]
-  defineMethod('/server/reload', noParams, async (call) => {
+  implement('/server/reload', async (call) => {
     const outcome = await call.reload();
     if (outcome.ok) {
       const summary = 'read the configuration again';
       call.control.record({ method: '/server/reload', summary, actor: call.actor });
     }
-    return outcome;
+    return outcome as Verdict<Reloaded, Refusal>;
   }),
-];
+] satisfies Method[];

@@ -1,6 +1,5 @@
 /** `/grove/export` and `/grove/apply-file`: the settings file for clients that cannot read or write one themselves, such as the page. */
-import * as z from 'zod';
-import type { Json, Verdict } from '../../protocol/types.ts';
+import type { Verdict } from '../../protocol/types.ts';
 import {
   changeWarnings,
   emptyFileProblem,
@@ -11,58 +10,43 @@ import {
 } from '../../settings/index.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { defineMethod, type Method } from '../method.ts';
-import { hashSchema, seqSchema } from '../schemas.ts';
+import { implement, type Method } from '../method.ts';
 import { applySettings } from '../settings/apply.ts';
-import { settingsOptions } from '../settings/publish.ts';
 
 // i[impl settings.methods]
-export const settingsFileMethods: readonly Method[] = [
-  defineMethod(
-    '/grove/export',
-    () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
-    ({ control }, { seq, hash }) => {
-      const version = control.version(hash ?? seq);
-      if (!version.ok) return version;
-      return { ok: true, value: { seq: version.value.seq, text: exportSettings(version.value).text } };
-    },
-  ),
-  defineMethod(
-    '/grove/apply-file',
-    () =>
-      z.strictObject({
-        text: z.string(),
-        prune: z.boolean().default(false),
-        ...settingsOptions,
-      }),
-    async (call, { text, prune, expect_seq, ...options }) => {
-      const parsed = parseSettingsFile(text);
-      if (parsed.problems.length > 0)
-        return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
-      const version = call.control.version();
-      if (!version.ok) return version;
-      const plan = planSettings(parsed, version.value, { prune, readSource: refuseSource });
-      if (plan.unreadable.length > 0) return refuseFile('invalid_request', plan.unreadable);
-      if (plan.problems.length > 0) return refuseFile('requirements_invalid', plan.problems);
-      if (plan.prunesAll) return refuse('invalid_request', `the file ${emptyFileProblem}`, { field: 'text' });
-      const outcome = await applySettings(call, {
-        ...plan.request,
-        ...options,
-        expect_seq: expect_seq ?? plan.request.expect_seq,
-      });
-      if (!outcome.ok) return outcome;
-      const { changes } = outcome.value;
-      const doubts = plan.warnings.map((doubt) => describeProblems([doubt], null));
-      const value = {
-        ...outcome.value,
-        changes: withoutSecretLooks(changes, plan.secrets),
-        renamed: plan.renamed,
-        warnings: [...doubts, ...changeWarnings(changes)],
-      };
-      return { ok: true, value: value as unknown as Json };
-    },
-  ),
-];
+export const settingsFileMethods = [
+  implement('/grove/export', ({ control }, { seq, hash }) => {
+    const version = control.version(hash ?? seq);
+    if (!version.ok) return version;
+    return { ok: true, value: { seq: version.value.seq, text: exportSettings(version.value).text } };
+  }),
+  implement('/grove/apply-file', async (call, { text, prune, expect_seq, ...options }) => {
+    const parsed = parseSettingsFile(text);
+    if (parsed.problems.length > 0)
+      return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
+    const version = call.control.version();
+    if (!version.ok) return version;
+    const plan = planSettings(parsed, version.value, { prune, readSource: refuseSource });
+    if (plan.unreadable.length > 0) return refuseFile('invalid_request', plan.unreadable);
+    if (plan.problems.length > 0) return refuseFile('requirements_invalid', plan.problems);
+    if (plan.prunesAll) return refuse('invalid_request', `the file ${emptyFileProblem}`, { field: 'text' });
+    const outcome = await applySettings(call, {
+      ...plan.request,
+      ...options,
+      expect_seq: expect_seq ?? plan.request.expect_seq,
+    });
+    if (!outcome.ok) return outcome;
+    const { changes } = outcome.value;
+    const doubts = plan.warnings.map((doubt) => describeProblems([doubt], null));
+    const value = {
+      ...outcome.value,
+      changes: withoutSecretLooks(changes, plan.secrets),
+      renamed: plan.renamed,
+      warnings: [...doubts, ...changeWarnings(changes)],
+    };
+    return { ok: true, value: value };
+  }),
+] satisfies Method[];
 
 /** A key that may only publish must not get at the files and variables of the node's machine. */
 function refuseSource(): Verdict<string, string> {

@@ -1,40 +1,24 @@
 /** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the settings on their three levels, and trials. */
-import { asJson, defineMethod, type Method } from '../method.ts';
-import { noParams } from '../schemas.ts';
-import {
-  applyParams,
-  applySettings,
-  setParam,
-  setParams,
-  unsetParam,
-  unsetParams,
-} from '../settings/apply.ts';
-import { addToGroup, groupParams, removeFromGroup } from '../settings/groups.ts';
-import { paramsParams, readGroups, readParams, readValues, valuesParams } from '../settings/read.ts';
-import { revertParams, revertSettings } from '../settings/revert.ts';
-import { readTrial, resumeParams, stepParams, takeStep } from '../settings/trial.ts';
+import { implement, type Method } from '../method.ts';
+import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
+import { addToGroup, removeFromGroup } from '../settings/groups.ts';
+import { readGroups, readParams, readValues } from '../settings/read.ts';
+import { revertSettings } from '../settings/revert.ts';
+import { readTrial, takeStep } from '../settings/trial.ts';
 
-export const settingsMethods: readonly Method[] = [
-  defineMethod('/grove/params', paramsParams, ({ control }, request) => asJson(readParams(control, request))),
-  defineMethod('/grove/values', valuesParams, ({ control }, request) => asJson(readValues(control, request))),
-  defineMethod('/grove/groups', noParams, ({ control }) => asJson(readGroups(control))),
-  defineMethod('/grove/params/set', setParams, (call, request) => setParam(call, request).then(asJson)),
-  defineMethod('/grove/params/unset', unsetParams, (call, request) => unsetParam(call, request).then(asJson)),
-  defineMethod('/grove/params/apply', applyParams, (call, request) =>
-    applySettings(call, request).then(asJson),
-  ),
-  defineMethod('/grove/groups/add', groupParams, (call, request) => addToGroup(call, request).then(asJson)),
-  defineMethod('/grove/groups/remove', groupParams, (call, request) =>
-    removeFromGroup(call, request).then(asJson),
-  ),
-  defineMethod('/grove/revert', revertParams, (call, request) => revertSettings(call, request).then(asJson)),
-  defineMethod('/grove/trial', noParams, (call) => readTrial(call).then(asJson)),
+export const settingsMethods = [
+  implement('/grove/params', ({ control }, request) => readParams(control, request)),
+  implement('/grove/values', ({ control }, request) => readValues(control, request)),
+  implement('/grove/groups', ({ control }) => readGroups(control)),
+  implement('/grove/params/set', setParam),
+  implement('/grove/params/unset', unsetParam),
+  implement('/grove/params/apply', applySettings),
+  implement('/grove/groups/add', addToGroup),
+  implement('/grove/groups/remove', removeFromGroup),
+  implement('/grove/revert', revertSettings),
+  implement('/grove/trial', readTrial),
   ...(['promote', 'abort'] as const).map((step) =>
-    defineMethod(`/grove/trial/${step}`, stepParams, (call, request) =>
-      takeStep(call, step, request).then(asJson),
-    ),
+    implement(`/grove/trial/${step}`, (call, request) => takeStep(call, step, request)),
   ),
-  defineMethod('/grove/trial/resume', resumeParams, (call, request) =>
-    takeStep(call, 'resume', request).then(asJson),
-  ),
-];
+  implement('/grove/trial/resume', (call, request) => takeStep(call, 'resume', request)),
+] satisfies Method[];

@@ -1,38 +1,28 @@
 /** `/grove/standby/…` and `/grove/hand-over`: the leader says who leads next. */
-import * as z from 'zod';
-import { isHex, nextRecovery, readSuccession, usesLevels } from '../../protocol/index.ts';
+
+import { nextRecovery, readSuccession, usesLevels } from '../../protocol/index.ts';
 import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
-import { change, changeOptions, numbered } from '../change.ts';
-import { refuse } from '../errors.ts';
+import { change, numbered } from '../change.ts';
+import type { Changed } from '../contract/results.ts';
+import { type Refused, refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
-import { defineMethod, type Method, type MethodCall, type MethodOutcome } from '../method.ts';
+import { implement, type Method, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { nameSchema, noParams } from '../schemas.ts';
 import { refuseOlderLeader } from '../settings/older-members.ts';
 
-const named = z.strictObject({ member: nameSchema, ...changeOptions });
-
-/** What the recovery key signed, where that key is: it never reaches a node. */
-export const recoverySchema = z.strictObject({
-  number: z.int().min(0),
-  grant: z.string().refine((text) => isHex(text, 64), 'must be 128 lowercase hex digits'),
-});
-
 // i[impl grove.succession]
-export const standbyMethods: readonly Method[] = [
-  defineMethod('/grove/standby/add', named, (call, { member, ...options }) =>
+export const standbyMethods = [
+  implement('/grove/standby/add', (call, { member, ...options }) =>
     aboutMember(call, member, options, (fp) => ({ kind: 'standby', add: true, fp })),
   ),
-  defineMethod('/grove/standby/remove', named, (call, { member, ...options }) =>
+  implement('/grove/standby/remove', (call, { member, ...options }) =>
     aboutMember(call, member, options, (fp) => ({ kind: 'standby', add: false, fp })),
   ),
-  defineMethod(
-    '/grove/standby/none',
-    () => z.strictObject({ ...changeOptions }),
-    (call, options) => change(call, { kind: 'no-standby' }, options, numbered),
+  implement('/grove/standby/none', (call, options) =>
+    change(call, { kind: 'no-standby' }, options, numbered),
   ),
-  defineMethod('/grove/standby/list', noParams, (call) => {
+  implement('/grove/standby/list', (call) => {
     const succession = successionOf(call);
     const members = call.control.members();
     if (!succession.ok) return succession;
@@ -40,7 +30,7 @@ export const standbyMethods: readonly Method[] = [
     const { leader, fields } = succession.value;
     const labelOf = (fp: string) =>
       members.value.find(({ fingerprint }) => fingerprint === fp)?.label ?? null;
-    const others = call.control.leadingKeys().map((key) => ({ ...key }));
+    const others = call.control.leadingKeys();
     return {
       ok: true,
       value: {
@@ -57,17 +47,14 @@ export const standbyMethods: readonly Method[] = [
       },
     };
   }),
-  defineMethod(
-    '/grove/hand-over',
-    () => z.strictObject({ member: nameSchema, recovery: recoverySchema.optional(), ...changeOptions }),
-    (call, { member, recovery, ...options }) =>
-      aboutMember(call, member, options, (fp) => ({
-        kind: 'hand-over',
-        fp,
-        ...(recovery === undefined ? {} : { recovery }),
-      })),
+  implement('/grove/hand-over', (call, { member, recovery, ...options }) =>
+    aboutMember(call, member, options, (fp) => ({
+      kind: 'hand-over',
+      fp,
+      ...(recovery === undefined ? {} : { recovery }),
+    })),
   ),
-];
+] satisfies Method[];
 
 type Options = Parameters<typeof change>[2];
 
@@ -76,7 +63,7 @@ async function aboutMember(
   member: string,
   options: Options,
   wanted: (fingerprint: string) => Change,
-): Promise<MethodOutcome> {
+): Promise<Verdict<Changed, Refusal>> {
   const found = findMember(call.control, member);
   if (!found.ok) return found;
   const isForced = options.force === true;
@@ -94,7 +81,7 @@ async function refuseUnheard(
   { control }: MethodCall,
   asked: Change,
   { fingerprint, label }: Named,
-): Promise<MethodOutcome | null> {
+): Promise<Refused | null> {
   if (!grantsLead(asked)) return null;
   // Other nodes, and the leader that names itself, have refusals that say more.
   const status = control.status();
@@ -114,7 +101,7 @@ async function refuseWithoutLevels(
   asked: Change,
   member: Named,
   isForced: boolean,
-): Promise<MethodOutcome | null> {
+): Promise<Refused | null> {
   const { fingerprint, label } = member;
   const held = control.version();
   const isAskedOfLeader =

@@ -1,38 +1,25 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
-import * as z from 'zod';
-import { encodeInvite, isObject, payloadView, publicKeyRefusal, unknownParts } from '../../protocol/index.ts';
+
+import { encodeInvite, isObject, payloadView, unknownParts } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
-import { change, changeOptions, membership, numbered } from '../change.ts';
+import { change, membership, numbered } from '../change.ts';
+import type { FoundedAgain, Recovered } from '../contract/results.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
-import { defineMethod, type Method, type MethodCall } from '../method.ts';
+import { implement, type Method, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { hashSchema, seqSchema } from '../schemas.ts';
-import { recoverySchema, standbyMethods } from './standbys.ts';
+import { standbyMethods } from './standbys.ts';
 import { undoneMethods } from './undone.ts';
 
-/** A version by its number, or a set-aside one by its hash. */
-const fromSchema = z.union([seqSchema, hashSchema]);
 /** Versions that an answer lists for review. `grove history` has the earlier ones. */
 const unreviewedMax = 10;
 
-const recoveryKeySchema = z
-  .string()
-  .refine((text) => publicKeyRefusal(text) === null, 'must be a public key, 64 lowercase hex digits');
-
 // i[impl grove.succession]
-export const successionMethods: readonly Method[] = [
+export const successionMethods = [
   ...standbyMethods,
-  defineMethod(
+  implement(
     '/grove/take-over',
-    () =>
-      z.strictObject({
-        recovery: recoverySchema.optional(),
-        from: fromSchema.optional(),
-        although_removed: z.boolean().optional(),
-        ...changeOptions,
-      }),
     async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
       if (from !== undefined && recovery === undefined)
         return refuse('invalid_request', 'from: only together with the recovery key', { field: 'from' });
@@ -48,43 +35,33 @@ export const successionMethods: readonly Method[] = [
       // Forced, because the other members may be unreachable. The supervisor still listens to those that it reaches.
       const outcome = await change(call, wanted, { ...options, force: true }, membership);
       if (!outcome.ok || !before.ok || recovery === undefined) return outcome;
-      const told = await describeRecovery(call, viewOf(before.value), Number(outcome.value.seq), from);
+      const told = await describeRecovery(call, viewOf(before.value), outcome.value.seq, from);
       return { ok: true, value: { ...outcome.value, ...told } };
     },
   ),
-  defineMethod(
+  implement(
     '/grove/recovery-key/create',
-    () => z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
     (call, { recovery_key: key, ...options }) =>
       outdatedMembers(call, options.force === true, 'follow another leader') ??
       change(call, { kind: 'recovery-key', key }, options, numbered),
   ),
-  defineMethod(
-    '/grove/found-again',
-    () =>
-      z.strictObject({
-        from: fromSchema.optional(),
-        keep_leader: z.boolean().optional(),
-        force: z.boolean().optional(),
-      }),
-    async (call, { from, keep_leader: keepsLeader, force }) => {
-      // The history ends with the old grove.
-      const recent = from === undefined ? await recentVersions(call) : [];
-      const command = { type: 'found-again', from, keepsLeader, force } as const;
-      const outcome = await call.control.execute(command, call.actor);
-      if (!outcome.ok) return outcome;
-      const { grove_id = null, seq = null, members_count = null, from_seq = null } = outcome.value;
-      const { left_out = [], members_back = [] } = outcome.value;
-      const { secrets_to_set = [], dropped_parts = [], dropped_trial = [] } = outcome.value;
-      const invite = buildInvite(call);
-      const text = invite.ok ? encodeInvite(invite.value) : null;
-      const unreviewed = recent.filter(({ seq }) => seq <= Number(from_seq)) as unknown as Json;
-      const told = { from_seq, left_out, members_back, dropped_parts, dropped_trial, unreviewed };
-      return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...told } };
-    },
-  ),
+  implement('/grove/found-again', async (call, { from, keep_leader: keepsLeader, force }) => {
+    // The history ends with the old grove.
+    const recent = from === undefined ? await recentVersions(call) : [];
+    const command = { type: 'found-again', from, keepsLeader, force } as const;
+    const outcome = await call.control.execute(command, call.actor);
+    if (!outcome.ok) return outcome;
+    const founded = outcome.value as unknown as Omit<FoundedAgain, 'invite' | 'unreviewed'>;
+    const { grove_id, seq, members_count, from_seq, left_out, members_back } = founded;
+    const { secrets_to_set, dropped_parts, dropped_trial } = founded;
+    const invite = buildInvite(call);
+    const text = invite.ok ? encodeInvite(invite.value) : null;
+    const unreviewed = recent.filter(({ seq }) => seq <= Number(from_seq));
+    const told = { from_seq, left_out, members_back, dropped_parts, dropped_trial, unreviewed };
+    return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...told } };
+  }),
   ...undoneMethods,
-];
+] satisfies Method[];
 
 // i[impl grove.recovery-answer]
 /** The base version of the recovery `seq`, and the content that it dropped. `before` is the replaced payload. */
@@ -93,7 +70,7 @@ async function describeRecovery(
   before: Payload,
   seq: number,
   from: number | string | undefined,
-): Promise<{ readonly [key: string]: Json }> {
+): Promise<Partial<Recovered>> {
   const published = call.control.payload(seq);
   if (!published.ok) return {};
   const { terms, standby = [], members } = viewOf(published.value);
@@ -115,7 +92,7 @@ async function describeRecovery(
     members_back: members
       .filter(({ fp }) => !listed.has(fp))
       .map(({ fp, label }) => ({ fingerprint: fp, label })),
-    unreviewed: (from === undefined ? await recentVersions(call, from_seq + 1) : []) as unknown as Json,
+    unreviewed: from === undefined ? await recentVersions(call, from_seq + 1) : [],
   };
 }
 

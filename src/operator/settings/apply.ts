@@ -1,5 +1,5 @@
 /** Turns the values and groups of a request into one edit of the settings. */
-import * as z from 'zod';
+
 import {
   allValues,
   byPlace,
@@ -7,55 +7,20 @@ import {
   isSealed,
   isSecretKind,
   kindOfValue,
-  paramKinds,
   placeKey,
   placeOf,
 } from '../../protocol/index.ts';
 import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
 import { refuse } from '../errors.ts';
-import { applyChangesMax, secretReadersMax } from '../limits.ts';
-import { labelSchema, nameSchema, paramNameSchema } from '../schemas.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
-import { type PlannedEdit, publishSettings, type SettingsOptions, settingsOptions } from './publish.ts';
+import { type PlannedEdit, publishSettings, type SettingsOptions } from './publish.ts';
 import { refuseTried, trialNotes } from './trial.ts';
 import type { ParamPublished, Published } from './types.ts';
 import { countOverridden, readersShown } from './views.ts';
 
-const placeShape = () => ({ name: paramNameSchema, on: nameSchema.optional() });
-
-const valueShape = () => ({
-  ...placeShape(),
-  kind: z.enum(paramKinds, { error: `must be one of ${paramKinds.join(', ')}` }).optional(),
-  value: z.string(),
-  for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
-  for_all: z.boolean().optional(),
-  secret: z.boolean().optional(),
-});
-
-const listOf = <Entry extends z.ZodType>(entry: Entry) => z.array(entry).max(applyChangesMax);
-
-export const setParams = () => z.strictObject({ ...valueShape(), ...settingsOptions });
-
-export const unsetParams = () => z.strictObject({ ...placeShape(), ...settingsOptions });
-
-export const applyParams = () =>
-  z.strictObject({
-    set: listOf(z.strictObject(valueShape())).optional(),
-    unset: listOf(
-      z.union([paramNameSchema, z.strictObject(placeShape())], {
-        error: 'must be the name of a param, or {name, on}',
-      }),
-    ).optional(),
-    groups: listOf(z.strictObject({ name: labelSchema, members: listOf(nameSchema) })).optional(),
-    prune: z.boolean().optional(),
-    ...settingsOptions,
-  });
-
-export type SetRequest = z.infer<ReturnType<typeof setParams>>;
-export type UnsetRequest = z.infer<ReturnType<typeof unsetParams>>;
-export type SettingsRequest = z.infer<ReturnType<typeof applyParams>>;
 type GivenValue = NonNullable<SettingsRequest['set']>[number];
 
 // i[impl settings.apply]

@@ -1,42 +1,23 @@
 /** The methods about settings as typed functions, for a program that runs a node inside itself. */
+
 import type * as z from 'zod';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import {
+  contract,
+  type MethodName,
+  type ParamsOf,
+  type RequestOf,
+  type ResultOf,
+} from '../contract/methods.ts';
 import type { NodeControl } from '../control.ts';
 import { ownWords } from '../schema-words.ts';
 import { refuseShape } from '../schemas.ts';
-import type { TrialStatus } from '../trial-control.ts';
-import {
-  applyParams,
-  applySettings,
-  type SetRequest,
-  type SettingsRequest,
-  setParam,
-  setParams,
-  type UnsetRequest,
-  unsetParam,
-  unsetParams,
-} from './apply.ts';
-import { addToGroup, type GroupRequest, groupParams, removeFromGroup } from './groups.ts';
-import {
-  type ParamsRequest,
-  paramsParams,
-  readGroups,
-  readParams,
-  readValues,
-  type ValuesRequest,
-  valuesParams,
-} from './read.ts';
-import { type RevertRequest, revertParams, revertSettings } from './revert.ts';
-import {
-  type ResumeRequest,
-  readTrial,
-  resumeParams,
-  stepParams,
-  type TrialStepRequest,
-  takeStep,
-} from './trial.ts';
-import type { GroupStatus, LevelParam, ParamPublished, Published, Reverted, ValueStatus } from './types.ts';
+import { applySettings, setParam, unsetParam } from './apply.ts';
+import { addToGroup, removeFromGroup } from './groups.ts';
+import { readGroups, readParams, readValues } from './read.ts';
+import { revertSettings } from './revert.ts';
+import { readTrial, takeStep } from './trial.ts';
 
 export type {
   GroupRequest,
@@ -48,61 +29,73 @@ export type {
   TrialStepRequest,
   UnsetRequest,
   ValuesRequest,
-};
+} from '../contract/params.ts';
 
-type Answer<Value> = Verdict<Value, Refusal>;
+type Answer<Name extends MethodName> = Verdict<ResultOf<Name>, Refusal>;
 
 /**
  * Each function takes the parameters of its operator method and gives that method's answer. Members are named by label or
  * fingerprint. A refusal is `ok: false`, never an exception. `actor` stands in the history and the audit log.
  */
 export interface GroveSettings {
-  /** `/grove/groups` */
-  groups(): Answer<readonly GroupStatus[]>;
-  /** `/grove/params`: this node's values, or with `on` those of a member or a group. */
-  params(request?: ParamsRequest): Answer<readonly LevelParam[]>;
-  /** `/grove/values`: the values of all levels. */
-  values(request?: ValuesRequest): Answer<readonly ValueStatus[]>;
-  /** `/grove/params/set` */
-  set(request: SetRequest, actor: RequestActor): Promise<Answer<ParamPublished>>;
-  /** `/grove/params/unset` */
-  unset(request: UnsetRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/params/apply`: groups, values and secrets in one version. */
-  apply(request: SettingsRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/groups/add` */
-  addToGroup(request: GroupRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/groups/remove` */
-  removeFromGroup(request: GroupRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/revert` */
-  revert(request: RevertRequest, actor: RequestActor): Promise<Answer<Reverted>>;
-  /** `/grove/trial`: the running trial, or else the last one that ended. */
-  trial(): Promise<Answer<{ readonly trial: TrialStatus | null }>>;
-  /** `/grove/trial/promote` */
-  promoteTrial(request: TrialStepRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/trial/abort` */
-  abortTrial(request: TrialStepRequest, actor: RequestActor): Promise<Answer<Published>>;
-  /** `/grove/trial/resume` */
-  resumeTrial(request: ResumeRequest, actor: RequestActor): Promise<Answer<Published>>;
+  groups(): Answer<'/grove/groups'>;
+  /** This node's values, or with `on` those of a member or a group. */
+  params(request?: ParamsOf<'/grove/params'>): Answer<'/grove/params'>;
+  /** The values of all levels. */
+  values(request?: ParamsOf<'/grove/values'>): Answer<'/grove/values'>;
+  set(request: RequestOf<'/grove/params/set'>, actor: RequestActor): Promise<Answer<'/grove/params/set'>>;
+  unset(
+    request: RequestOf<'/grove/params/unset'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/params/unset'>>;
+  /** Groups, values and secrets in one version. */
+  apply(
+    request: RequestOf<'/grove/params/apply'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/params/apply'>>;
+  addToGroup(
+    request: RequestOf<'/grove/groups/add'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/groups/add'>>;
+  removeFromGroup(
+    request: RequestOf<'/grove/groups/remove'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/groups/remove'>>;
+  revert(request: RequestOf<'/grove/revert'>, actor: RequestActor): Promise<Answer<'/grove/revert'>>;
+  /** The running trial, or else the last one that ended. */
+  trial(): Promise<Answer<'/grove/trial'>>;
+  promoteTrial(
+    request: RequestOf<'/grove/trial/promote'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/trial/promote'>>;
+  abortTrial(
+    request: RequestOf<'/grove/trial/abort'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/trial/abort'>>;
+  resumeTrial(
+    request: RequestOf<'/grove/trial/resume'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/trial/resume'>>;
 }
 
 // i[impl settings.embedded]
 export function settingsOf(control: NodeControl): GroveSettings {
-  function reading<Request, Value>(
-    schema: () => z.ZodType<Request>,
-    read: (control: NodeControl, request: Request) => Answer<Value>,
+  function reading<Name extends MethodName>(
+    name: Name,
+    read: (control: NodeControl, request: ParamsOf<Name>) => Answer<Name>,
   ) {
-    const parse = parserOf(schema);
+    const parse = parserOf(name);
     return (request: unknown = {}) => {
       const parsed = parse(request);
       return parsed.ok ? read(control, parsed.value) : parsed;
     };
   }
 
-  function changing<Request, Value>(
-    schema: () => z.ZodType<Request>,
-    run: (call: Caller, request: Request) => Promise<Answer<Value>>,
+  function changing<Name extends MethodName>(
+    name: Name,
+    run: (call: Caller, request: ParamsOf<Name>) => Promise<Answer<Name>>,
   ) {
-    const parse = parserOf(schema);
+    const parse = parserOf(name);
     return async (request: unknown, actor: RequestActor) => {
       const parsed = parse(request);
       return parsed.ok ? run({ control, actor }, parsed.value) : parsed;
@@ -111,27 +104,31 @@ export function settingsOf(control: NodeControl): GroveSettings {
 
   return {
     groups: () => readGroups(control),
-    params: reading(paramsParams, readParams),
-    values: reading(valuesParams, readValues),
-    set: changing(setParams, setParam),
-    unset: changing(unsetParams, unsetParam),
-    apply: changing(applyParams, applySettings),
-    addToGroup: changing(groupParams, addToGroup),
-    removeFromGroup: changing(groupParams, removeFromGroup),
-    revert: changing(revertParams, revertSettings),
+    params: reading('/grove/params', readParams),
+    values: reading('/grove/values', readValues),
+    set: changing('/grove/params/set', setParam),
+    unset: changing('/grove/params/unset', unsetParam),
+    apply: changing('/grove/params/apply', applySettings),
+    addToGroup: changing('/grove/groups/add', addToGroup),
+    removeFromGroup: changing('/grove/groups/remove', removeFromGroup),
+    revert: changing('/grove/revert', revertSettings),
     trial: () => readTrial({ control }),
-    promoteTrial: changing(stepParams, (call, request) => takeStep(call, 'promote', request)),
-    abortTrial: changing(stepParams, (call, request) => takeStep(call, 'abort', request)),
-    resumeTrial: changing(resumeParams, (call, request) => takeStep(call, 'resume', request)),
+    promoteTrial: changing('/grove/trial/promote', (call, request) => takeStep(call, 'promote', request)),
+    abortTrial: changing('/grove/trial/abort', (call, request) => takeStep(call, 'abort', request)),
+    resumeTrial: changing('/grove/trial/resume', (call, request) => takeStep(call, 'resume', request)),
   };
 }
 
 /** The schema is built at the first request, because schemas take memory. */
-function parserOf<Request>(schema: () => z.ZodType<Request>): (request: unknown) => Answer<Request> {
-  let built: z.ZodType<Request> | null = null;
+function parserOf<Name extends MethodName>(
+  name: Name,
+): (request: unknown) => Verdict<ParamsOf<Name>, Refusal> {
+  let built: z.ZodType | null = null;
   return (request) => {
-    built ??= schema();
+    built ??= contract[name].params();
     const parsed = built.safeParse(request, { error: ownWords });
-    return parsed.success ? { ok: true, value: parsed.data } : refuseShape(parsed.error, 'the request');
+    return parsed.success
+      ? { ok: true, value: parsed.data as ParamsOf<Name> }
+      : refuseShape(parsed.error, 'the request');
   };
 }

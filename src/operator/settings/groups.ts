@@ -1,22 +1,11 @@
 /** Changes who is in a group. */
-import * as z from 'zod';
+
 import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
-import { type Caller, changeOptions } from '../change.ts';
-import { applyChangesMax } from '../limits.ts';
-import { labelSchema, nameSchema } from '../schemas.ts';
+import type { Caller } from '../change.ts';
+import type { GroupRequest } from '../contract/params.ts';
 import { Names } from './names.ts';
 import { publishSettings } from './publish.ts';
 import type { Published } from './types.ts';
-
-export const groupParams = () =>
-  z.strictObject({
-    group: labelSchema,
-    members: z.array(nameSchema).max(applyChangesMax).optional(),
-    dry_run: z.boolean().optional(),
-    ...changeOptions,
-  });
-
-export type GroupRequest = z.infer<ReturnType<typeof groupParams>>;
 
 // i[impl settings.group-add]
 /** Makes the group if it is missing. */

@@ -2,39 +2,26 @@
  * The one way of a change of settings to the publisher: the choice of a trial's members, the preview, the refusals that need the
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
-import * as z from 'zod';
-import { bakeSecondsMax, diffPayloads, listChanges, secretsOf } from '../../protocol/index.ts';
+
+import { diffPayloads, listChanges, secretsOf } from '../../protocol/index.ts';
 import type { Change, HistoryChange, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import {
   type Caller,
   type ChangeOptions,
   change,
-  changeOptions,
+  type counted,
   namingTheLeader,
   numbered,
 } from '../change.ts';
+import type { MembersChanged } from '../contract/results.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { applyChangesMax, bakeSecondsDefault } from '../limits.ts';
+import { bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
-import { countSchema, nameSchema } from '../schemas.ts';
 import { firstForAllNotes, formerReaderNotes, readerNotes } from '../secret-readers.ts';
 import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
-
-/** Tries the change on some members first. */
-export const tryOptions = {
-  try_on: z
-    .union([z.array(nameSchema).min(1).max(applyChangesMax), countSchema(1, applyChangesMax)], {
-      error: 'must be a list of members and groups, or how many members',
-    })
-    .optional(),
-  bake_secs: countSchema(0, bakeSecondsMax).optional(),
-  promote: z.boolean().optional(),
-};
-
-export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
 
 export interface PublishOptions extends ChangeOptions {
   readonly dry_run?: boolean | undefined;
@@ -93,6 +80,18 @@ export async function publishSettings(
 }
 
 /** Publishes any change, and answers with what it changed. `answered`: the node's fields that the answer passes on. */
+export function publishChange(
+  call: Caller,
+  wanted: Change,
+  options: ChangeOptions,
+  more: { answered: typeof counted },
+): Promise<Verdict<Published & MembersChanged, Refusal>>;
+export function publishChange(
+  call: Caller,
+  wanted: Change,
+  options: PublishOptions,
+  more?: { secretValues?: readonly string[]; answered?: readonly string[] },
+): Promise<PublishVerdict>;
 export async function publishChange(
   call: Caller,
   wanted: Change,

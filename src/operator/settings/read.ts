@@ -1,24 +1,12 @@
 /** Reads the groups and values of a node's payload. */
-import * as z from 'zod';
+
 import { groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
 import type { NodeControl } from '../control.ts';
-import { hashSchema, nameSchema, paramNameSchema, seqSchema } from '../schemas.ts';
 import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';
-
-export const paramsParams = () => z.strictObject({ on: nameSchema.optional() });
-
-export const valuesParams = () =>
-  z.strictObject({
-    name: paramNameSchema.optional(),
-    seq: seqSchema.optional(),
-    hash: hashSchema.optional(),
-  });
-
-export type ParamsRequest = z.infer<ReturnType<typeof paramsParams>>;
-export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
 
 export function readGroups(control: NodeControl): Verdict<readonly GroupStatus[], Refusal> {
   const held = control.version();

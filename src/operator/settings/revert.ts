@@ -1,5 +1,5 @@
 /** Puts the settings of an earlier version back, as a new version. The members stay. */
-import * as z from 'zod';
+
 import { allValues, isFingerprint, isSealed, placeKey, placeOf } from '../../protocol/index.ts';
 import type {
   Payload,
@@ -12,26 +12,14 @@ import type {
   Verdict,
 } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import type { RevertRequest } from '../contract/params.ts';
 import type { NodeControl } from '../control.ts';
 import { refuse } from '../errors.ts';
-import { applyChangesMax } from '../limits.ts';
-import { hashSchema, paramNameSchema, seqSchema } from '../schemas.ts';
 import { editGroups } from './groups.ts';
-import { publishSettings, settingsOptions } from './publish.ts';
+import { publishSettings } from './publish.ts';
 import { refuseTried, trialNotes } from './trial.ts';
 import type { Reverted } from './types.ts';
 import { namedMember, sourceOf } from './views.ts';
-
-export const revertParams = () =>
-  z.strictObject({
-    seq: seqSchema.optional(),
-    hash: hashSchema.optional(),
-    names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
-    secrets: z.boolean().optional(),
-    ...settingsOptions,
-  });
-
-export type RevertRequest = z.infer<ReturnType<typeof revertParams>>;
 
 /** The two versions, and how their members correspond. */
 interface Versions {

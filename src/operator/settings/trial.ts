@@ -1,20 +1,13 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
-import * as z from 'zod';
-import { bakeSecondsMax, underTrial } from '../../protocol/index.ts';
+
+import { underTrial } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, TrialChange, Verdict } from '../../protocol/types.ts';
-import { type Caller, changeOptions, namingTheLeader } from '../change.ts';
+import { type Caller, namingTheLeader } from '../change.ts';
+import type { ResumeRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { countSchema, seqSchema } from '../schemas.ts';
 import type { TrialStatus } from '../trial-control.ts';
 import { publishChange } from './publish.ts';
 import type { Published } from './types.ts';
-
-export const stepParams = () => z.strictObject({ id: seqSchema.optional(), ...changeOptions });
-export const resumeParams = () =>
-  z.strictObject({ ...stepParams().shape, bake_secs: countSchema(0, bakeSecondsMax).optional() });
-
-export type TrialStepRequest = z.infer<ReturnType<typeof stepParams>>;
-export type ResumeRequest = z.infer<ReturnType<typeof resumeParams>>;
 
 export async function readTrial(
   call: Pick<Caller, 'control'>,

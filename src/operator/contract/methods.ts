@@ -1,0 +1,549 @@
+/**
+ * The contract of the operator interface: for each method its role, paging, parameters and result.
+ *
+ * Handlers, the command line, the page and `node.settings` take their types from this table, so the compiler finds every reader
+ * of a field. `npm run docs` writes docs/reference/methods.md from it, with the comments of the entries and of their results.
+ * Clients import only types from here, and so load none of it. The page is one of them: nothing here may depend on Node.
+ */
+import * as z from 'zod';
+import { appDefinitionSchema } from '../../apps/definition-schema.ts';
+import { holdMsMax } from '../../apps/rules/index.ts';
+import { pastedCharactersMax } from '../../protocol/index.ts';
+import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
+import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
+import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
+import { auditLinesMax, debugSecondsMax, historyEntriesMax } from '../limits.ts';
+import { type Role, roles } from '../roles.ts';
+import {
+  countSchema,
+  fingerprintSchema,
+  groupsSchema,
+  hashSchema,
+  labelSchema,
+  nameSchema,
+  noParams,
+  paramNameSchema,
+  peerAddressSchema,
+  seqSchema,
+  timeZoneSchema,
+} from '../schemas.ts';
+import type {
+  GroupStatus,
+  NamedMember,
+  ParamPublished,
+  Published,
+  Reverted,
+  ValueStatus,
+} from '../settings/types.ts';
+import type { TrialStatus } from '../trial-control.ts';
+import { type Entry, type PageOf, result, type Sendable } from './entry.ts';
+import {
+  applyParams,
+  changeOptions,
+  followedNameSchema,
+  fromSchema,
+  groupParams,
+  labelPrefixSchema,
+  paramsParams,
+  recoveryKeySchema,
+  recoverySchema,
+  requestIdSchema,
+  resumeParams,
+  revertParams,
+  setParams,
+  settingsOptions,
+  stepParams,
+  unsetParams,
+  valuesParams,
+} from './params.ts';
+import type {
+  AppApplied,
+  AppCreated,
+  AppPreviewed,
+  AuditLine,
+  BaseVersion,
+  Changed,
+  DebugReport,
+  Dismissed,
+  Empty,
+  FileApplied,
+  FoundedAgain,
+  Invited,
+  Joined,
+  KeyAuthorised,
+  Leaders,
+  ListedKey,
+  ListedMember,
+  ListedParam,
+  ListedPeer,
+  ListedToken,
+  ListedVersion,
+  Mapped,
+  Membership,
+  Reloaded,
+  Renamed,
+  Revoked,
+  Scheduled,
+  ServerStatus,
+  ShownApp,
+  StoredPayload,
+  TakenOver,
+  TokenCreated,
+} from './results.ts';
+
+type Contract = typeof contract;
+
+export type MethodName = keyof Contract;
+
+/** The parameters as a client sends them. */
+export type RequestOf<Name extends MethodName> = Sendable<z.input<ReturnType<Contract[Name]['params']>>> &
+  PageOf<Contract[Name]>;
+
+/** The parameters as the handler gets them: checked, and with their defaults. */
+export type ParamsOf<Name extends MethodName> = z.output<ReturnType<Contract[Name]['params']>>;
+
+/** The result that a node of this release gives. */
+export type ResultOf<Name extends MethodName> = NonNullable<Contract[Name]['result']['ofThisRelease']>;
+
+/** The result for a client whose node may run an earlier release: the fields that came later are optional. */
+export type AnswerOf<Name extends MethodName> = NonNullable<Contract[Name]['result']['ofAnyRelease']>;
+
+const none = () => noParams;
+const appParams = () => z.strictObject({ app: paramNameSchema });
+
+// i[impl roles.table]
+export const contract = {
+  // The node
+  /** Answers at once. */
+  '/server/ping': { role: 'read', params: none, result: result<Empty>() },
+  /** The program, its addresses, and the state of its grove. */
+  '/server/status': {
+    role: 'read',
+    params: none,
+    result: result<ServerStatus, 'addresses' | 'carriers' | 'leader_clock_ahead_secs'>(),
+  },
+  /** Who asked for which change, newest first. */
+  '/server/audit': {
+    role: 'read',
+    params: () => z.strictObject({ limit: countSchema(1, auditLinesMax).optional() }),
+    result: result<readonly AuditLine[], 'user'>(),
+  },
+  /** The node's internal state for a bug report, with its configuration and the waiting requests of other operators. */
+  '/server/debug': {
+    role: 'admin',
+    params: () => z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
+    result: result<DebugReport>(),
+  },
+  /** Reads the configuration again. */
+  '/server/reload': { role: 'admin', params: none, result: result<Reloaded>() },
+  /** Opens a stream of the events after the id `since`. An empty id asks for all stored events. */
+  '/events/subscribe': {
+    role: 'read',
+    params: () =>
+      z.strictObject({
+        /** Empty: everything that is kept. */
+        since: z
+          .string()
+          .regex(/^[0-9A-Za-z_-]{0,64}$/, 'must be the id of an event')
+          .optional(),
+        /** False: the stream ends after the stored events. */
+        follow: z.boolean().optional(),
+      }),
+    result: result<{ readonly since: string }, 'since'>(),
+  },
+
+  // Keys of operators
+  /** The keys that may operate the node. */
+  '/keys/list': { role: 'read', paged: true, params: none, result: result<readonly ListedKey[], 'role'>() },
+  /** Lets a key in, or changes its role. */
+  '/keys/authorise': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: fingerprintSchema,
+        label: labelSchema,
+        role: z.enum(roles, { error: `must be one of ${roles.join(', ')}` }).optional(),
+      }),
+    result: result<KeyAuthorised>(),
+  },
+  /** Removes a key, and closes its connections. */
+  '/keys/revoke': {
+    role: 'admin',
+    params: () => z.strictObject({ fingerprint: nameSchema }),
+    result: result<Empty>(),
+  },
+  /** Confirms the keys that came back with a restored backup. */
+  '/keys/confirm': {
+    role: 'admin',
+    params: none,
+    result: result<{ readonly confirmed: readonly NamedMember[] }>(),
+  },
+
+  // The grove
+  /** Founds a grove that this node leads. */
+  '/grove/init': {
+    role: 'admin',
+    params: () => z.strictObject({ label: labelSchema }),
+    result: result<Membership>(),
+  },
+  /** Joins a grove with an invite, or with an address and two fingerprints. */
+  '/grove/join': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        invite: z.string().max(pastedCharactersMax).optional(),
+        address: peerAddressSchema.optional(),
+        inviter_fp: fingerprintSchema.optional(),
+        leader_fp: fingerprintSchema.optional(),
+        accept_rollback: z.boolean().optional(),
+        /** Leaves the node's present grove first, and returns to it if the join fails. */
+        instead: z.boolean().optional(),
+        request_id: requestIdSchema.optional(),
+      }),
+    result: result<Joined>(),
+  },
+  /** Leaves the grove. */
+  '/grove/leave': {
+    role: 'admin',
+    params: () => z.strictObject({ force: z.boolean().optional() }),
+    result: result<Empty>(),
+  },
+  /** The node's state in its grove, with problems and advice. */
+  '/grove/status': { role: 'read', params: none, result: result<GroveStatus>() },
+  /** Which members have the newest version, and why the others do not. */
+  '/grove/rollout': {
+    role: 'read',
+    paged: 'members',
+    params: () => z.strictObject({ time_zone: timeZoneSchema.optional() }),
+    result: result<Rollout>(),
+  },
+  /** The stored versions with their changes, newest first. */
+  '/grove/history': {
+    role: 'read',
+    params: () =>
+      z.strictObject({
+        limit: countSchema(1, historyEntriesMax).optional(),
+        before_seq: seqSchema.optional(),
+        name: paramNameSchema.optional(),
+      }),
+    result: result<readonly ListedVersion[], 'actor' | 'user'>(),
+  },
+  /** A signed payload. Default: the one in force. */
+  '/grove/payload': {
+    role: 'read',
+    params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
+    result: result<StoredPayload>(),
+  },
+  /** Withdraws a change or a join that still waits. */
+  '/grove/withdraw': {
+    role: 'publish',
+    params: () => z.strictObject({ request_id: requestIdSchema }),
+    result: result<{ readonly withdrawn: boolean }>(),
+  },
+  /** Takes a parked payload whose number is far ahead. */
+  '/grove/accept-jump': {
+    role: 'admin',
+    params: () => z.strictObject({ seq: seqSchema }),
+    result: result<Changed>(),
+  },
+
+  // Members
+  /** The members of the version in force. */
+  '/grove/members': { role: 'read', paged: true, params: none, result: result<readonly ListedMember[]>() },
+  /** The links to the other members, and their addresses. */
+  '/grove/peers': { role: 'read', paged: true, params: none, result: result<readonly ListedPeer[]>() },
+  /** Tells the node where a member can be dialled. */
+  '/grove/peers/add': {
+    role: 'admin',
+    params: () => z.strictObject({ fingerprint: nameSchema, address: peerAddressSchema }),
+    result: result<{ readonly fingerprint: string; readonly address: string }>(),
+  },
+  /** Adds a member, or gives a member's invite again. */
+  '/grove/invite': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: nameSchema,
+        label: labelSchema.optional(),
+        at: peerAddressSchema.optional(),
+        replace: z.boolean().optional(),
+        groups: groupsSchema.optional(),
+        ...changeOptions,
+      }),
+    result: result<Invited>(),
+  },
+  /** Gives a member another label. */
+  '/grove/rename': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: nameSchema,
+        label: labelSchema,
+        replace: z.boolean().optional(),
+        ...changeOptions,
+      }),
+    result: result<Renamed>(),
+  },
+  /** Removes a member. */
+  '/grove/revoke': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: nameSchema,
+        recovery: recoverySchema.optional(),
+        destroyed: z.boolean().optional(),
+        ...changeOptions,
+      }),
+    result: result<Revoked>(),
+  },
+  /** Makes a token with which new machines join by themselves. */
+  '/grove/token/create': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        uses: countSchema(1, usesMax).default(1),
+        expires_secs: countSchema(1, expiresSecondsMax).default(expiresSecondsDefault),
+        label_prefix: labelPrefixSchema.optional(),
+        groups: groupsSchema.optional(),
+        force: z.boolean().optional(),
+      }),
+    result: result<TokenCreated>(),
+  },
+  /** The tokens, and the machines that came with each. */
+  '/grove/token/list': { role: 'read', paged: true, params: none, result: result<readonly ListedToken[]>() },
+  /** Ends a token. Its machines stay members. */
+  '/grove/token/withdraw': {
+    role: 'admin',
+    params: () => z.strictObject({ token: z.string().max(16_384) }),
+    result: result<{ readonly id: string }>(),
+  },
+
+  // Params and groups
+  /** The values of this node, or with `on` those of a member or a group. */
+  '/grove/params': {
+    role: 'read',
+    paged: true,
+    params: paramsParams,
+    result: result<readonly ListedParam[], 'source'>(),
+  },
+  /** The values of all levels and of the trial. */
+  '/grove/values': {
+    role: 'read',
+    paged: true,
+    params: valuesParams,
+    result: result<readonly ValueStatus[]>(),
+  },
+  /** Sets a value or a secret. */
+  '/grove/params/set': { role: 'publish', params: setParams, result: result<ParamPublished, 'changes'>() },
+  /** Removes a value. */
+  '/grove/params/unset': { role: 'publish', params: unsetParams, result: result<Published, 'changes'>() },
+  /** Changes groups, values and secrets in one version. Changing groups needs `admin`. */
+  '/grove/params/apply': {
+    role: 'publish',
+    dryRunRole: 'read',
+    params: applyParams,
+    result: result<Published, 'changes'>(),
+  },
+  /** Applies the text of a settings file. Changing groups needs `admin`. */
+  '/grove/apply-file': {
+    role: 'publish',
+    params: () =>
+      z.strictObject({
+        text: z.string(),
+        prune: z.boolean().default(false),
+        ...settingsOptions,
+      }),
+    result: result<FileApplied>(),
+  },
+  /** A version as the text of a settings file. */
+  '/grove/export': {
+    role: 'read',
+    params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
+    result: result<{ readonly seq: number; readonly text: string }>(),
+  },
+  /** Publishes the settings of an earlier version again. Changing groups needs `admin`. */
+  '/grove/revert': {
+    role: 'publish',
+    params: revertParams,
+    result: result<Reverted, 'changes' | 'secrets_changed' | 'secrets_restored' | 'secrets_unreadable'>(),
+  },
+  /** The groups with their members. */
+  '/grove/groups': { role: 'read', paged: true, params: none, result: result<readonly GroupStatus[]>() },
+  /** Adds members to a group, and makes the group if it is missing. */
+  '/grove/groups/add': { role: 'admin', params: groupParams, result: result<Published>() },
+  /** Removes members from a group, or without `members` the group itself. */
+  '/grove/groups/remove': { role: 'admin', params: groupParams, result: result<Published>() },
+
+  // Trials
+  /** The running trial, or else the last one that ended. */
+  '/grove/trial': { role: 'read', params: none, result: result<{ readonly trial: TrialStatus | null }>() },
+  /** Gives the tried values to all members. */
+  '/grove/trial/promote': { role: 'publish', params: stepParams, result: result<Published>() },
+  /** Takes the tried values back. */
+  '/grove/trial/abort': { role: 'publish', params: stepParams, result: result<Published>() },
+  /** Lets a paused trial go on. */
+  '/grove/trial/resume': { role: 'publish', params: resumeParams, result: result<Published>() },
+
+  // Leaders
+  /** The leader, and every key that can lead next. */
+  '/grove/standby/list': { role: 'read', params: none, result: result<Leaders>() },
+  /** Lets a member take over. */
+  '/grove/standby/add': {
+    role: 'admin',
+    params: () => z.strictObject({ member: nameSchema, ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** Ends a member's right to take over. */
+  '/grove/standby/remove': {
+    role: 'admin',
+    params: () => z.strictObject({ member: nameSchema, ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** Declares that the grove has no standby on purpose. */
+  '/grove/standby/none': {
+    role: 'admin',
+    params: () => z.strictObject({ ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** Gives the grove to another member. */
+  '/grove/hand-over': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({ member: nameSchema, recovery: recoverySchema.optional(), ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** Makes this node the leader, as a standby or with a grant of the recovery key. */
+  '/grove/take-over': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        recovery: recoverySchema.optional(),
+        from: fromSchema.optional(),
+        although_removed: z.boolean().optional(),
+        ...changeOptions,
+      }),
+    result: result<TakenOver>(),
+  },
+  /** Names the public half of the grove's recovery key. */
+  '/grove/recovery-key/create': {
+    role: 'admin',
+    params: () => z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** Founds a new grove with the members and params of one that nobody can lead. */
+  '/grove/found-again': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        from: fromSchema.optional(),
+        keep_leader: z.boolean().optional(),
+        force: z.boolean().optional(),
+      }),
+    result: result<FoundedAgain, keyof BaseVersion | 'left_out' | 'dropped_trial' | 'secrets_to_set'>(),
+  },
+  /** Versions that members held and that the grove went on without. */
+  '/grove/undone': { role: 'read', params: none, result: result<readonly UndoneVersion[]>() },
+  /** Accepts that the changes of such a version stay undone. */
+  '/grove/undone/dismiss': {
+    role: 'admin',
+    params: () => z.strictObject({ hash: hashSchema }),
+    result: result<Dismissed>(),
+  },
+
+  // Apps
+  /** The apps of this node. */
+  '/apps/list': { role: 'read', paged: true, params: none, result: result<readonly AppSummary[]>() },
+  /** An app's definition, values and last operations. */
+  '/apps/show': { role: 'read', params: appParams, result: result<ShownApp, 'difference' | 'output'>() },
+  /** Creates an app. The parameters are its definition. */
+  '/apps/create': {
+    role: 'admin',
+    params: () => appDefinitionSchema,
+    result: result<Omit<AppCreated, 'app'>>(),
+  },
+  /** Creates an app from the text of a definition file. */
+  '/apps/create-from': {
+    role: 'admin',
+    params: () => z.strictObject({ text: z.string() }),
+    result: result<AppCreated>(),
+  },
+  /** Creates or changes an app from the text of a definition file. `dry_run` gives a preview. */
+  '/apps/apply': {
+    role: 'admin',
+    params: () => z.strictObject({ text: z.string(), dry_run: z.boolean().default(false) }),
+    result: result<AppApplied | AppPreviewed>(),
+  },
+  /** Removes an app. */
+  '/apps/remove': { role: 'admin', params: appParams, result: result<Empty>() },
+  /** How the app's files differ from their expected content. */
+  '/apps/diff': { role: 'admin', params: appParams, result: result<AppDifferenceView>() },
+  /** The kept copies of edited files that the node wrote anew. */
+  '/apps/overwritten': { role: 'admin', params: appParams, result: result<readonly OverwrittenView[]>() },
+  /** The text of such a copy, without the values of secrets. */
+  '/apps/overwritten/text': {
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, name: z.string() }),
+    result: result<{ readonly text: string }>(),
+  },
+  /** Runs the app's install command. */
+  '/apps/install/invoke': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  /** Writes the app's files again, and runs its commands. */
+  '/apps/run': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  /** Tries a failed change again now. */
+  '/apps/retry': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  /** Stops the app's running command. */
+  '/apps/cancel': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  /** Keeps changes away from the app. */
+  '/apps/hold': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        app: paramNameSchema,
+        last_good: z.boolean().default(false),
+        for_ms: z.int().positive().max(holdMsMax).nullable().default(null),
+      }),
+    result: result<Scheduled>(),
+  },
+  /** Ends a hold. */
+  '/apps/resume': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  /** Sets an app param on this node. */
+  '/apps/params/set': {
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, name: paramNameSchema, value: z.string() }),
+    result: result<Scheduled>(),
+  },
+  /** Unsets an app param on this node. */
+  '/apps/params/unset': {
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
+    result: result<Scheduled>(),
+  },
+  /** Lets an app param follow a param of the grove. */
+  '/grove/map': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({ app: paramNameSchema, app_param: paramNameSchema, grove_param: followedNameSchema }),
+    result: result<Mapped, 'seq' | 'schedule'>(),
+  },
+  /** Lets an app param stop following. */
+  '/grove/unmap': {
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, app_param: paramNameSchema }),
+    result: result<Empty>(),
+  },
+  /** The app params that follow the grove, and their state. */
+  '/grove/mappings': { role: 'read', paged: true, params: none, result: result<readonly MappingView[]>() },
+} as const satisfies { readonly [name: string]: Entry };
+
+/** The same table, for names that come from outside. */
+export const entries: ReadonlyMap<string, Entry> = new Map(Object.entries(contract));
+
+export const methodRoles: { readonly [method: string]: Role } = Object.fromEntries(
+  [...entries].map(([name, { role }]) => [name, role]),
+);
+
+// i[impl roles.preview]
+export function roleNeededFor(method: string, { dry_run }: { readonly dry_run?: unknown } = {}): Role {
+  const { role = 'admin', dryRunRole = role } = entries.get(method) ?? {};
+  return dry_run === true ? dryRunRole : role;
+}

@@ -1,0 +1,150 @@
+/** The parameters that several methods share, and those that are too long for the table of methods. */
+import * as z from 'zod';
+import {
+  bakeSecondsMax,
+  isFollowable,
+  isHex,
+  labelCharactersMax,
+  labelProblem,
+  nameRule,
+  paramKinds,
+  paramValueProblem,
+  publicKeyRefusal,
+} from '../../protocol/index.ts';
+import { usesMax } from '../enrolment/limits.ts';
+import { applyChangesMax, messageCharactersMax, secretReadersMax } from '../limits.ts';
+import { countSchema, hashSchema, labelSchema, nameSchema, paramNameSchema, seqSchema } from '../schemas.ts';
+
+export const requestIdSchema = z.string().regex(/^[\w-]{8,64}$/, 'must be 8 to 64 letters, digits, - and _');
+
+// i[impl settings.message]
+const messageSchema = z
+  .string()
+  .trim()
+  .refine(
+    (text) => [...text].length <= messageCharactersMax,
+    `must have at most ${messageCharactersMax} characters`,
+  )
+  .refine((text) => paramValueProblem('text', text) === null, 'must be one line without control characters');
+
+/** Every change of a grove can be made conditional, hurried, explained, and withdrawn while it waits. */
+export const changeOptions = {
+  expect_seq: seqSchema.optional(),
+  force: z.boolean().optional(),
+  request_id: requestIdSchema.optional(),
+  message: messageSchema.optional(),
+};
+
+/** Tries the change on some members first. */
+export const tryOptions = {
+  try_on: z
+    .union([z.array(nameSchema).min(1).max(applyChangesMax), countSchema(1, applyChangesMax)], {
+      error: 'must be a list of members and groups, or how many members',
+    })
+    .optional(),
+  bake_secs: countSchema(0, bakeSecondsMax).optional(),
+  promote: z.boolean().optional(),
+};
+
+export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
+
+export const paramsParams = () => z.strictObject({ on: nameSchema.optional() });
+
+export const valuesParams = () =>
+  z.strictObject({
+    name: paramNameSchema.optional(),
+    seq: seqSchema.optional(),
+    hash: hashSchema.optional(),
+  });
+
+export type ParamsRequest = z.infer<ReturnType<typeof paramsParams>>;
+export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
+
+const placeShape = () => ({ name: paramNameSchema, on: nameSchema.optional() });
+
+const valueShape = () => ({
+  ...placeShape(),
+  kind: z.enum(paramKinds, { error: `must be one of ${paramKinds.join(', ')}` }).optional(),
+  value: z.string(),
+  for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
+  for_all: z.boolean().optional(),
+  secret: z.boolean().optional(),
+});
+
+const listOf = <Entry extends z.ZodType>(entry: Entry) => z.array(entry).max(applyChangesMax);
+
+export const setParams = () => z.strictObject({ ...valueShape(), ...settingsOptions });
+
+export const unsetParams = () => z.strictObject({ ...placeShape(), ...settingsOptions });
+
+export const applyParams = () =>
+  z.strictObject({
+    set: listOf(z.strictObject(valueShape())).optional(),
+    unset: listOf(
+      z.union([paramNameSchema, z.strictObject(placeShape())], {
+        error: 'must be the name of a param, or {name, on}',
+      }),
+    ).optional(),
+    groups: listOf(z.strictObject({ name: labelSchema, members: listOf(nameSchema) })).optional(),
+    prune: z.boolean().optional(),
+    ...settingsOptions,
+  });
+
+export type SetRequest = z.infer<ReturnType<typeof setParams>>;
+export type UnsetRequest = z.infer<ReturnType<typeof unsetParams>>;
+export type SettingsRequest = z.infer<ReturnType<typeof applyParams>>;
+
+export const groupParams = () =>
+  z.strictObject({
+    group: labelSchema,
+    members: z.array(nameSchema).max(applyChangesMax).optional(),
+    dry_run: z.boolean().optional(),
+    ...changeOptions,
+  });
+
+export type GroupRequest = z.infer<ReturnType<typeof groupParams>>;
+
+export const revertParams = () =>
+  z.strictObject({
+    seq: seqSchema.optional(),
+    hash: hashSchema.optional(),
+    names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
+    secrets: z.boolean().optional(),
+    ...settingsOptions,
+  });
+
+export type RevertRequest = z.infer<ReturnType<typeof revertParams>>;
+
+export const stepParams = () => z.strictObject({ id: seqSchema.optional(), ...changeOptions });
+export const resumeParams = () =>
+  z.strictObject({ ...stepParams().shape, bake_secs: countSchema(0, bakeSecondsMax).optional() });
+
+export type TrialStepRequest = z.infer<ReturnType<typeof stepParams>>;
+export type ResumeRequest = z.infer<ReturnType<typeof resumeParams>>;
+
+/** What the recovery key signed, where that key is: it never reaches a node. */
+export const recoverySchema = z.strictObject({
+  number: z.int().min(0),
+  grant: z.string().refine((text) => isHex(text, 64), 'must be 128 lowercase hex digits'),
+});
+
+/** A version by its number, or a set-aside one by its hash. */
+export const fromSchema = z.union([seqSchema, hashSchema]);
+
+export const recoveryKeySchema = z
+  .string()
+  .refine((text) => publicKeyRefusal(text) === null, 'must be a public key, 64 lowercase hex digits');
+
+/** Room for the number behind it. */
+const labelPrefixCharactersMax = labelCharactersMax - String(usesMax).length;
+
+export const labelPrefixSchema = z.string().superRefine((text, context) => {
+  const problem = labelProblem(text);
+  if (problem !== null) context.addIssue({ code: 'custom', message: problem });
+  else if ([...text].length > labelPrefixCharactersMax || text.trimStart() !== text) {
+    const message = `must have at most ${labelPrefixCharactersMax} characters and not begin with a blank`;
+    context.addIssue({ code: 'custom', message });
+  }
+});
+
+export const followedNameSchema = z.string().refine(isFollowable, `must be ${nameRule}`);

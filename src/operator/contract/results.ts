@@ -1,0 +1,297 @@
+/** The results that only methods have. Those that an embedding program reads too are declared beside `NodeControl` and `GroveSettings`. */
+import type { HistoryChange, Json, RequestActor } from '../../protocol/types.ts';
+import type { AppPreviewView, AppView } from '../app-control.ts';
+import type {
+  GroveStatus,
+  HistoryEntry,
+  LeadingKey,
+  MemberStanding,
+  ParamStatus,
+  PeerStatus,
+} from '../control.ts';
+import type { Role } from '../roles.ts';
+import type { LevelParam, NamedMember, Published } from '../settings/types.ts';
+
+/** An object without fields. */
+export type Empty = Record<never, never>;
+
+/** Addresses, carriers and clock difference, which only the running node knows. */
+export interface Surroundings {
+  /** Why a carrier is not used; null for one that is. */
+  readonly carriers: { readonly quic: string | null; readonly tcp: string | null };
+  /** Whole seconds by which the leader's clock is ahead, negative when it is behind; null on the leader and when unknown. */
+  readonly leader_clock_ahead_secs: number | null;
+}
+
+export interface ServerStatus extends Surroundings {
+  readonly version: string;
+  readonly hostname: string;
+  readonly uptime_secs: number;
+  readonly spki_fingerprint: string;
+  readonly listen: readonly string[];
+  /** The addresses that others can dial, advertised ones first. */
+  readonly addresses: readonly string[];
+  readonly connections: number;
+  readonly grove: GroveStatus;
+}
+
+export type AskedBy = {
+  readonly actor: Omit<RequestActor, 'user'>;
+  /** The system's user who ran the command on the node's own machine. */
+  readonly user: string | null;
+};
+
+export interface AuditLine extends AskedBy {
+  readonly at: string;
+  readonly method: string;
+  readonly summary: string;
+}
+
+/** The content of the parts is for people, and changes between releases. */
+export type DebugReport = {
+  /** The node's clock, in milliseconds since 1970. */
+  readonly now: number;
+  readonly versions: Json;
+  readonly configuration: Json;
+  readonly counters: Json;
+  readonly transport: Json;
+  readonly process: Json;
+  readonly actors: Json;
+  readonly records: Json;
+};
+
+export type Reloaded = {
+  /** Changed settings that are in force now. */
+  readonly applied: readonly string[];
+  readonly after_restart: readonly string[];
+  /** The apps whose definitions were applied. */
+  readonly apps: readonly string[];
+  /** A message for each definition that was not applied. */
+  readonly refused: readonly string[];
+  readonly warnings: readonly string[];
+};
+
+export interface ListedKey extends NamedMember {
+  readonly role: Role;
+  readonly source: 'database' | 'file' | 'local';
+  /** The key came back with a restored backup, and waits for `/keys/confirm`. */
+  readonly unconfirmed?: boolean;
+}
+
+/** Both fields are absent when the request named no role. */
+export interface KeyAuthorised {
+  readonly role?: Role;
+  /** Null for a new key. */
+  readonly role_before?: Role | null;
+}
+
+/** A member or a removed key. The label is null when no stored version lists the key. */
+export interface KnownKey {
+  readonly fingerprint: string;
+  readonly label: string | null;
+}
+
+/** Names secrets that need new values after a change of members or leaders. */
+export type SecretAdvice = {
+  readonly code: string;
+  readonly message: string;
+  readonly commands: readonly string[];
+};
+
+export interface Changed {
+  /** The new version. */
+  readonly seq: number;
+  readonly secret_advice?: readonly SecretAdvice[];
+}
+
+export interface MembersChanged extends Changed {
+  readonly members_count: number;
+}
+
+/** The fields of `Published` are there when the change also concerns groups or own values. */
+export interface Renamed extends MembersChanged, Partial<Omit<Published, 'seq'>> {}
+
+export interface Invited extends Renamed {
+  /** The text for `/grove/join`; null when the node has no address that others can dial. */
+  readonly invite: string | null;
+  readonly already_member?: boolean;
+}
+
+export interface Revoked extends MembersChanged {
+  /** The recovery key has ended every earlier right to lead. */
+  readonly recovered?: boolean;
+  /** Why the removed key can still take the grove. */
+  readonly can_still_lead?: LeadingKey['why'];
+  readonly is_destroyed?: boolean;
+  /** Members whose program is version 0.1.0 or earlier. */
+  readonly older_members?: readonly NamedMember[];
+}
+
+export interface Membership {
+  readonly grove_id: string;
+  readonly seq: number;
+  readonly leader_fp: string;
+  /** The node was in this grove before, and learnt where its members are. */
+  readonly already_member?: boolean;
+}
+
+export interface Joined extends Membership {
+  /** Members of the new grove that were removed from the one that the node left. */
+  readonly members_back?: readonly NamedMember[];
+}
+
+/** The state of a member towards the newest version, in the lists of members and of peers. */
+export interface MemberProgress
+  extends Pick<MemberStanding, 'state' | 'since' | 'text' | 'lost' | 'program' | 'is_older'> {
+  /** The newest version that the member is known to have. */
+  readonly last_seq: number | null;
+}
+
+export interface ListedMember extends NamedMember, Partial<MemberProgress> {
+  /** Absent for a member without groups. */
+  readonly groups?: readonly string[];
+}
+
+export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
+
+export interface ListedParam extends LevelParam, Pick<ParamStatus, 'followers' | 'followers_unknown'> {}
+
+export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {}
+
+export interface StoredPayload {
+  readonly payload: Json;
+  readonly signature: string;
+  readonly leader_key: string | null;
+}
+
+export interface FileApplied extends Published {
+  /** `hidden`: the values look like a secret, and are emptied. */
+  readonly changes: readonly (HistoryChange & { readonly hidden?: true })[];
+  /** Names in the file that stand for a param of another spelling. */
+  readonly renamed: readonly { readonly from: string; readonly to: string }[];
+  readonly warnings: readonly string[];
+}
+
+export interface Leaders {
+  readonly leader: KnownKey;
+  readonly standbys: readonly (KnownKey & { readonly rank: number })[];
+  readonly recovery_key: string | null;
+  /** The number that the recovery key has to sign for the next recovery. */
+  readonly next_recovery: number;
+  readonly can_still_lead?: readonly LeadingKey[];
+}
+
+/** The version from which a recovered or newly founded grove goes on, for the operator to review. */
+export interface BaseVersion {
+  readonly from_seq: number | null;
+  /** Members of that version that a later one had removed. */
+  readonly members_back: readonly KnownKey[];
+  /** Parts of the payload that this program does not know. */
+  readonly dropped_parts: readonly string[];
+  /** The last versions up to `from_seq`; empty when the request named the version. */
+  readonly unreviewed: readonly HistoryEntry[];
+}
+
+export interface Recovered extends BaseVersion {
+  readonly standbys: readonly KnownKey[];
+  readonly dropped_standbys: readonly KnownKey[];
+}
+
+/** The fields of `Recovered` are there when the request had `recovery`. */
+export interface TakenOver extends Membership, Changed, Partial<Recovered> {}
+
+export interface FoundedAgain extends BaseVersion {
+  readonly grove_id: string;
+  readonly seq: number;
+  readonly members_count: number;
+  readonly invite: string | null;
+  /** Former leaders that are no members of the new grove. */
+  readonly left_out: readonly KnownKey[];
+  /** The params of a running trial, which the new grove lacks. */
+  readonly dropped_trial: readonly string[];
+  readonly secrets_to_set: readonly SecretToSet[];
+}
+
+export interface SecretToSet {
+  readonly name: string;
+  readonly kind: string;
+  readonly group?: string;
+  readonly member?: KnownKey;
+  /** Null: every member. */
+  readonly for: readonly KnownKey[] | null;
+  /** False: the new grove lacks the value. True: some of its readers cannot open it yet. */
+  readonly is_carried: boolean;
+}
+
+export interface Dismissed {
+  readonly seq: number;
+  readonly hash: string;
+  /** False: the version was not listed as undone. */
+  readonly dismissed: boolean;
+}
+
+export type ListedToken = {
+  readonly id: string;
+  readonly state: 'valid' | 'used-up' | 'expired' | 'withdrawn';
+  readonly uses: number;
+  readonly used: number;
+  readonly label_prefix: string | null;
+  readonly groups?: readonly string[];
+  readonly created_at: string;
+  readonly expires_at: string;
+  readonly withdrawn_at: string | null;
+  readonly withdrawn_because: string | null;
+  readonly members: readonly {
+    readonly fingerprint: string;
+    readonly label: string;
+    readonly host: string;
+    readonly enrolled_at: string;
+    readonly groups_left_out?: readonly string[];
+  }[];
+};
+
+export interface TokenCreated extends ListedToken {
+  /** Only this answer has it: the node stores a hash. */
+  readonly token: string;
+  readonly notes?: readonly string[];
+}
+
+export interface Warned {
+  /** Parts of the definition that will probably not do what its author meant. */
+  readonly warnings?: readonly string[];
+}
+
+export interface Scheduled {
+  /** `accepted`: the app has begun to apply the change. */
+  readonly schedule: 'accepted' | 'not_scheduled';
+  readonly generation: number;
+}
+
+export interface AppCreated extends Warned {
+  readonly app: string;
+  readonly generation: number;
+}
+
+export interface AppApplied extends Scheduled, Warned {
+  readonly app: string;
+  readonly created: boolean;
+  /** The fields of the definition that changed. */
+  readonly changed: readonly string[];
+}
+
+export interface AppPreviewed extends AppPreviewView, Warned {}
+
+/** It also has the other fields of the app's definition, in the form that `/apps/create` takes. */
+export interface ShownApp extends Omit<AppView, 'definition'> {
+  readonly app: string;
+}
+
+export interface Mapped extends Scheduled {
+  readonly app: string;
+  readonly app_param: string;
+  readonly grove_param: string;
+  /** The app param got a new value. */
+  readonly applied: boolean;
+  /** The version of that value; null while the node waits for the key of a secret. */
+  readonly seq: number | null;
+}
