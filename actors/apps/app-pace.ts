@@ -5,9 +5,13 @@
 import type { AppCourse } from '../../machines/apps/app-events.ts';
 import {
   type AppDefinition,
+  type AppFacts,
   type AppFailure,
+  type AppHold,
   type AppSafety,
   confirmSlackMsDefault,
+  isGoingBack,
+  phaseOfSafety,
   restMs,
   spreadShareMs,
 } from '../../src/apps/rules/index.ts';
@@ -26,23 +30,14 @@ export interface ProbationNotes {
   invocation?: string | undefined;
 }
 
+/** The clocks of an app. Its state is in the store. */
 export interface AppNotes {
   /** When the last run ended. */
   ranMs?: number;
   spreadEndsMs?: number | undefined;
   /** The values that wait were reported as deferred. */
   isWaiting?: boolean;
-  /** An operator's command caused the next change, so it does not wait. */
-  isAsked?: boolean;
-  /** The last good files have drifted while newer values are refused or undone. */
-  isMendDue?: boolean;
-  /** The link probe passes again after an unknown verdict. */
-  isLinkBack?: boolean;
-  /** For the next trial: its earlier tries with an unknown verdict. */
-  unknowns?: number;
   probation?: ProbationNotes | undefined;
-  /** What the last failing probe printed, for the record of the undo. */
-  probeOutput?: string | undefined;
 }
 
 export class AppPace {
@@ -69,12 +64,13 @@ export class AppPace {
 
   // g[impl change.rest] g[impl change.spread]
   /** How long a change that no operator asked for still has to wait. Newer values do not prolong the spread. */
-  waitMs(definition: AppDefinition, isOfGrove: boolean): number {
+  waitMs(definition: AppDefinition, isSpread: boolean): number {
     const { clock, signer } = this.#ports;
     const notes = this.of(definition.name);
-    if (notes.isAsked === true) return 0;
     const now = clock.monotonicMs();
-    if (isOfGrove) notes.spreadEndsMs ??= now + spreadShareMs(definition, signer.fingerprint);
+    notes.spreadEndsMs = isSpread
+      ? (notes.spreadEndsMs ?? now + spreadShareMs(definition, signer.fingerprint))
+      : undefined;
     const rest = restMs(definition);
     if (rest > 0) notes.ranMs ??= now - this.#sinceLastRunMs(definition.name);
     const restEndsMs = rest > 0 ? (notes.ranMs ?? now) + rest : now;
@@ -86,7 +82,6 @@ export class AppPace {
     Object.assign(this.of(app), {
       spreadEndsMs: undefined,
       isWaiting: false,
-      isAsked: false,
     } satisfies AppNotes);
   }
 
@@ -96,7 +91,7 @@ export class AppPace {
   }
 
   // g[impl change.one-at-a-time]
-  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `settle` releases it. */
+  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `follow` releases it. */
   takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
     const known = this.#turns.get(name);
     if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
@@ -120,29 +115,49 @@ export class AppPace {
   }
 
   /** The course of an app while no command runs. Starts or ends the app's probation clock and turn to match. */
-  settle(definition: AppDefinition, { trial, undone, hold }: AppSafety, isStuck: boolean): AppCourse | null {
+  follow({
+    definition,
+    phase,
+    hold,
+    attempts,
+  }: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>): AppCourse | null {
     const { clock } = this.#ports;
     const notes = this.of(definition.name);
-    if (trial?.phase === 'probation' && hold === null) {
+    if (phase.is === 'probation' && hold === null) {
       const withinMs = definition.confirm?.within_ms ?? confirmSlackMsDefault;
       notes.probation ??= {
-        endsMs: clock.monotonicMs() + withinMs,
+        endsMs: clock.monotonicMs() + withinMs + (phase.isRepair ? patienceMs(withinMs, attempts) : 0),
         passingSinceMs: null,
         failure: null,
         probes: 0,
       };
-      this.takeTurn(definition, () => {});
+      if (phase.isRepair && attempts > 1) this.endTurn(definition.name);
+      else this.takeTurn(definition, () => {});
       return {
         kind: 'probation',
         withinMs: Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs())),
       };
     }
     notes.probation = undefined;
-    if (trial?.phase === 'undoing' && !isStuck) return { kind: 'undo' };
+    if (isGoingBack(phase) && phase.failures === 0) return { kind: 'undo' };
+    // Also after a failed undo, which may go on failing and must not keep other apps from changing.
     this.endTurn(definition.name);
+    if (phase.is === 'promoted') return { kind: 'promoted' };
     if (hold !== null) return { kind: 'held', forMs: holdLeftMs(hold, clock.now()) };
-    if (isStuck) return { kind: 'held', forMs: null };
-    return undone === null ? null : { kind: 'rolled-back', isInDoubt: undone.isInDoubt };
+    if (phase.is === 'stopped') return { kind: 'held', forMs: null };
+    if (isGoingBack(phase)) return { kind: 'undo' };
+    if (phase.is !== 'undone' || phase.retry === 'now') return null;
+    return { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' };
+  }
+
+  /** @deprecated `follow` in the form of version 0.2.0. */
+  settle(definition: AppDefinition, safety: AppSafety, isStuck: boolean): AppCourse | null {
+    return this.follow({
+      definition,
+      phase: phaseOfSafety(safety, isStuck ? '' : null),
+      hold: safety.hold,
+      attempts: 0,
+    });
   }
 
   /** Measured by the wall clock, because the last run may belong to an earlier process. */
@@ -154,10 +169,18 @@ export class AppPace {
   }
 }
 
+const patienceMsMax = 15 * 60_000;
+
+// g[impl change.repair]
+/** Each further try of a repair doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
+function patienceMs(withinMs: number, attempts: number): number {
+  return Math.min(patienceMsMax, withinMs * (2 ** Math.max(0, attempts - 1) - 1));
+}
+
 /** The wall clock may be set meanwhile, so a long hold is looked at again after this time. */
 const holdLookMs = 60 * 60_000;
 
 /** Null for a hold without an end; 0 when it is over. */
-export function holdLeftMs({ until }: NonNullable<AppSafety['hold']>, nowMs: number): number | null {
+export function holdLeftMs({ until }: AppHold, nowMs: number): number | null {
   return until === null ? null : Math.min(holdLookMs, Math.max(0, (parseTimestamp(until) ?? 0) - nowMs));
 }

@@ -1,5 +1,7 @@
 /** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
+
 import type { AppAsk, AppFailure } from '../../src/apps/rules/index.ts';
+import type { ChangeOutcome } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
@@ -16,7 +18,7 @@ export interface KeptAsk {
 /** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
 export type AppAsks = Map<string, KeptAsk>;
 
-export interface OperationOutcome {
+export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNewFiles'> {
   /** Null: it succeeded. */
   readonly failure: AppFailure | null;
   /** A file was left changed, or a command was begun. */
@@ -49,7 +51,7 @@ export function createAppResources(ports: GrovePorts, log: GroveLog, links: Link
   return {
     asks: new Map(),
     outcomes: new Map(),
-    files: new FileWatch({ ports, log, pace }),
+    files: new FileWatch({ ports, log }),
     health: new HealthWatch({ ports, log }),
     pace,
     probes: new LinkProbes(ports, links),

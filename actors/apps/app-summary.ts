@@ -103,7 +103,7 @@ export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']
       };
     // An attempt that runs now has not failed yet.
     const count = Math.max(1, attempts - Number(running.has(app)));
-    return { ...how, code: installed ? 'app-failing' : 'install-failed', count };
+    return { ...how, code: installed || step === 'prepare' ? 'app-failing' : 'install-failed', count };
   });
 }
 

@@ -6,12 +6,14 @@
 import {
   type AppDefinition,
   type AppRestart,
+  type AppValues,
   effectiveValues,
   type HeldApp,
   hiddenDiff,
   hideSecrets,
   isStepDue,
   missingValues,
+  needsPrepare,
   operationSteps,
   planChange,
   type SharedTarget,
@@ -22,7 +24,8 @@ import {
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { knownSecrets, readApp } from './app-values.ts';
+import { isSecret, knownSecrets, readApp } from './app-values.ts';
+import { runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 export interface FileDifference {
@@ -59,6 +62,8 @@ export interface AppSurvey {
   preview(definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>>;
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
+  /** The values that the app runs with, where it should have others. Null for none, and for a secret. */
+  runsWith(row: AppRow): AppValues;
   /** Files that several of these apps write. */
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }
@@ -69,12 +74,23 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
     preview: (definition) => previewOf(ports, definition),
     // The copy was stored without secrets, unless an earlier release made it.
     withoutSecrets: (row, text) => hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
+    runsWith: (row) => runsWith(ports, row),
     shared: (rows) =>
       sharedTargets(
         rows.map(({ definition }) => definition),
         ports.actions.placeOf,
       ),
   };
+}
+
+// i[impl app.runs-with] g[impl apps.secret-hidden]
+function runsWith(ports: GrovePorts, row: AppRow): AppValues {
+  if (!row.installed) return {};
+  const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);
+  const running = runningValues({ ports }, row) ?? {};
+  const differing = Object.keys(wanted).filter((name) => wanted[name] !== (running[name] ?? null));
+  const isHidden = (name: string) => isSecret(row.definition, name) || row.lastGood?.sealed.includes(name);
+  return Object.fromEntries(differing.map((name) => [name, isHidden(name) ? null : (running[name] ?? null)]));
 }
 
 // g[impl apps.diff]
@@ -121,7 +137,7 @@ async function previewOf(
       mapped: (redefinition?.mapped ?? []).map(named),
       unmapped: (redefinition?.unmapped ?? []).map(named),
       files,
-      runs: runsOf(after, plan.value.run?.reason ?? null, files),
+      runs: [...prepareOf(definition, row.prepared), ...runsOf(after, plan.value.run?.reason ?? null, files)],
     },
   };
 }
@@ -152,9 +168,14 @@ async function previewNew(
       mapped: follows.map(([app_param, grove_param]) => ({ app_param, grove_param })),
       unmapped: [],
       files,
-      runs: runsOf(held, reason, files),
+      runs: [...prepareOf(definition, null), ...runsOf(held, reason, files)],
     },
   };
+}
+
+function prepareOf(definition: AppDefinition, prepared: string | null): readonly string[] {
+  const command = needsPrepare({ definition, prepared }) ? definition.prepare?.command : undefined;
+  return command === undefined ? [] : [command.join(' ')];
 }
 
 /** In the order they would run. */

@@ -30,8 +30,7 @@ export function courseOf(
   { ports, pace }: WithPorts<'store'> & { readonly pace: AppPace },
   app: string,
 ): AppCourse | null {
-  const { definition, safety, held } = storedApp(ports, app);
-  return pace.settle(definition, safety, held !== null);
+  return pace.follow(storedApp(ports, app));
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]
@@ -60,7 +59,7 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
     };
   }
   const mappings: readonly MappingRow[] = store.apps.mappingsOf(app);
-  const isPutBack = row.safety.undone !== null && row.hasGoodValues && keepsGoodFiles(row);
+  const isPutBack = row.phase.is === 'undone' && row.hasGoodValues && keepsGoodFiles(row);
   return { definition, installed, generation, toldGeneration, attempts, owed, isPutBack, values, mappings };
 }
 
@@ -114,7 +113,7 @@ export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'gen
   return `${revision}.${generation}`;
 }
 
-/** The values that the app last ran well with; null when there are none that its definition can use. */
+/** The last good values of an app without a copy of them in `lastGood`; null when there are none that its definition can use. */
 export function goodValues({ definition, values }: HeldApp, { hasGoodValues }: AppRow): AppValues | null {
   const told = Object.fromEntries(
     Object.entries(values).map(([name, { toldValue }]) => [name, { value: toldValue }]),
@@ -126,9 +125,9 @@ export function goodValues({ definition, values }: HeldApp, { hasGoodValues }: A
 
 // g[impl change.good-files-kept]
 /** Newer values were undone, or refused before they were in force, so drift is judged by the last good ones. */
-export function keepsGoodFiles({ safety, failedStep, held, hasGoodValues }: AppRow): boolean {
-  if (safety.trial !== null || safety.hold !== null || held !== null) return false;
-  return safety.undone !== null || (hasGoodValues && (failedStep === 'check' || failedStep === 'link'));
+export function keepsGoodFiles({ phase, hold, failedStep, hasGoodValues }: AppRow): boolean {
+  if (hold !== null || (phase.is !== 'undone' && phase.is !== 'settled')) return false;
+  return phase.is === 'undone' || (hasGoodValues && (failedStep === 'check' || failedStep === 'link'));
 }
 
 export function goodStampOf({ revision, toldGeneration }: AppRow): string {

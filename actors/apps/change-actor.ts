@@ -1,6 +1,6 @@
 /**
- * Stores one change of an app in one step: a request of an operator, a new grove value, or the rest of an
- * interrupted operation.
+ * Gathers what waits for an app (a request of an operator, new values of the grove, an interrupted operation), has `decide`
+ * say what follows, and stores that in one step.
  */
 
 import { fromCallback } from 'xstate';
@@ -10,31 +10,30 @@ import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
   type AppRequestChange,
+  applyBrake,
+  type Decision,
+  decide,
+  effectiveValues,
   type HeldApp,
-  isJudged,
+  isGoingBack,
   mappingsMax,
   missingValues,
+  needsPrepare,
+  type PhaseChange,
   planChange,
   untoldChanges,
+  withValues,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, NewOperation, SafetyChange } from '../../src/ports/index.ts';
-import { assert, formatTimestamp } from '../../src/protocol/index.ts';
+import type { AppRow, NewOperation } from '../../src/ports/index.ts';
+import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
-import type { Needs } from '../node-resources.ts';
+import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { type HoldStep, stepOfHold } from './app-hold.ts';
-import {
-  courseOf,
-  isSecret,
-  keepsGoodFiles,
-  lostSecret,
-  readApp,
-  sealValues,
-  storedApp,
-} from './app-values.ts';
+import type { KeptAsk } from './app-resources.ts';
+import { courseOf, isSecret, lostSecret, readApp, sealValues, storedApp } from './app-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
-import { cancelledDetail } from './operation-actor.ts';
-import { groveActor, operationStarted } from './operator-events.ts';
+import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
+import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
 
 type NoEvent = { type: string };
@@ -42,7 +41,8 @@ type NoEvent = { type: string };
 type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
->;
+> &
+  Partial<Pick<NodeResources, 'reporter'>>;
 
 export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack }) => {
@@ -67,79 +67,128 @@ export function changeAppActor(parts: ChangeNeeds) {
   });
 }
 
-function change(
-  parts: ChangeNeeds,
-  { app, request, installAgain }: ChangeInput,
-  failed: (detail: string) => ChangeDone,
-): ChangeDone {
-  const { ports, pace } = parts;
-  const found = storedApp(ports, app);
-  const kept = request === null ? undefined : parts.asks.get(request.requestId);
-  const holding = stepOfHold(found, kept, ports.clock.now());
-  if (!holding.ok) return { type: 'change.refused', refusal: holding.reason };
-  const hold = holding.value;
-  const row = { ...found, ...hold?.change };
-  const isUndoDue = row.safety.trial?.phase === 'undoing' && row.held === null;
-  const isMendDue = hold?.mends ?? (pace.of(app).isMendDue === true && keepsGoodFiles(row));
-  if ((isUndoDue || isMendDue) && (kept === undefined || hold !== null))
-    return undo(parts, row, hold, kept?.actor);
-
-  const asked = kept === undefined ? null : changeOf(parts, kept.ask, row);
-  if (asked !== null && !asked.ok) return { type: 'change.refused', refusal: asked.reason };
-  const begun =
-    kept?.ask.what === 'apply' ? redefineApp(parts, row, kept.ask.definition) : asItIs(parts, row);
-  if (!begun.ok) return { type: 'change.refused', refusal: begun.reason };
-  const { held, waiting, redefinition } = begun.value;
-  const planned = planChange(held, waiting, asked?.value ?? null, redefinition?.stored);
-  if (!planned.ok) return { type: 'change.refused', refusal: planned.reason };
-  const subject = {
-    generation: planned.value.generation,
-    revision: row.revision + (redefinition === null ? 0 : 1),
-  };
-  const isInsisted =
-    kept?.ask.what === 'run' || kept?.ask.what === 'retry' || pace.of(app).isLinkBack === true;
-  const isOld = isJudged(row.safety, subject) && !isInsisted;
-  // g[impl actuation.held]
-  const isHeld =
-    row.safety.hold !== null ||
-    kept?.ask.what === 'cancel' ||
-    (row.held !== null && kept === undefined && planned.value.values.length === 0);
-  const plan = isHeld || isOld ? { ...planned.value, run: null } : planned.value;
-  const waitMs =
-    plan.run === null || kept !== undefined ? 0 : pace.waitMs(held.definition, plan.values.length > 0);
-  if (waitMs > 0 && hold === null) return postpone(parts, app, plan, waitMs);
-
-  const installs =
-    (installAgain && row.held === null && !isHeld) ||
-    kept?.ask.what === 'install' ||
-    isFailedInstall(row, kept?.ask);
-  const refusal = installs ? installProblem(held, plan) : null;
+function change(parts: ChangeNeeds, input: ChangeInput, failed: (detail: string) => ChangeDone): ChangeDone {
+  const { app, installAgain } = input;
+  const request = input.request === null ? undefined : parts.asks.get(input.request.requestId);
+  const decided = consider(parts, storedApp(parts.ports, app), request, installAgain);
+  if (!decided.ok) return { type: 'change.refused', refusal: decided.reason };
+  const { row, wanted, plan, decision, hold } = decided.value;
+  const { run, waitsFor } = decision;
+  // Values that waited for the end of a hold have waited long enough.
+  const isPaced = waitsFor !== undefined && hold === row.hold;
+  const waitMs = isPaced ? parts.pace.waitMs(wanted.definition, waitsFor === 'spread') : 0;
+  if (waitMs > 0) return postpone(parts, app, plan, waitMs);
+  const refusal = run === 'install' ? installProblem(row, wanted, plan) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
-  const lost = installs ? lostSecret(held) : null;
-  if (lost !== null) return unusable(parts, app, lost, failed);
-  const actor = kept?.actor ?? causeOf(parts, app, plan, installAgain);
-  const safety = safetyAfter(row, plan, isOld, hold);
-  return store(
-    parts,
-    { row, held, plan, waiting, redefinition, actor, installs, kept: kept?.ask ?? null, safety, hold },
-    failed,
-  );
+  const lost = run === 'install' ? lostSecret(wanted) : null;
+  return lost === null ? store(parts, decided.value, failed) : unusable(parts, app, lost, failed);
 }
 
-/** An undone change is forgotten when something else is to run, and a trial when nothing is left to run. */
-function safetyAfter(
+interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
+  /** As it is stored. */
+  readonly row: AppRow;
+  /** With the definition that the request brings. */
+  readonly wanted: HeldApp;
+  readonly request: KeptAsk | undefined;
+  readonly decision: Decision;
+  /** Empty when the decision takes no values. */
+  readonly plan: AppPlan;
+  readonly actor: RequestActor;
+}
+
+/** Reads, and changes nothing. */
+function consider(
+  parts: ChangeNeeds,
   row: AppRow,
-  plan: AppPlan,
-  isOld: boolean,
-  hold: HoldStep | null,
-): SafetyChange | undefined {
-  const { safety } = row;
-  if (isOld || (safety.undone === null && (safety.trial === null || !plan.told))) return hold?.change;
-  return {
-    ...hold?.change,
-    safety: { ...safety, undone: null, trial: plan.told ? null : safety.trial },
-    failure: null,
+  request: KeptAsk | undefined,
+  installAgain: boolean,
+): Verdict<Decided, Refusal> {
+  const { store, clock } = parts.ports;
+  const app = row.definition.name;
+  const ask = request?.ask ?? null;
+  const brake = applyBrake(row, ask, clock.now());
+  if (!brake.ok) return brake;
+  const braked = { ...row, ...brake.value };
+  const asked = ask === null ? null : changeOf(parts, ask, braked);
+  if (asked !== null && !asked.ok) return asked;
+  const begun = ask?.what === 'apply' ? redefineApp(parts, braked, ask.definition) : asItIs(parts, braked);
+  if (!begun.ok) return begun;
+  const { held: wanted, waiting, redefinition } = begun.value;
+  const planWith = (more: readonly { name: string; value: string }[]) =>
+    planChange(wanted, waiting, asked?.value ?? null, [...(redefinition?.stored ?? []), ...more]);
+  const first = planWith([]);
+  const standIns = first.ok ? standInsFor(parts, row, first.value) : [];
+  const planned = standIns.length === 0 ? first : planWith(standIns);
+  if (!planned.ok) return planned;
+
+  const { definition, installed } = wanted;
+  const { values, generation } = planned.value;
+  const hasSpread = definition.spread_ms !== undefined;
+  const decision = decide(
+    { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
+    {
+      ask: ask?.what ?? null,
+      plan: planned.value,
+      installAgain,
+      triedParams: triedParamsAfter(parts, row, wanted, planned.value),
+      isLastGood: hasSpread && isLastGood(parts, row, withValues(wanted, values, generation)),
+      isNewMachine: hasSpread && areFirstValues(parts, begun.value),
+      isAfterPrepare:
+        definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
+    },
+  );
+  const plan = decision.plan ?? {
+    map: null,
+    values: [],
+    generation: row.generation,
+    told: false,
+    progress: [],
+    run: null,
   };
+  const actor =
+    request?.actor ?? (decision.run === 'undo' ? nodeActor(parts) : causeOf(parts, app, plan, installAgain));
+  return {
+    ok: true,
+    value: { row, hold: braked.hold, wanted, waiting, redefinition, request, decision, plan, actor },
+  };
+}
+
+// g[impl change.tried]
+/** The last good values of params whose tried value was taken back, when the grove has none that fits them. */
+function standInsFor(parts: ChangeNeeds, row: AppRow, { progress }: AppPlan) {
+  return progress.flatMap(({ appParam: name, misfit }) => {
+    const isLeft = misfit !== null && row.triedParams.includes(name);
+    const value = isLeft ? (lastGoodOf(parts, row)?.values[name] ?? null) : null;
+    return value === null ? [] : [{ name, value }];
+  });
+}
+
+// g[impl change.tried]
+/** A param that cannot take its new value keeps the old one, which is as tried as it was. */
+function triedParamsAfter(
+  { ports, reporter }: ChangeNeeds,
+  row: AppRow,
+  { mappings }: HeldApp,
+  plan: AppPlan,
+): readonly string[] {
+  const names = reporter?.ownTrial()?.names;
+  if (names === undefined && row.triedParams.length === 0) return [];
+  const progress = [...plan.progress, ...ports.store.apps.mappingsOf(row.definition.name)];
+  return [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(({ appParam, groveParam }) => {
+    const fits = (progress.find((one) => one.appParam === appParam)?.misfit ?? null) === null;
+    const keepsTried =
+      row.triedParams.includes(appParam) && !plan.values.some(({ name }) => name === appParam);
+    return (fits ? names?.has(groveParam) : keepsTried) ? [appParam] : [];
+  });
+}
+
+/** Some of them came with the node's first payload, or are a secret whose key had to follow that payload. */
+function areFirstValues({ ports }: ChangeNeeds, { held, waiting }: BegunChange): boolean {
+  return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
+    appliedSeq === null
+      ? ports.store.history({ limit: 1, beforeSeq: pendingSeq }).length === 0
+      : misfit !== null && held.values[appParam] === undefined && isSecret(held.definition, appParam),
+  );
 }
 
 function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitMs: number): ChangeDone {
@@ -151,51 +200,6 @@ function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitM
     ({ name }): GroveEvent => ({ type: 'grove.param-deferred', app, app_param: name, reason }),
   );
   return { type: 'change.postponed', waitMs, events };
-}
-
-// g[impl change.undo]
-/** Stores the operation that brings the last good values back. The app's own values stay, as the record of what was undone. */
-function undo(
-  parts: ChangeNeeds,
-  row: AppRow,
-  hold: HoldStep | null,
-  by: RequestActor | undefined,
-): ChangeDone {
-  const { store, clock, signer } = parts.ports;
-  const { definition, generation, attempts } = row;
-  const app = definition.name;
-  const actor = by ?? { kind: 'node', id: signer.fingerprint, display: 'this node' };
-  const changes = untoldChanges(readApp(parts, row)).map(({ name }) => ({ name, seq: null, sha256: null }));
-  const operation = {
-    kind: 'on_change',
-    reason: 'undo',
-    attempt: 1,
-    generation,
-    groveSeq: null,
-    changes,
-    actor,
-  } as const;
-  const id = store.apps.changeApp({
-    app,
-    at: formatTimestamp(clock.now()),
-    map: null,
-    values: [],
-    generation,
-    told: false,
-    progress: [],
-    operation,
-    ...(hold === null ? {} : { safety: hold.change }),
-    durable: true,
-  });
-  assert(id !== null, 'a stored operation has a number');
-  parts.pace.of(app).isMendDue = false;
-  return {
-    type: 'change.made',
-    operation: { id, kind: 'on_change', isUndo: true, isGuarded: isGuarded(definition) },
-    attempts: attempts + 1,
-    value: { schedule: 'accepted', generation },
-    events: [...(hold?.events ?? []), operationStarted(app, id, operation)],
-  };
 }
 
 function isJournalled(definition: AppDefinition): boolean {
@@ -215,30 +219,18 @@ function asItIs(parts: ChangeNeeds, row: AppRow): Verdict<BegunChange, Refusal> 
   return { ok: true, value: { held: { ...held, mappings }, waiting, redefinition: null } };
 }
 
-/** A failed installation is retried like any failed operation. */
-function isFailedInstall({ installed, lastError }: AppRow, ask: AppAsk | undefined): boolean {
-  return ask?.what === 'retry' && !installed && lastError !== null;
-}
-
-interface Decided extends BegunChange {
-  readonly row: AppRow;
-  readonly plan: AppPlan;
-  readonly actor: RequestActor;
-  readonly installs: boolean;
-  readonly kept: AppAsk | null;
-  readonly safety: SafetyChange | undefined;
-  readonly hold: HoldStep | null;
-}
-
 function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) => ChangeDone): ChangeDone {
   const { ports } = parts;
-  const { row, held, plan, actor, kept, redefinition, safety, hold } = decided;
-  const { definition } = held;
+  const { row, wanted, plan, actor, request, redefinition, decision, hold } = decided;
+  const { definition } = wanted;
   const app = definition.name;
   const values = sealValues(parts, definition, plan.values);
   if (!values.ok) return unusable(parts, app, values.reason, failed);
   const operation = operationOf(parts, decided);
-  const owed = kept?.what === 'run' ? 'run' : redefinition?.owed;
+  const step = stepOf(parts, decided);
+  // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
+  const isRunOwed = request?.ask.what === 'run' && row.owed !== 'definition' && row.owed !== 'template';
+  const owed = isRunOwed ? 'run' : redefinition?.owed;
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const id = ports.store.apps.changeApp({
     app,
@@ -252,31 +244,50 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     operation,
     ...(owed === undefined || owed === null ? {} : { owed }),
     ...(redefinition === null ? {} : { redefined: redefinition.redefined }),
-    ...(safety === undefined ? {} : { safety }),
+    ...(step === null ? {} : { safety: step }),
     // After a power cut, only a stored operation shows that files may have to be put back.
-    durable: kept !== null || safety !== undefined || (operation !== null && isJournalled(definition)),
+    durable:
+      request !== undefined ||
+      step !== null ||
+      decision.run === 'undo' ||
+      (operation !== null && isJournalled(definition)),
   });
-  const notes = parts.pace.of(app);
-  if (notes.isLinkBack === true) notes.unknowns = (row.safety.undone?.unknowns ?? 0) + 1;
-  else if (plan.values.length > 0 || kept !== null) notes.unknowns = 0;
-  notes.isLinkBack = false;
-  parts.pace.taken(app);
-  if (hold !== null) parts.files.look(app);
+  const ofHold = holdEvents(row, { hold }, request);
+  if (decision.plan !== null) parts.pace.taken(app);
+  if (ofHold.length > 0) parts.files.look(app);
   if (redefinition !== null) parts.files.changed(app);
   const started = operation === null || id === null ? [] : [operationStarted(app, id, operation)];
   return {
     type: 'change.made',
-    operation:
-      operation === null || id === null
-        ? null
-        : { id, kind: operation.kind, ...(isGuarded(definition) ? { isGuarded: true } : {}) },
-    attempts: plan.told ? 0 : held.attempts + (operation === null ? 0 : 1),
+    operation: operation === null || id === null ? null : { id, kind: operation.kind, ...marksOf(decided) },
+    attempts: plan.told ? 0 : row.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
-    events: [
-      ...(hold?.events ?? []),
-      ...changeEvents(decided, operation !== null || row.safety.hold !== null, actor),
-      ...started,
-    ],
+    events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
+  };
+}
+
+/** Null when the decision leaves the app's state as it is, so that a plain change of the grove needs no flush. */
+function stepOf(
+  parts: ChangeNeeds,
+  { row, wanted, redefinition, plan, decision, hold }: Decided,
+): PhaseChange | null {
+  const { phase, failure, triedParams = row.triedParams } = decision;
+  const isSame =
+    JSON.stringify([phase, hold, triedParams]) === JSON.stringify([row.phase, row.hold, row.triedParams]);
+  if (isSame && failure === undefined && redefinition === null) return null;
+  const step = { phase, hold, triedParams, ...(failure === undefined ? {} : { failure }) };
+  // g[impl change.last-good]
+  if (redefinition !== null || triedParams.length > 0)
+    return { ...step, lastGood: copyLastGood(parts, row, wanted.definition) };
+  const isCopyNeedless = plan.told && phase.is === 'settled' && row.lastGood?.revision === row.revision;
+  return isCopyNeedless ? { ...step, lastGood: null } : step;
+}
+
+function marksOf({ decision: { run }, wanted }: Decided) {
+  if (run === 'prepare') return { isPrepare: true };
+  return {
+    ...(run === 'undo' ? { isUndo: true } : {}),
+    ...(isGuarded(wanted.definition) ? { isGuarded: true } : {}),
   };
 }
 
@@ -284,7 +295,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
 function changeOf(
   parts: ChangeNeeds,
   ask: AppAsk,
-  { definition, installed, lastError, held, safety }: AppRow,
+  { definition, installed }: AppRow,
 ): Verdict<AppRequestChange | null, Refusal> {
   const { ports } = parts;
   const app = definition.name;
@@ -297,16 +308,6 @@ function changeOf(
         `${app} is not installed: run \`apps install ${app}\` first`,
         app,
       );
-    // Whoever waits to try again is held instead.
-    case 'cancel':
-      if (lastError === null || held !== null || safety.undone !== null)
-        return refuse(
-          'requirements_invalid',
-          `nothing runs for ${app}, and nothing waits to be tried again`,
-          app,
-        );
-      ports.store.apps.hold(app, cancelledDetail);
-      return { ok: true, value: null };
     case 'set':
       return { ok: true, value: { kind: 'set', name: ask.name, value: ask.value } };
     case 'unset':
@@ -337,10 +338,18 @@ function refuse(code: Refusal['code'], message: string, app: string): Verdict<ne
 }
 
 // g[impl apps.install]
-function installProblem({ definition, installed, values }: HeldApp, plan: AppPlan): Refusal | null {
+function installProblem(
+  row: AppRow,
+  { definition, installed, values }: HeldApp,
+  plan: AppPlan,
+): Refusal | null {
   const app = definition.name;
   if (installed)
     return { code: 'already_installed', message: `${app} is installed already`, details: { app } };
+  if (needsPrepare(row)) {
+    const message = `the prepare command of ${app} has not succeeded yet: see \`apps show ${app}\``;
+    return { code: 'requirements_invalid', message, details: { app } };
+  }
   const after = { ...values };
   for (const { name, value } of plan.values) after[name] = { value, toldValue: null, generation: 0 };
   const missing = missingValues(definition, after);
@@ -349,22 +358,36 @@ function installProblem({ definition, installed, values }: HeldApp, plan: AppPla
   return { code: 'requirements_invalid', message, details: { app, missing } };
 }
 
-function operationOf({ ports }: ChangeNeeds, decided: Decided): NewOperation | null {
-  const { held, plan, actor, installs, kept } = decided;
-  if (installs) {
+function operationOf(parts: ChangeNeeds, decided: Decided): NewOperation | null {
+  const { ports } = parts;
+  const { row, wanted, plan, actor, request } = decided;
+  const { run, phase } = decided.decision;
+  const plain = {
+    kind: 'on_change',
+    generation: plan.generation,
+    groveSeq: null,
+    changes: [],
+    actor,
+  } as const;
+  if (run === 'install')
     return {
+      ...plain,
       kind: 'install',
-      reason: kept === null ? 'retry' : 'operator',
-      attempt: held.attempts + 1,
-      generation: plan.generation,
-      groveSeq: null,
-      changes: [],
-      actor,
+      reason: request === undefined ? 'retry' : 'operator',
+      attempt: row.attempts + 1,
     };
+  if (run === 'prepare') {
+    const [last] = ports.store.apps.operations(row.definition.name, 1);
+    const failures = last?.reason === 'prepare' && last.state !== 'succeeded' ? last.attempt : 0;
+    return { ...plain, reason: 'prepare', attempt: failures + 1 };
+  }
+  if (run === 'undo' && isGoingBack(phase)) {
+    const changes = undoneParams(parts, decided).map((name) => ({ name, seq: null, sha256: null }));
+    return { ...plain, reason: 'undo', attempt: phase.failures + 1, changes };
   }
   if (plan.run === null) return null;
   const { reason, attempt, groveSeq, changes } = plan.run;
-  const seqs = new Map(held.mappings.map(({ appParam, appliedSeq }) => [appParam, appliedSeq]));
+  const seqs = new Map(wanted.mappings.map(({ appParam, appliedSeq }) => [appParam, appliedSeq]));
   for (const { appParam, appliedSeq } of plan.progress) seqs.set(appParam, appliedSeq);
   const encoder = new TextEncoder();
   return {
@@ -378,7 +401,7 @@ function operationOf({ ports }: ChangeNeeds, decided: Decided): NewOperation | n
       name,
       seq: seqs.get(name) ?? null,
       sha256:
-        new_value === null || isSecret(held.definition, name)
+        new_value === null || isSecret(wanted.definition, name)
           ? null
           : ports.signer.sha256(encoder.encode(new_value)),
     })),
@@ -386,22 +409,31 @@ function operationOf({ ports }: ChangeNeeds, decided: Decided): NewOperation | n
   };
 }
 
+/** The app's own values stay through an undo, as the record of what was undone. */
+function undoneParams(parts: ChangeNeeds, { row, wanted }: Decided): readonly string[] {
+  const good = lastGoodOf(parts, row)?.values ?? effectiveValues(wanted.definition, {});
+  const untold = untoldChanges(wanted).map(({ name }) => name);
+  return Object.entries(effectiveValues(wanted.definition, wanted.values)).flatMap(([name, value]) =>
+    untold.includes(name) || value !== (good[name] ?? null) ? [name] : [],
+  );
+}
+
 function changeEvents(
-  { held, plan, waiting, kept, redefinition }: Decided,
+  { wanted, plan, waiting, request, redefinition }: Decided,
   runs: boolean,
   actor: RequestActor,
 ): GroveEvent[] {
-  const app = held.definition.name;
+  const app = wanted.definition.name;
   const { generation } = plan;
   const changed = new Set(plan.values.map(({ name }) => name));
   const mapped: GroveEvent[] =
-    kept?.what === 'map'
+    request?.ask.what === 'map'
       ? [
           {
             type: 'grove.mapping-created',
             app,
-            app_param: kept.appParam,
-            grove_param: kept.groveParam,
+            app_param: request.ask.appParam,
+            grove_param: request.ask.groveParam,
             actor,
           },
         ]
@@ -425,7 +457,7 @@ function changeEvents(
         ],
   );
   const groveParams = new Map(waiting.map(({ appParam, groveParam }) => [appParam, groveParam]));
-  if (kept?.what === 'map') groveParams.set(kept.appParam, kept.groveParam);
+  if (request?.ask.what === 'map') groveParams.set(request.ask.appParam, request.ask.groveParam);
   const applied = plan.progress.flatMap(({ appParam, appliedSeq: seq, misfit }): GroveEvent[] => {
     const grove_param = groveParams.get(appParam);
     if (runs || misfit !== null || grove_param === undefined || !changed.has(appParam)) return [];
@@ -433,27 +465,27 @@ function changeEvents(
       { type: 'grove.param-applied', app, app_param: appParam, grove_param, source: 'grove', seq, actor },
     ];
   });
-  return [...redefinitionEvents(held, redefinition, actor), ...mapped, ...values, ...misfits, ...applied];
+  return [...redefinitionEvents(wanted, redefinition, actor), ...mapped, ...values, ...misfits, ...applied];
 }
 
 function answerOf(
-  { plan, kept, held, redefinition }: Decided,
+  { plan, request, wanted, redefinition }: Decided,
   operation: NewOperation | null,
 ): { readonly [key: string]: Json } {
   const { generation } = plan;
   const schedule = operation === null ? 'not_scheduled' : 'accepted';
-  if (kept?.what === 'apply')
+  if (request?.ask.what === 'apply')
     return {
-      app: held.definition.name,
+      app: wanted.definition.name,
       created: false,
       changed: [...(redefinition?.fields ?? [])],
       schedule,
       generation,
     };
-  if (kept?.what !== 'map') return { schedule, generation };
-  const { appParam, groveParam } = kept;
+  if (request?.ask.what !== 'map') return { schedule, generation };
+  const { appParam, groveParam } = request.ask;
   return {
-    app: held.definition.name,
+    app: wanted.definition.name,
     app_param: appParam,
     grove_param: groveParam,
     applied: plan.values.some(({ name }) => name === appParam),
@@ -473,7 +505,11 @@ function causeOf({ ports }: ChangeNeeds, app: string, plan: AppPlan, installAgai
   const seq = Math.max(0, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
   if (groveId !== null && seq > 0 && !installAgain) return groveActor(groveId, seq);
   const before = apps.operations(app, 1)[0]?.actor;
-  return before ?? { kind: 'node', id: ports.signer.fingerprint, display: 'this node' };
+  return before ?? nodeActor({ ports });
+}
+
+function nodeActor({ ports }: Needs<never, 'signer'>): RequestActor {
+  return { kind: 'node', id: ports.signer.fingerprint, display: 'this node' };
 }
 
 /**

@@ -3,18 +3,30 @@
  * few minutes. It stores differences and tells the apps that repair them. Apps are compared one at a time, to leave
  * the node's processor to other work.
  */
+
 import { appDelays } from '../../machines/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
-import { effectiveValues, type HeldApp, runningUnit, sharedTargets } from '../../src/apps/rules/index.ts';
-import type { AppRow, Comparison, RunningTask } from '../../src/ports/index.ts';
+import {
+  afterGoodFilesDrifted,
+  afterTemplatesSeen,
+  effectiveValues,
+  type HeldApp,
+  isUnderWay,
+  needsPrepare,
+  runningUnit,
+  sharedTargets,
+} from '../../src/apps/rules/index.ts';
+import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { AppPace } from './app-pace.ts';
-import { goodStampOf, goodValues, keepsGoodFiles, readApp, stampOf } from './app-values.ts';
+import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
+import { type LastGood, lastGoodOf } from './last-good.ts';
 
 interface FileWatchParts {
   readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
-  readonly pace: AppPace;
+  /** @deprecated Not used. */
+  readonly pace?: AppPace;
   readonly log: GroveLog;
 }
 
@@ -158,14 +170,14 @@ export class FileWatch {
     else this.#compare(begun);
   }
 
-  /** Returns null for an app that needs no comparison now: it is held or on trial, or a running operation writes the files itself. */
+  /** Returns null for an app that needs no comparison now: it is held, unprepared or on probation, or a running operation writes the files itself. */
   #begin(app: string) {
     const { store, actions } = this.#parts.ports;
     const row = store.apps.app(app);
     const [newest] = store.apps.operations(app, 1);
     if (row === null || !row.installed || !isCompared(row.definition) || newest?.state === 'running')
       return null;
-    if (row.safety.trial !== null || row.safety.hold !== null) return null;
+    if (isUnderWay(row.phase) || row.hold !== null || needsPrepare(row)) return null;
     const shared = this.#shared ?? this.#findShared();
     this.#shared = shared;
     return {
@@ -173,6 +185,7 @@ export class FileWatch {
       row,
       operation: newest?.id ?? null,
       held: readApp(this.#parts, row),
+      good: keepsGoodFiles(row) ? lastGoodOf(this.#parts, row) : null,
       // Two apps that share a file would overwrite each other's text in turn.
       targets: row.definition.render.filter(({ target }) => !shared.has(actions.placeOf(target))),
     };
@@ -186,31 +199,42 @@ export class FileWatch {
   }
 
   #compare(look: Look): void {
-    const { row, held, targets } = look;
+    const { row, held, good, targets } = look;
     const definition = { ...row.definition, render: targets };
-    const good = keepsGoodFiles(row) ? goodValues(held, row) : null;
-    const values = good ?? effectiveValues(definition, held.values);
-    const stamp = good === null ? stampOf(row) : goodStampOf(row);
-    const request = { id: 'look', definition, values, stamp, remembers: true };
-    this.#comparing = this.#parts.ports.changes.compare(request, (comparison) => {
-      this.#guarded(() => this.#conclude(look, findingsOf(comparison)), undefined);
+    const wanted = { definition, values: effectiveValues(definition, held.values), stamp: stampOf(row) };
+    const compare = (request: Omit<CompareRequest, 'id'>, done: (found: Findings) => void) => {
+      const { changes } = this.#parts.ports;
+      this.#comparing = changes.compare({ id: 'look', ...request }, (comparison) =>
+        done(findingsOf(comparison)),
+      );
+    };
+    const conclude = (found: Findings) => {
+      this.#guarded(() => this.#conclude(look, found), undefined);
       this.#next();
-    });
+    };
+    if (good?.isEarlierDefinition !== true)
+      compare({ ...wanted, ...good, definition, remembers: true }, conclude);
+    // The files are those of the last good definition, and the template files to watch are those of the undone one.
+    else
+      compare({ ...wanted, remembers: false }, ({ templates }) =>
+        compare({ ...good, remembers: true }, (found) => conclude({ ...found, templates })),
+      );
   }
 
-  #conclude({ app, row, operation, held }: Look, found: Findings): void {
+  #conclude({ app, row, operation, good }: Look, found: Findings): void {
     const { store, clock } = this.#parts.ports;
     const isOnlyNoted = this.#noted.delete(app);
     const now = store.apps.app(app);
     const isAsBefore =
       now?.revision === row.revision &&
       now.generation === row.generation &&
-      now.safety.hold === null &&
+      now.hold === null &&
+      now.phase.is === row.phase.is &&
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
     if (!isAsBefore || this.#retriesUndone(now, found)) return;
     const keepsGood = keepsGoodFiles(now);
     // Without last good values there is nothing to keep, and the template may be what was refused.
-    const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && goodValues(held, now) !== null;
+    const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && good !== null;
     const differs = keepsGood ? found.differs.filter(isKept) : found.differs;
     const failed = keepsGood ? [] : found.failed;
     const reasons = failed.filter((reason) => reason !== '');
@@ -226,28 +250,30 @@ export class FileWatch {
     const isForPeople = row.definition.on_drift === 'report' && byOthers;
     // An app with a failed operation waits for its back-off and then writes all of its files.
     const isRetried = now.lastError !== null && !keepsGood;
-    if (isForPeople || isInherited || isRetried || now.held !== null || failed.includes('') || isOnlyNoted) {
+    if (
+      isForPeople ||
+      isInherited ||
+      isRetried ||
+      now.phase.is === 'stopped' ||
+      failed.includes('') ||
+      isOnlyNoted
+    ) {
       if (now.filesState !== 'differs') this.#stateChanged?.();
       return;
     }
-    if (keepsGood) this.#parts.pace.of(app).isMendDue = true;
-    else store.apps.owe(app, byOthers ? 'drift' : 'template');
+    if (keepsGood) store.apps.changeSafety(app, afterGoodFilesDrifted(now));
+    else if (now.owed === null || now.owed === 'drift') store.apps.owe(app, byOthers ? 'drift' : 'template');
     this.#told.set(app, clock.monotonicMs());
     this.#differs?.(app);
   }
 
-  // g[impl change.remembered]
-  /** A template file belongs to the definition: when it changes, an undone change is tried again. */
-  #retriesUndone({ definition: { name: app }, safety }: AppRow, found: Findings): boolean {
+  /** Whether a changed template file gives an undone change another try. */
+  #retriesUndone(row: AppRow, { templates }: Findings): boolean {
     const { apps } = this.#parts.ports.store;
-    const { undone } = safety;
-    const templates = found.templates.join('\n');
-    if (undone === null || undone.templates === templates || found.templates.includes(null)) return false;
-    if (undone.templates === null) {
-      apps.changeSafety(app, { safety: { ...safety, undone: { ...undone, templates } } });
-      return false;
-    }
-    apps.changeSafety(app, { safety: { ...safety, undone: null }, failure: null });
+    const app = row.definition.name;
+    const step = templates.includes(null) ? null : afterTemplatesSeen(row, templates.join('\n'));
+    if (step !== null) apps.changeSafety(app, step);
+    if (step?.phase.is !== 'settled') return false;
     apps.owe(app, 'template');
     this.#differs?.(app);
     return true;
@@ -280,6 +306,8 @@ interface Look {
   readonly row: AppRow;
   readonly operation: number | null;
   readonly held: HeldApp;
+  /** Null unless the files are to be those of the last good state. */
+  readonly good: LastGood | null;
   readonly targets: AppRow['definition']['render'];
 }
 

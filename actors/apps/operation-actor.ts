@@ -1,4 +1,4 @@
-/** Runs an operation of an app through the port for changes: a change, an installation or an undo. */
+/** Runs an operation of an app through the port for changes: a change, an undo, `prepare` or `install`. */
 
 import { fromCallback } from 'xstate';
 import type {
@@ -9,7 +9,14 @@ import type {
   RunDone,
   RunInput,
 } from '../../machines/apps/app-context.ts';
-import { type AppFailure, beginTrial, isAbout, type LinkTarget } from '../../src/apps/rules/index.ts';
+import {
+  type AppFailure,
+  type AppRunKind,
+  beforeChange,
+  cancelledDetail,
+  isAbout,
+  type LinkTarget,
+} from '../../src/apps/rules/index.ts';
 import type {
   AppRow,
   ChangeHandler,
@@ -21,16 +28,8 @@ import { assert } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
-import {
-  goodStampOf,
-  goodValues,
-  knownSecrets,
-  lostSecret,
-  newsOf,
-  readApp,
-  stampOf,
-  storedApp,
-} from './app-values.ts';
+import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import { isLastGood, lastGoodOf } from './last-good.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
@@ -45,23 +44,28 @@ export const operationsAtOnceMax = 32;
 /** How long the node's own stop may follow the end of a command that asked for its restart. */
 const ownStopWithinMs = 5_000;
 
-/** Why nothing more is run for an app whose operation an operator ended. */
-export const cancelledDetail = 'cancelled by an operator';
+export { cancelledDetail };
+
+export function runKindOf({ kind, reason }: OperationRow): AppRunKind {
+  if (reason === 'undo' || reason === 'prepare') return reason;
+  return kind === 'install' ? kind : 'change';
+}
 
 export function taskId(operation: number): string {
   return `op-${operation}`;
 }
 
-/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and stores that a trial begins. */
+/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and stores that the change begins. */
 export function prepareOperationActor({
   ports,
   outcomes,
   pace,
   probes,
-}: Needs<'outcomes' | 'pace' | 'probes', 'store'>) {
+}: Needs<'outcomes' | 'pace' | 'probes', 'store' | 'secrets'>) {
   return fromCallback<OperationCancel, RunInput>(({ input: { app, operation }, sendBack, receive, self }) => {
     const row = storedApp(ports, app);
-    const { definition, safety } = row;
+    const { definition, phase } = row;
+    const isRepair = isLastGood({ ports }, row, readApp({ ports }, row));
     let isOver = false;
     let cancelProbe = () => {};
     const end = (outcome: OperationOutcome | null) => {
@@ -75,26 +79,24 @@ export function prepareOperationActor({
     const begin = (link: LinkTarget | null) =>
       whenStoreFails(
         () => {
-          const notes = pace.of(app);
-          ports.store.apps.changeSafety(app, {
-            safety: beginTrial(safety, row, link, notes.unknowns ?? 0),
-          });
-          notes.unknowns = 0;
+          ports.store.apps.changeSafety(app, beforeChange(row, link, isRepair));
           end(null);
         },
         (message) => end(notRun({ step: 'render', message, exitCode: null })),
       );
     pace.takeTurn(definition, () => {
-      const { trial } = safety;
+      const inherited = 'change' in phase && phase.is !== 'undone' ? phase.change.link : null;
       if (isOver) return;
       if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
       else if (!definition.confirm.link) begin(null);
       // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
-      else if (trial?.phase === 'changing' && trial.link !== null && isAbout(trial, row)) begin(trial.link);
+      else if (phase.is === 'changing' && inherited !== null && isAbout(phase.change, row)) begin(inherited);
       else {
         // g[impl change.link-before]
-        cancelProbe = probes.findTarget(self, trial?.link ?? null, (found) => {
+        cancelProbe = probes.findTarget(self, inherited, (found) => {
           if (found.ok) begin(found.value);
+          // What a repair replaces may be the very thing that has cut the node off.
+          else if (isRepair) begin(null);
           else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
         });
       }
@@ -110,6 +112,9 @@ export function prepareOperationActor({
 // g[impl actuation.bounded]
 export function runOperationActor(needs: RunNeeds) {
   const slots = new Slots(operationsAtOnceMax);
+  // g[impl apps.prepare]
+  // Package managers refuse to run twice at once.
+  const prepareSlot = new Slots(1);
   return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive, self }) => {
     let task: RunningTask | null = null;
     let release = () => {};
@@ -118,17 +123,17 @@ export function runOperationActor(needs: RunNeeds) {
       needs.outcomes.set(input.operation.id, outcome);
       sendBack({ type: 'operation.ended', succeeded: outcome.failure === null } satisfies RunDone);
     };
-    const ran = (outcome: OperationOutcome, { safety: { trial } }: AppRow) => {
+    const ran = (outcome: OperationOutcome, { phase }: AppRow) => {
       release();
-      const direction =
-        trial?.phase === 'undoing' && input.operation.isUndo ? trial.cause.direction : undefined;
-      if (outcome.failure !== null || direction === undefined || trial?.link == null) return end(outcome);
+      if (outcome.failure !== null || phase.is !== 'undoing' || !input.operation.isUndo) return end(outcome);
+      const [{ link }, { direction }] = [phase.change, phase.cause];
+      if (direction === undefined || link === null) return end(outcome);
       // g[impl change.unknown]
-      cancelProbe = needs.probes.probeAny(self, trial.link, direction, (passes) =>
+      cancelProbe = needs.probes.probeAny(self, link, direction, (passes) =>
         end({ ...outcome, isLinkDown: !passes }),
       );
     };
-    release = slots.take(() => {
+    release = (input.operation.isPrepare ? prepareSlot : slots).take(() => {
       task = beginOperation(needs, input, ran);
     });
     // g[impl apps.cancel]
@@ -175,8 +180,8 @@ function notRun(failure: AppFailure, isCancelled = false): OperationOutcome {
   };
 }
 
-function cancelled({ kind }: RunInput['operation']): OperationOutcome {
-  return notRun({ step: kind, message: cancelledDetail, exitCode: null }, true);
+function cancelled({ kind, isPrepare }: RunInput['operation']): OperationOutcome {
+  return notRun({ step: isPrepare ? 'prepare' : kind, message: cancelledDetail, exitCode: null }, true);
 }
 
 function beginOperation(
@@ -200,7 +205,7 @@ function beginOperation(
   let isCancelled = false;
   let awaitedStop: unknown = null;
   const isRestartingNode = () =>
-    step === 'command' && actions.restartsNode(row.definition[operation.kind]?.command ?? []);
+    step === 'command' && actions.restartsNode(commandOf(needs, row, operation)?.command ?? []);
   const finish: ChangeHandler['done'] = ({ failure, ...outcome }) => {
     step = null;
     const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
@@ -248,20 +253,24 @@ function beginOperation(
   };
 }
 
+function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo }: RunInput['operation']) {
+  const { definition } = row;
+  if (!isUndo) return definition[kind];
+  const good = lastGoodOf(needs, row);
+  return good === null ? (definition.on_first_undo ?? definition.on_change) : good.definition.on_change;
+}
+
 /** Returns the reason when a secret of the app cannot be read. */
 function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHandler): RunningTask | string {
-  const { definition, safety } = row;
+  const { definition, phase } = row;
   const [newest, before] = ports.store.apps.operations(definition.name, 2);
   assert(newest?.id === id, 'an operation runs after it was stored');
   const held = readApp({ ports }, row);
+  const task = { id: taskId(id), definition, knownSecrets: knownSecrets({ ports }, held) };
+  if (newest.reason === 'prepare') return ports.changes.prepare(task, handler);
   const lost = lostSecret(held);
   if (lost !== null) return lost;
-  const news = {
-    ...newsOf(held, newest),
-    id: taskId(id),
-    definition,
-    knownSecrets: knownSecrets({ ports }, held),
-  };
+  const news = { ...newsOf(held, newest), ...task };
   if (newest.reason !== 'undo') {
     const isAfterFailure = newest.attempt > 1 || hasFailed(before);
     return ports.changes.change(
@@ -269,16 +278,19 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
       handler,
     );
   }
+  // g[impl change.last-good]
+  const good = lastGoodOf({ ports }, row) ?? { values: null, stamp: goodStampOf(row) };
   const changes = news.changes.map(({ name, old_value, new_value }) => {
-    return { name, old_value: new_value, new_value: old_value };
+    return {
+      name,
+      old_value: new_value,
+      new_value: good.values === null ? old_value : (good.values[name] ?? null),
+    };
   });
-  const reason = safety.trial?.phase === 'undoing' ? 'undo' : 'drift';
-  return ports.changes.undo(
-    { ...news, reason, changes, values: goodValues(held, row), stamp: goodStampOf(row) },
-    handler,
-  );
+  const reason = phase.is === 'mending' && phase.failures === 0 ? 'drift' : 'undo';
+  return ports.changes.undo({ ...news, ...good, reason, changes }, handler);
 }
 
 function hasFailed(operation: OperationRow | undefined): boolean {
-  return operation !== undefined && operation.state !== 'succeeded';
+  return operation !== undefined && operation.state !== 'succeeded' && operation.reason !== 'prepare';
 }

@@ -1,7 +1,13 @@
 /** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
 // g[impl apps.events]
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { AppSafety } from '../../src/apps/rules/index.ts';
+import {
+  type AppAsk,
+  type AppPhase,
+  type AppSafety,
+  isUnderWay,
+  phaseOfSafety,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, NewOperation, OperationRow } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 
@@ -67,11 +73,33 @@ export function paramsApplied(
 
 /** Empty unless the operation has ended an undo. */
 export function rolledBack(
-  { safety: { trial } }: AppRow,
-  after: AppSafety,
+  { phase }: AppRow,
+  after: AppPhase | AppSafety,
   { app, changes, actor }: OperationRow,
 ): GroveEvent[] {
-  if (trial?.phase !== 'undoing' || after.trial !== null) return [];
-  const { step, message: reason } = trial.cause;
+  if (phase.is !== 'undoing' || isUnderWay('is' in after ? after : phaseOfSafety(after, null))) return [];
+  const { step, message: reason } = phase.cause;
   return [{ type: 'AppRolledBack', app, params: changes.map(({ name }) => name), step, reason, actor }];
+}
+
+/** Empty unless a hold begins or ends, or an operator resumes a stopped app. */
+export function holdEvents(
+  before: AppRow,
+  { hold }: Pick<AppRow, 'hold'>,
+  request: { readonly ask: AppAsk; readonly actor: RequestActor } | undefined,
+): GroveEvent[] {
+  const app = before.definition.name;
+  if (request?.ask.what === 'hold')
+    return [
+      {
+        type: 'AppHeld',
+        app,
+        until: hold?.until ?? null,
+        last_good: request.ask.lastGood,
+        actor: request.actor,
+      },
+    ];
+  const hasEnded = before.hold !== null && hold === null;
+  if (request?.ask.what !== 'resume') return hasEnded ? [{ type: 'AppResumed', app }] : [];
+  return hasEnded || before.phase.is === 'stopped' ? [{ type: 'AppResumed', app, actor: request.actor }] : [];
 }

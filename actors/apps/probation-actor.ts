@@ -8,13 +8,21 @@ import type {
   VerdictDone,
   VerdictInput,
 } from '../../machines/apps/app-context.ts';
-import { type AppFailure, beginUndo, durationText, effectiveValues } from '../../src/apps/rules/index.ts';
+import {
+  type AppFailure,
+  afterBadVerdict,
+  afterGoodVerdict,
+  afterLinkBack,
+  cancelledDetail,
+  durationText,
+  effectiveValues,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { courseOf, knownSecrets, readApp, storedApp } from './app-values.ts';
-import { cancelledDetail } from './operation-actor.ts';
+import { type CheckNeeds, noteChecks } from './note-checks.ts';
 import { paramsApplied } from './operator-events.ts';
 
 type NoEvent = { type: string };
@@ -25,17 +33,16 @@ const probePauseMsMax = 5_000;
 const linkLookMs = 5_000;
 
 // g[impl change.probation]
-export function probeChangeActor({
-  ports,
-  pace,
-  probes,
-}: Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>) {
+export function probeChangeActor(
+  needs: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
+) {
+  const { ports, pace, probes } = needs;
   const { clock } = ports;
   return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
     const row = storedApp(ports, app);
     const { definition } = row;
     const { for_ms: forMs = 0, within_ms: withinMs = 0, link: probesLink = false } = definition.confirm ?? {};
-    const link = probesLink ? (row.safety.trial?.link ?? null) : null;
+    const link = probesLink && row.phase.is === 'probation' ? row.phase.change.link : null;
     const held = readApp({ ports }, row);
     const request = {
       definition,
@@ -66,10 +73,11 @@ export function probeChangeActor({
       cancelCommand = ports.changes.confirm(
         { ...request, id, step: 'probe' },
         {
-          done: ({ failure, exitCode, output, invocation }) => {
+          done: (outcome) => {
+            const { failure, exitCode, invocation } = outcome;
+            noteChecks(needs, app, outcome);
             probation.invocation ??= invocation;
             if (failure !== null) {
-              pace.of(app).probeOutput = output;
               probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
             } else if (invocation !== undefined && invocation !== probation.invocation) {
               // g[impl change.restarted]
@@ -100,9 +108,8 @@ export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store
   const { apps } = ports.store;
   return fromCallback<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack }) => {
     const row = storedApp(ports, app);
-    const { definition, safety } = row;
-    const { trial } = safety;
-    assert(trial !== null, 'a verdict is about a trial');
+    const { definition, phase, generation } = row;
+    assert(phase.is === 'probation' || phase.is === 'promoted', 'a verdict ends a probation or a bake time');
     const fail = (detail: string): VerdictDone => {
       log.warn('the verdict on a change could not be stored', { app, detail });
       return { type: 'record.failed', detail };
@@ -110,19 +117,21 @@ export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store
     const bad = (): VerdictDone => {
       const cause =
         verdict === 'cancelled' ? cancelledCause : (pace.of(app).probation?.failure ?? lateCause(row));
-      apps.changeSafety(app, { safety: beginUndo(safety, trial, cause) });
+      apps.changeSafety(app, afterBadVerdict(row, cause, verdict === 'cancelled'));
       return { type: 'verdict.recorded', isGood: false, course: courseOf(needs, app), events: [] };
     };
+    const step = afterGoodVerdict(row);
     const good = (): VerdictDone => {
-      apps.changeSafety(app, { safety: { ...safety, trial: null }, told: trial.generation });
-      pace.of(app).probeOutput = undefined;
+      apps.changeSafety(app, step);
       files.look(app);
       const [operation] = apps.operations(app, 1);
       const applied = operation === undefined ? [] : paramsApplied(apps.mappingsOf(app), operation);
-      const events = [{ type: 'AppConfirmed', app, generation: trial.generation } as const, ...applied];
+      const events =
+        phase.is === 'promoted' ? [] : [{ type: 'AppConfirmed', app, generation } as const, ...applied];
       return { type: 'verdict.recorded', isGood: true, course: courseOf(needs, app), events };
     };
     if (verdict !== 'good') return sendBack(whenStoreFails(bad, fail));
+    if (step.isLastGood !== true) return sendBack(whenStoreFails(good, fail));
     // The journal first: after a crash in between, the probation begins again, and an undo renders the last good values.
     const values = effectiveValues(definition, readApp({ ports }, row).values);
     return ports.changes.confirm(
@@ -147,18 +156,32 @@ function lateCause({ definition }: AppRow): AppFailure {
 }
 
 // g[impl change.unknown]
-export function awaitLinkActor({ ports, pace, probes }: Needs<'pace' | 'probes', 'store' | 'clock'>) {
+export function awaitLinkActor({
+  ports,
+  probes,
+  log,
+}: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock'>) {
   return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
-    const { undone } = storedApp(ports, app).safety;
-    assert(undone?.link != null, 'an unknown verdict is about a link');
-    const { link, cause } = undone;
+    const { phase } = storedApp(ports, app);
+    assert(phase.is === 'undone' && phase.change.link !== null, 'an unknown verdict is about a link');
+    const { link } = phase.change;
+    const { cause } = phase;
+    const noteLinkBack = () =>
+      whenStoreFails(
+        () => {
+          ports.store.apps.changeSafety(app, afterLinkBack(storedApp(ports, app)));
+          return true;
+        },
+        (detail) => {
+          log?.warn('an undone change cannot be tried again yet', { app, detail });
+          return false;
+        },
+      );
     let cancel = () => {};
     const look = () => {
       cancel = probes.canProbeAgain(self, link, cause.direction ?? 'outbound', (passes) => {
-        if (passes) {
-          pace.of(app).isLinkBack = true;
-          sendBack({ type: 'link.back' } satisfies LinkBack);
-        } else timer = ports.clock.setTimeout(look, linkLookMs);
+        if (passes && noteLinkBack()) sendBack({ type: 'link.back' } satisfies LinkBack);
+        else timer = ports.clock.setTimeout(look, linkLookMs);
       });
     };
     let timer = ports.clock.setTimeout(look, linkLookMs);

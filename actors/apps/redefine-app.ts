@@ -2,9 +2,11 @@
  * Applies a new definition to an existing app: it keeps the matching values and mappings, and marks mappings that
  * have to take a value.
  */
+
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import {
   type AppDefinition,
+  appValueProblem,
   changeDefinition,
   type DefinitionChange,
   type HeldApp,
@@ -16,6 +18,7 @@ import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts
 import type { Needs } from '../node-resources.ts';
 import { readApp } from './app-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
+import { openCopy } from './last-good.ts';
 
 type RedefineNeeds = Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>;
 
@@ -62,11 +65,30 @@ export function redefineApp(
       waiting: [...pending, ...mapped.flatMap((mapping) => firstValue(parts, app, mapping))],
       redefinition: {
         ...changed.value,
+        stored: [...changed.value.stored, ...droppedValues(parts, row, definition)],
         owed: installed ? owed : null,
         redefined: { definition, installed, dropped, unmapped, mapped },
       },
     },
   };
+}
+
+// g[impl change.last-good]
+/** The values that an unconfirmed definition has dropped, for a definition that has their params again. */
+function droppedValues(parts: RedefineNeeds, row: AppRow, { params, follow }: AppDefinition) {
+  const { lastGood } = row;
+  if (lastGood === null) return [];
+  const values = openCopy(parts, row, lastGood);
+  return params.flatMap((param) => {
+    const { name, secret } = param;
+    const value = values[name] ?? null;
+    const isBack =
+      follow?.[name] === undefined && !row.definition.params.some((known) => known.name === name);
+    const wouldShow = lastGood.sealed.includes(name) && !secret;
+    return isBack && !wouldShow && value !== null && appValueProblem(param, value) === null
+      ? [{ name, value }]
+      : [];
+  });
 }
 
 /** A new mapping takes the value of its grove param at once, or waits for a payload that sets the param. */
@@ -89,7 +111,14 @@ export function targetProblem({ ports }: RedefineNeeds, definition: AppDefinitio
   if (definition.render.length === 0) return null;
   const { name: app } = definition;
   const rows = store.apps.apps();
-  const others = rows.filter(({ definition: { name } }) => name !== app).map((row) => row.definition);
+  // An undo would write the files of a last good definition again.
+  const others = rows
+    .filter(({ definition: { name } }) => name !== app)
+    .flatMap((row) =>
+      row.lastGood === null || row.definition.confirm === undefined
+        ? [row.definition]
+        : [row.definition, row.lastGood.definition],
+    );
   const before = rows.find(({ definition: { name } }) => name === app)?.definition.render ?? [];
   const twice = definition.render.filter(
     ({ target }, index, all) =>

@@ -14,13 +14,21 @@ import type {
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
-import { afterStart, appsMax } from '../../src/apps/rules/index.ts';
+import {
+  afterDeadlyRun,
+  afterNodeStart,
+  appsMax,
+  needsPrepare,
+  settledPhase,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
 import { formatTimestamp, printable } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { taskId } from './operation-actor.ts';
+import { recoverUntried } from '../trial/upgraded-in-trial.ts';
+import { storedApp } from './app-values.ts';
+import { runKindOf, taskId } from './operation-actor.ts';
 import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
 
@@ -66,8 +74,9 @@ export function registryActor(parts: RegistryNeeds) {
           if (events.length > 0) tell({ type: 'app.happened', events });
           tell({ type: 'registry.read', apps });
           const report = () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
-          parts.files.begin((app) => tell({ type: 'pending.found', apps: [{ app, params: [] }] }), report);
-          parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report });
+          const wakeApp = (app: string) => tell({ type: 'pending.found', apps: [{ app, params: [] }] });
+          parts.files.begin(wakeApp, report);
+          parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report, wakeApp });
           return null;
         },
         (detail) => detail,
@@ -89,7 +98,7 @@ export function registryActor(parts: RegistryNeeds) {
           if (row !== null)
             tell({
               type: 'app.found',
-              seed: { ...seedOf(row, []), work: row.held === null || hasCourse(row) },
+              seed: { ...seedOf(row, []), work: true },
             });
           break;
         }
@@ -115,25 +124,39 @@ export function registryActor(parts: RegistryNeeds) {
 }
 
 // g[impl actuation.interrupted] g[impl actuation.catch-up] g[impl actuation.restart]
-function readRegistry({ ports }: RegistryNeeds): { apps: AppSeed[]; events: GroveEvent[] } {
+function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; events: GroveEvent[] } {
   const { apps } = ports.store;
   // Most nodes have no apps: counting rows avoids the larger query.
   if (apps.appsCount() === 0) return { apps: [], events: [] };
   const ended = apps.interruptOperations(formatTimestamp(ports.clock.now()));
-  for (const row of ended) if (row.state === 'interrupted') holdWhenDeadly(apps, row);
   apps.markMissed();
   apps.forgetFilesSeen();
   const fresh = new Set(apps.pending().map(({ app }) => app));
+  const undone = apps.apps().flatMap((row) => continuePhase(apps, row, ended));
+  const deadly = new Set<string>();
+  for (const operation of ended) {
+    const why = deadlyRun(apps, operation);
+    if (why === null) continue;
+    deadly.add(operation.app);
+    apps.changeSafety(operation.app, afterDeadlyRun(storedApp(ports, operation.app), why));
+  }
+  const trial = reporter.ownTrial();
+  for (const row of apps.apps()) {
+    const step = trial && recoverUntried({ ports }, row, trial);
+    if (step !== null) apps.changeSafety(row.definition.name, step);
+  }
   const untold = new Set(apps.untoldApps());
-  const undone = apps.apps().flatMap((row) => continueTrial(apps, row, ended));
   const seeds = apps.apps().map((row): AppSeed => {
     const name = row.definition.name;
     const seed = seedOf(
       row,
       ended.filter(({ app }) => app === name),
     );
+    const isStopped = row.phase.is === 'stopped';
+    // A run that keeps ending the node leaves it the back-off to hear of newer values.
+    if (deadly.has(name) && !isStopped) return { ...seed, failed: true };
     // An interrupted or failed operation waits for its back-off. A newer param value starts an operation immediately.
-    const isTriedAgain = row.held === null && row.attempts > 0 && (untold.has(name) || seed.installAgain);
+    const isTriedAgain = !isStopped && row.attempts > 0 && (untold.has(name) || seed.installAgain);
     return {
       ...seed,
       failed: isTriedAgain,
@@ -149,53 +172,52 @@ function readRegistry({ ports }: RegistryNeeds): { apps: AppSeed[]; events: Grov
   return { apps: seeds, events: [...events, ...undone] };
 }
 
-/** The app's machine learns from its first change whether it is on probation, to be undone, rolled back or held. */
-function hasCourse({ safety }: AppRow): boolean {
-  return Object.values(safety).some((part) => part !== null);
+/** The app's machine learns from its first decision what the stored state asks of it. */
+function hasCourse(row: AppRow): boolean {
+  return row.phase.is !== 'settled' || row.hold !== null || row.triedParams.length > 0 || needsPrepare(row);
 }
 
 // g[impl change.start] g[impl change.crash]
-function continueTrial(apps: AppStore, row: AppRow, ended: readonly OperationRow[]): GroveEvent[] {
-  const { trial } = row.safety;
-  if (trial === null) return [];
+function continuePhase(apps: AppStore, row: AppRow, ended: readonly OperationRow[]): GroveEvent[] {
+  if (row.phase.is === 'settled' && row.triedParams.length === 0) return [];
   const app = row.definition.name;
   const done = ended.find((operation) => operation.app === app && operation.state === 'succeeded');
-  const safety = afterStart(row.safety, done !== undefined);
-  const isUndone = trial.phase === 'undoing' && safety.trial === null;
-  apps.changeSafety(app, { safety, ...(isUndone ? { failure: trial.cause } : {}) });
-  return done === undefined ? [] : rolledBack(row, safety, done);
+  const step = afterNodeStart(row, done === undefined ? null : runKindOf(done));
+  if (step.phase !== row.phase) apps.changeSafety(app, step);
+  return done === undefined ? [] : rolledBack(row, step.phase, done);
 }
 
 /** After the node has ended this many times during the same operation, the operation is considered the cause. */
 const endingsMax = 3;
 
 // g[impl actuation.held]
-/** A newer value or definition is other work: it has its own tries. */
-function holdWhenDeadly(apps: AppStore, { app, kind, generation, reason }: OperationRow): void {
+/** Names the run that keeps ending the node; null for any other. A newer value or definition has its own tries. */
+function deadlyRun(apps: AppStore, operation: OperationRow): string | null {
+  const { app, generation } = operation;
+  const kind = operation.reason === 'prepare' ? 'prepare' : operation.kind;
   const newest = apps.operations(app, endingsMax);
   const isSameWork = newest.every(
     (row) =>
-      row.state === 'interrupted' &&
-      row.generation === generation &&
-      (row.reason === 'undo') === (reason === 'undo'),
+      row.state === 'interrupted' && row.generation === generation && runKindOf(row) === runKindOf(operation),
   );
-  if (newest.length < endingsMax || !isSameWork) return;
+  if (newest.length < endingsMax || !isSameWork) return null;
   const definition = apps.app(app)?.definition;
-  const command = (kind === 'install' ? definition?.install : definition?.on_change)?.command.join(' ');
+  const command = definition?.[kind]?.command.join(' ');
   const what = command === undefined ? kind : `${kind} (${printable(command, commandCharactersMax)})`;
-  apps.hold(app, `the node ended ${endingsMax} times while ${what} ran`);
+  return `the node ended ${endingsMax} times while ${what} ran`;
 }
 
 const commandCharactersMax = 200;
 
-function seedOf(row: NewAppRow & Pick<AppRow, 'held'>, interrupted: readonly OperationRow[]): AppSeed {
+function seedOf(row: NewAppRow & Pick<AppRow, 'phase'>, interrupted: readonly OperationRow[]): AppSeed {
   return {
     app: row.definition.name,
     installed: row.installed,
     attempts: row.attempts,
     work: false,
     failed: false,
-    installAgain: !row.installed && row.held === null && interrupted.some(({ kind }) => kind === 'install'),
+    installAgain:
+      !row.installed && row.phase.is !== 'stopped' && interrupted.some(({ kind }) => kind === 'install'),
     leftovers: interrupted.map(({ id }) => taskId(id)),
   };
 }
@@ -247,9 +269,7 @@ function create(
   };
   store.apps.createApp(row);
   if (follows.length > 0) store.apps.markMissed();
-  const work = store.apps.pendingOf(app).length > 0;
-  // Applying a definition is an operator's own command, which does not wait for the spread.
-  parts.pace.of(app).isAsked = work;
+  const work = store.apps.pendingOf(app).length > 0 || definition.prepare !== undefined;
   const begun = { created: true, changed: [], schedule: work ? 'accepted' : 'not_scheduled' };
   const mapped = follows.map(([app_param, grove_param]): GroveEvent => {
     return { type: 'grove.mapping-created', app, app_param, grove_param, actor };
@@ -257,7 +277,7 @@ function create(
   return {
     verdict: { ok: true, value: { app, generation: 1, ...(what === 'apply' ? begun : {}) } },
     events: [{ type: 'AppRegistered', app, generation: 1, actor }, ...mapped],
-    seed: { ...seedOf({ ...row, held: null }, []), work },
+    seed: { ...seedOf({ ...row, phase: settledPhase }, []), work },
     ...(what === 'apply' && !work ? { look: app } : {}),
   };
 }

@@ -1,10 +1,13 @@
 /**
  * On a member of a trial: goes on running the health checks of the apps that have tried values. A probation ends with
- * its verdict, so without this a release that breaks ten minutes later would pass its bake time.
+ * its verdict, so without this a release that breaks ten minutes later would pass its bake time. The member undoes
+ * values that keep failing by itself, because the leader may be off.
  */
-import { effectiveValues } from '../../src/apps/rules/index.ts';
+
+import { type AppFailure, afterBadVerdict, effectiveValues } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
-import { readApp, stampOf } from '../apps/app-values.ts';
+import { knownSecrets, readApp, stampOf } from '../apps/app-values.ts';
+import { noteChecks } from '../apps/note-checks.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
@@ -18,6 +21,8 @@ interface HealthListener {
   readonly ownTrial: () => OwnTrial | null;
   /** Called when an app stands otherwise than before. */
   readonly report: () => void;
+  /** Has the app decide anew: its tried values have failed, or their trial has begun or ended. */
+  readonly wakeApp?: (app: string) => void;
 }
 
 /** The checks of one app with one set of values. */
@@ -31,6 +36,8 @@ interface Checks {
   passedSeq: number;
   /** In a row. */
   failures: number;
+  /** With these values, whatever passed in between. */
+  allFailures: number;
   exit: number | null;
 }
 
@@ -38,7 +45,7 @@ const lookMs = 500;
 /** The pause between two checks is a twentieth of `within`, as on probation, inside these bounds. */
 const pauseMsMin = 1_000;
 const pauseMsMax = 5_000;
-/** One failed check may be a busy machine. So many in a row fail the trial. */
+/** One failed check may be a busy machine. So many fail the trial. */
 const failuresMax = 3;
 
 // g[impl trial.health]
@@ -49,6 +56,8 @@ export class HealthWatch {
   #listener: HealthListener | null = null;
   #timer: unknown = null;
   #count = 0;
+  /** The trial that the apps know of. */
+  #trialId: number | undefined;
   /** The failed checks of all apps in the newest trial. A check that passes takes none of them back. */
   #failed = { trial: 0, count: 0 };
 
@@ -70,8 +79,13 @@ export class HealthWatch {
 
   /** Another payload is in force. A node outside a trial has no timer. */
   wake(): void {
-    if (this.#timer !== null || (this.#listener?.ownTrial() ?? null) === null) return;
-    this.#timer = this.#parts.ports.clock.setTimeout(() => this.#look(), lookMs);
+    const { clock } = this.#parts.ports;
+    if (this.#listener === null) return;
+    const id = this.#listener.ownTrial()?.id;
+    const isNews = id !== this.#trialId;
+    if (!isNews && (this.#timer !== null || id === undefined)) return;
+    clock.clearTimeout(this.#timer);
+    this.#timer = clock.setTimeout(() => this.#look(), isNews ? 0 : lookMs);
   }
 
   /** Of an app at rest. After the leader's question only a check counts that began after the question. */
@@ -105,6 +119,7 @@ export class HealthWatch {
   #checkDue(): void {
     const { store, clock } = this.#parts.ports;
     const trial = this.#listener?.ownTrial() ?? null;
+    if (trial?.id !== this.#trialId) this.#announce(trial);
     const rows = new Map<string, AppRow>();
     for (const [app, mappings] of trial === null ? [] : triedMappings(store.apps, trial)) {
       const row = store.apps.app(app);
@@ -121,6 +136,36 @@ export class HealthWatch {
     }
   }
 
+  // g[impl change.tried]
+  /** A promotion changes no value of the trial's members, so nothing else would wake their apps. */
+  #announce(trial: OwnTrial | null): void {
+    const { apps } = this.#parts.ports.store;
+    this.#trialId = trial?.id;
+    const following = trial === null ? null : triedMappings(apps, trial);
+    for (const { definition, triedParams } of apps.apps()) {
+      const isUnaware = following
+        ?.get(definition.name)
+        ?.some(({ appParam }) => !triedParams.includes(appParam));
+      if (isUnaware ?? triedParams.length > 0) this.#listener?.wakeApp?.(definition.name);
+    }
+  }
+
+  // g[impl change.tried-undone]
+  /** When the disk is full, the next failed check tries again. */
+  #undo(checked: AppRow, cause: AppFailure): void {
+    const { apps } = this.#parts.ports.store;
+    const app = checked.definition.name;
+    whenStoreFails(
+      () => {
+        const row = apps.app(app);
+        if (row?.phase.is !== 'baking' || !isAtRest(row) || stampOf(row) !== stampOf(checked)) return;
+        apps.changeSafety(app, afterBadVerdict(row, cause));
+        this.#listener?.wakeApp?.(app);
+      },
+      (detail) => this.#parts.log.warn('a failing tried value cannot be undone yet', { app, detail }),
+    );
+  }
+
   /** A change of the app waits behind a running check, so the check of an app that is no longer at rest is ended. */
   #keepOnly(rows: ReadonlyMap<string, AppRow>): void {
     for (const [app, { stamp, running }] of this.#checks) {
@@ -134,10 +179,13 @@ export class HealthWatch {
   #check(row: AppRow, checks: Checks, { id, seq }: OwnTrial): void {
     const { clock, changes } = this.#parts.ports;
     const { definition } = row;
-    const values = effectiveValues(definition, readApp(this.#parts, row).values);
+    const held = readApp(this.#parts, row);
+    const values = effectiveValues(definition, held.values);
     const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, (definition.confirm?.within_ms ?? 0) / 20));
     let isOver = false;
-    const done = ({ failure, exitCode }: ChangeOutcome) => {
+    const done = (outcome: ChangeOutcome) => {
+      const { failure, exitCode } = outcome;
+      noteChecks(this.#parts, definition.name, outcome);
       const failures = failure === null ? 0 : Math.min(failuresMax, checks.failures + 1);
       const isNews = failures !== checks.failures || (failure === null && seq !== checks.passedSeq);
       isOver = true;
@@ -155,11 +203,21 @@ export class HealthWatch {
           detail: failure.message,
         });
       if (isNews) this.#listener?.report();
+      if (failure === null) return;
+      checks.allFailures += 1;
+      const message = `the health check failed ${checks.allFailures} times during the trial: ${failure.message}`;
+      if (checks.allFailures >= failuresMax) this.#undo(row, { step: 'confirm', message, exitCode });
     };
     this.#count += 1;
     checks.begunSeq = seq;
     const task = changes.confirm(
-      { id: `health-${this.#count}`, definition, values, step: 'probe' },
+      {
+        id: `health-${this.#count}`,
+        definition,
+        values,
+        knownSecrets: knownSecrets(this.#parts, held),
+        step: 'probe',
+      },
       { done },
     );
     if (!isOver) checks.running = task;
@@ -167,7 +225,16 @@ export class HealthWatch {
 }
 
 function firstChecks(row: AppRow): Checks {
-  return { stamp: stampOf(row), running: null, dueMs: 0, begunSeq: 0, passedSeq: 0, failures: 0, exit: null };
+  return {
+    stamp: stampOf(row),
+    running: null,
+    dueMs: 0,
+    begunSeq: 0,
+    passedSeq: 0,
+    failures: 0,
+    allFailures: 0,
+    exit: null,
+  };
 }
 
 function hasHealthCheck({ definition }: AppRow): boolean {

@@ -1,4 +1,5 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
+import { isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -44,8 +45,9 @@ export function isAtRest({
   toldGeneration,
   owed,
   lastError,
-  safety,
+  phase,
+  hold,
 }: AppRow): boolean {
-  const isSafe = safety.trial === null && safety.hold === null;
+  const isSafe = !isUnderWay(phase) && hold === null;
   return installed && isSafe && toldGeneration >= generation && owed === null && lastError === null;
 }

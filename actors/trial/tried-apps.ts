@@ -50,10 +50,10 @@ function standingOf(needs: TriedNeeds, trial: OwnTrial, { row, mappings, failure
   if (misfit !== null) return misfit;
   if (isTaken && failure !== undefined && hasRunWith(apps, app, mappings))
     return { is: 'failing', trouble: failure };
-  if (row.safety.hold !== null) return waits('on-hold');
+  if (row.hold !== null) return waits('on-hold');
   if (!row.installed) return waits('not-installed');
   if (!isTaken) return waits('changing');
-  if (row.safety.trial?.phase === 'probation') return waits('on-probation');
+  if (row.phase.is === 'probation') return waits('on-probation');
   if (!isAtRest(row)) return waits(lacksOwnValue(apps, app) ? 'value-missing' : 'changing');
   return needs.health.standingOf(row, trial);
 }

@@ -26,15 +26,19 @@ export interface AppOperation {
   readonly kind: 'install' | 'on_change';
   /** It brings the last good values or files back. */
   readonly isUndo?: boolean;
-  /** The app has `check` or `confirm`, so the operation is prepared before it runs. */
+  /** It runs the app's `prepare` and nothing else. */
+  readonly isPrepare?: boolean;
+  /** The app has `check` or `confirm`, so the operation waits for its turn and its link probe. */
   readonly isGuarded?: boolean;
 }
 
-/** What an app with a trial, an undone change or a hold does while nothing runs for it. Times count from now. */
+/** What the app's stored phase asks of its machine while nothing runs. Times count from now. */
 export type AppCourse =
   | { readonly kind: 'probation'; readonly withinMs: number }
   /** The verdict is bad, and the undo has yet to run. */
   | { readonly kind: 'undo' }
+  /** Tried values were promoted, which is their good verdict. */
+  | { readonly kind: 'promoted' }
   | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
   /** `forMs` null: until an operator ends it. */
   | { readonly kind: 'held'; readonly forMs: number | null };

@@ -1,7 +1,8 @@
 /**
- * One app of this node: a change waits, runs, is on probation, and is confirmed or undone. Changes by operators and
- * by the grove take the same path through `changing`, one at a time. During an operation a request of an operator is
- * refused, and a change of the grove waits.
+ * One app of this node: one thing at a time, and a timer for every wait. What runs next, and whether a change is confirmed
+ * or undone, is decided in `src/apps/rules/app-decisions.ts` and stored; the actors answer with the course that follows.
+ * Changes by operators and by the grove take the same path through `changing`. During an operation a request of an
+ * operator is refused, and a change of the grove waits.
  */
 import { setup } from 'xstate';
 import { actorOfNode, actuatorName } from '../actor-of-node.ts';
@@ -50,15 +51,13 @@ const base = setup({
     isInDoubt: ({ context: { course } }) => course?.kind === 'rolled-back' && course.isInDoubt,
     isHeld: ({ context }) => context.course?.kind === 'held',
     isHeldForAWhile: ({ context: { course } }) => course?.kind === 'held' && course.forMs !== null,
-    isPostponed: ({ context }) => context.waitMs !== null,
-    isGuarded: ({ context }) => context.operation?.isGuarded === true,
+    isPromoted: ({ context }) => context.course?.kind === 'promoted',
+    isGuarded: ({ event }) => event.type === 'change.made' && event.operation?.isGuarded === true,
     staysOnProbation: ({ event }) => event.type === 'change.postponed' && event.course?.kind === 'probation',
-    undoes: ({ event }) => event.type === 'change.made' && event.operation?.isUndo === true,
     hasFailed: ({ context }) => context.failed,
     isNotInstalled: ({ context }) => !context.installed,
     removes: ({ event }) => event.type === 'app.request' && event.what === 'remove',
     cancels: ({ event }) => event.type === 'app.request' && event.what === 'cancel',
-    installs: ({ event }) => event.type === 'change.made' && event.operation?.kind === 'install',
     operates: ({ event }) => event.type === 'change.made' && event.operation !== null,
   },
   delays: {
@@ -89,39 +88,6 @@ const busy = {
 
 const cancellable = {
   'app.request': [{ guard: 'cancels', actions: ['cancelOperation', 'acceptCancel'] }, busy['app.request']],
-} as const;
-
-/** An operation from its start until its result is stored. */
-const operation = {
-  initial: 'beginning',
-  on: busy,
-  states: {
-    beginning: { always: [{ guard: 'isGuarded', target: 'preparing' }, { target: 'running' }] },
-    preparing: {
-      invoke: {
-        src: 'prepareOperation',
-        id: 'operation',
-        input: ({ context }: { context: AppContext }) => runInput(context),
-      },
-      on: { ...cancellable, 'operation.prepared': 'running', 'operation.ended': 'recording' },
-    },
-    running: {
-      invoke: {
-        src: 'runOperation',
-        id: 'operation',
-        input: ({ context }: { context: AppContext }) => runInput(context),
-      },
-      on: { ...cancellable, 'operation.ended': 'recording' },
-    },
-    recording: {
-      invoke: { src: 'recordOperation', input: ({ context }: { context: AppContext }) => runInput(context) },
-      on: {
-        'operation.recorded': { target: '#app.resting', actions: 'noteRecorded' },
-        'record.failed': 'unrecorded',
-      },
-    },
-    unrecorded: { after: { storeRetry: 'recording' } },
-  },
 } as const;
 
 export const appMachine = base
@@ -168,7 +134,10 @@ export const appMachine = base
           { guard: 'hasWork', target: 'changing' },
           { guard: 'isOnProbation', target: 'probation' },
           { guard: 'hasFailed', target: 'retrying' },
+          { guard: 'isPromoted', target: 'judging', actions: 'judgeGood' },
+          { guard: 'isHeldForAWhile', target: 'heldForAWhile' },
           { guard: 'isHeld', target: 'held' },
+          { guard: 'isInDoubt', target: 'awaitingLink' },
           { guard: 'isRolledBack', target: 'rolledBack' },
           { guard: 'isNotInstalled', target: 'notInstalled' },
           { target: 'idle' },
@@ -195,9 +164,8 @@ export const appMachine = base
           'probation.passed': { target: 'judging', actions: 'judgeGood' },
         },
         after: { within: { target: 'judging', actions: 'judgeBad' } },
-        initial: 'beginning',
+        initial: 'probing',
         states: {
-          beginning: { always: [{ guard: 'isPostponed', target: 'newerValuesWait' }, { target: 'probing' }] },
           probing: {},
           newerValuesWait: { after: { restAndSpread: '#app.changing' } },
         },
@@ -219,31 +187,15 @@ export const appMachine = base
           unrecorded: { after: { storeRetry: 'recording' } },
         },
       },
-      rolledBack: {
-        on: free,
-        initial: 'beginning',
-        states: {
-          beginning: { always: [{ guard: 'isInDoubt', target: 'inDoubt' }, { target: 'remembered' }] },
-          remembered: {},
-          // g[impl change.unknown]
-          inDoubt: {
-            invoke: { src: 'awaitLink', input: ({ context: { app } }) => ({ app }) },
-            on: { 'link.back': '#app.changing' },
-          },
-        },
+      rolledBack: { on: free },
+      // g[impl change.unknown]
+      awaitingLink: {
+        invoke: { src: 'awaitLink', input: ({ context: { app } }) => ({ app }) },
+        on: { ...free, 'link.back': 'changing' },
       },
       // g[impl apps.hold]
-      held: {
-        on: free,
-        initial: 'beginning',
-        states: {
-          beginning: {
-            always: [{ guard: 'isHeldForAWhile', target: 'forAWhile' }, { target: 'untilResumed' }],
-          },
-          untilResumed: {},
-          forAWhile: { after: { holdFor: '#app.changing' } },
-        },
-      },
+      held: { on: free },
+      heldForAWhile: { on: free, after: { holdFor: 'changing' } },
       changing: {
         entry: 'beginChange',
         invoke: {
@@ -253,22 +205,49 @@ export const appMachine = base
         on: {
           ...busy,
           'change.made': [
-            { guard: 'installs', target: 'installing', actions: 'noteChanged' },
-            { guard: 'undoes', target: 'undoing', actions: 'noteChanged' },
+            { guard: 'isGuarded', target: 'operating.awaitingTurn', actions: 'noteChanged' },
             { guard: 'operates', target: 'operating', actions: 'noteChanged' },
             { target: 'resting', actions: 'noteChanged' },
           ],
           'change.postponed': [
-            { guard: 'staysOnProbation', target: 'probation', actions: 'notePostponed' },
+            { guard: 'staysOnProbation', target: 'probation.newerValuesWait', actions: 'notePostponed' },
             { target: 'waiting', actions: 'notePostponed' },
           ],
           'change.refused': { target: 'resting', actions: 'noteRefused' },
           'change.failed': { target: 'resting', actions: 'noteChangeFailed' },
         },
       },
-      installing: operation,
-      operating: operation,
-      undoing: operation,
+      // A change, an undo, `prepare` or `install`, from its start until its result is stored.
+      operating: {
+        initial: 'running',
+        on: busy,
+        states: {
+          awaitingTurn: {
+            invoke: {
+              src: 'prepareOperation',
+              id: 'operation',
+              input: ({ context }) => runInput(context),
+            },
+            on: { ...cancellable, 'operation.prepared': 'running', 'operation.ended': 'recording' },
+          },
+          running: {
+            invoke: {
+              src: 'runOperation',
+              id: 'operation',
+              input: ({ context }) => runInput(context),
+            },
+            on: { ...cancellable, 'operation.ended': 'recording' },
+          },
+          recording: {
+            invoke: { src: 'recordOperation', input: ({ context }) => runInput(context) },
+            on: {
+              'operation.recorded': { target: '#app.resting', actions: 'noteRecorded' },
+              'record.failed': 'unrecorded',
+            },
+          },
+          unrecorded: { after: { storeRetry: 'recording' } },
+        },
+      },
       removing: {
         invoke: {
           src: 'removeApp',

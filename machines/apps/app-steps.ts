@@ -106,8 +106,15 @@ export function noteRecorded(
 ): AppStep {
   const over = { operation: null, course, failed: false };
   const effects = happened(events);
-  // An undo takes no new values, so look for pending ones next.
-  if (operation?.isUndo === true) return { changes: { ...over, work: true }, effects };
+  // g[impl change.undo-retried]
+  // An undo and `prepare` take no new values, so look for pending ones next, or after the back-off.
+  if (operation?.isUndo === true || operation?.isPrepare === true) {
+    const isUndoNext = operation.isPrepare === true && course?.kind === 'undo';
+    return {
+      changes: { ...over, ...(succeeded || held || isUndoNext ? { work: true } : { failed: true }) },
+      effects,
+    };
+  }
   if (succeeded)
     return { changes: { ...over, attempts: course === null ? 0 : attempts, installed: true }, effects };
   // An installation is begun again by an operator only, and an undo does not wait.
@@ -115,10 +122,21 @@ export function noteRecorded(
 }
 
 export function noteVerdict(
-  { attempts }: AppContext,
+  { attempts, work, failed, course: before }: AppContext,
   { isGood, course, events }: Of<VerdictDone, 'verdict.recorded'>,
 ): AppStep {
-  return { changes: { verdict: null, course, attempts: isGood ? 0 : attempts }, effects: happened(events) };
+  return {
+    changes: {
+      verdict: null,
+      course,
+      attempts: isGood ? 0 : attempts,
+      // Values that came with a promotion have waited for it.
+      work: work || before?.kind === 'promoted',
+      // A bad verdict that leads to no undo is about a repair, which is retried.
+      failed: failed || (!isGood && course === null),
+    },
+    effects: happened(events),
+  };
 }
 
 export function noteRemoved(

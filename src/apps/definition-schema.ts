@@ -93,6 +93,8 @@ const filledSchema = z
       follow: followField,
       on_drift: onDriftField,
       user: userField.optional(),
+      prepare: commandField.optional(),
+      on_first_undo: commandField.optional(),
       check: commandField.optional(),
       confirm: confirmField.optional(),
       rest: durationField.optional(),
@@ -100,7 +102,7 @@ const filledSchema = z
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, check, confirm, rest and spread',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest and spread',
     ),
   )
   .transform(
@@ -115,6 +117,8 @@ const filledSchema = z
       follow,
       on_drift,
       user,
+      prepare,
+      on_first_undo,
       check,
       confirm,
       rest,
@@ -130,6 +134,8 @@ const filledSchema = z
       follow,
       on_drift,
       ...(user === undefined ? {} : { user }),
+      ...(prepare === undefined ? {} : { prepare }),
+      ...(on_first_undo === undefined ? {} : { on_first_undo }),
       ...(check === undefined ? {} : { check }),
       ...(confirm === undefined ? {} : { confirm }),
       ...(rest === undefined ? {} : { rest_ms: rest }),
@@ -148,7 +154,7 @@ export const appDefinitionSchema = z.preprocess(withoutEmptyFields, filledSchema
 /** What `appDefinitionSchema` takes and gives back unchanged: fields in the order a person would write them. */
 export function definitionToJson(definition: AppDefinition): { readonly [key: string]: Json } {
   const { name, params, install, on_change, render, signal, restart, follow, on_drift } = definition;
-  const { user, check, confirm, rest_ms, spread_ms } = definition;
+  const { user, prepare, on_first_undo, check, confirm, rest_ms, spread_ms } = definition;
   return {
     app: name,
     params: params.map((param) => ({ ...param })),
@@ -163,6 +169,8 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
     follow: { ...follow },
     on_drift: on_drift ?? 'repair',
     ...(user === undefined ? {} : { user }),
+    ...(prepare === undefined ? {} : { prepare: { ...prepare } }),
+    ...(on_first_undo === undefined ? {} : { on_first_undo: { ...on_first_undo } }),
     ...(check === undefined ? {} : { check: { ...check } }),
     ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
     ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),

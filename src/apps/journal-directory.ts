@@ -1,6 +1,6 @@
 /**
- * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` while a change is under
- * way or undone, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
+ * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` with the earlier
+ * and the last good files, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -31,25 +31,32 @@ export function openAppChanges({ directory, seals, warn, ...options }: OpenChang
   });
 }
 
-const entrySchema = () =>
-  z.object({
+function entrySchema() {
+  const values = z.record(z.string(), z.string().nullable());
+  const files = z.array(
+    z.object({
+      target: z.string(),
+      isLost: z.boolean(),
+      isForeign: z.boolean().exactOptional(),
+      content: z
+        .object({
+          bytes: z.string().transform((text) => Buffer.from(text, 'base64')),
+          mode: z.int(),
+          uid: z.int().exactOptional(),
+          gid: z.int().exactOptional(),
+        })
+        .nullable(),
+    }),
+  );
+  const fileSet = z.object({ values, files }).optional();
+  return z.object({
     phase: z.enum(['replacing', 'placed', 'undone']),
-    earlier: z.array(
-      z.object({
-        target: z.string(),
-        isLost: z.boolean(),
-        content: z
-          .object({
-            bytes: z.string().transform((text) => Buffer.from(text, 'base64')),
-            mode: z.int(),
-            uid: z.int().exactOptional(),
-            gid: z.int().exactOptional(),
-          })
-          .nullable(),
-      }),
-    ),
-    tried: z.record(z.string(), z.string().nullable()).nullable(),
+    earlier: files,
+    tried: values.nullable(),
+    placed: fileSet,
+    good: fileSet,
   });
+}
 
 // i[impl app.journal]
 function openJournal(directory: string, secrets: SecretBox): AppJournal {
@@ -96,12 +103,18 @@ function openJournal(directory: string, secrets: SecretBox): AppJournal {
   };
 }
 
-function encode(entry: JournalEntry): string {
-  const earlier = entry.earlier.map(({ content, ...file }) => ({
-    ...file,
-    content: content === null ? null : { ...content, bytes: Buffer.from(content.bytes).toString('base64') },
-  }));
-  return JSON.stringify({ ...entry, earlier });
+function encode({ earlier, placed, good, ...entry }: JournalEntry): string {
+  const encoded = (files: JournalEntry['earlier']) =>
+    files.map(({ content, ...file }) => ({
+      ...file,
+      content: content === null ? null : { ...content, bytes: Buffer.from(content.bytes).toString('base64') },
+    }));
+  return JSON.stringify({
+    ...entry,
+    earlier: encoded(earlier),
+    placed: placed && { ...placed, files: encoded(placed.files) },
+    good: good && { ...good, files: encoded(good.files) },
+  });
 }
 
 function openSeals(directory: string): FileSeals {

@@ -21,9 +21,10 @@ const shownCharactersMax = 200;
 
 // i[impl app.unread-variable]
 /** A sentence for each command that names one of our variables or a home directory in vain, with what works. */
-export function unreadVariables({ params, install, on_change }: AppDefinition): readonly string[] {
+export function unreadVariables(definition: AppDefinition): readonly string[] {
+  const { params, prepare = null, install, on_change, on_first_undo = null } = definition;
   const known = new Set([...variables, ...params.map(({ name }) => paramVariable(name))]);
-  return Object.entries({ install, on_change }).flatMap(([field, command]) =>
+  return Object.entries({ prepare, install, on_change, on_first_undo }).flatMap(([field, command]) =>
     command === null ? [] : (warningOf(field, command, known) ?? []),
   );
 }

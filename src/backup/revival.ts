@@ -1,4 +1,5 @@
 /** Prepares the database of a backup for its second life: a backup knows nothing of what was withdrawn or revoked after it. */
+import { afterRestore } from '../apps/rules/index.ts';
 import { keysFileName, parseKeysFile } from '../operator/index.ts';
 import { formatTimestamp } from '../protocol/index.ts';
 import { openStore } from '../store/index.ts';
@@ -34,6 +35,7 @@ export function revive(
     const apps = store.apps
       .apps()
       .flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
+    for (const row of store.apps.apps()) store.apps.changeSafety(row.definition.name, afterRestore(row));
     for (const app of apps) {
       store.apps.owe(app, 'run');
       // i[impl app.earlier-secrets]

@@ -23,7 +23,7 @@ export type Call =
   | { readonly method: 'undo'; readonly request: UndoRequest }
   | { readonly method: 'confirm'; readonly request: ConfirmRequest }
   | { readonly method: 'compare'; readonly request: CompareRequest }
-  | { readonly method: 'recover' | 'forget'; readonly request: AppTask };
+  | { readonly method: 'prepare' | 'recover' | 'forget'; readonly request: AppTask };
 
 /** Every answer but `begins` is the last one of its call. */
 export type Answer =
@@ -82,6 +82,7 @@ export function portOf(perform: Perform): AppChanges {
       return null;
     });
   return {
+    prepare: (request, handler) => task({ method: 'prepare', request }, handler, 'prepare'),
     change: (request, handler) => task({ method: 'change', request }, handler, 'render'),
     undo: (request, handler) => task({ method: 'undo', request }, handler, 'render'),
     confirm: (request, handler) => task({ method: 'confirm', request }, handler, 'confirm'),

@@ -2,17 +2,19 @@
  * The helper: serves the node's requests for system apps, and trusts none of them. In its directory, `apps/APP.json` has
  * what it must remember of an app, and `users/USER` the journals and copies of that user's apps.
  */
+
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { appDefinitionSchema, definitionToJson } from '../apps/index.ts';
+import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason, isCode, replaceFileDurably } from '../files/index.ts';
 import type { ChangeRequest, Comparison, RunningTask } from '../ports/index.ts';
 import { findAccount } from './accounts.ts';
 import { serveCalls } from './call-stream.ts';
 import { type Answer, type Call, type Hear, refuseCall } from './calls.ts';
 import { InstalledAppsReader } from './installed-apps.ts';
-import { type AppRequest, callOf, nodeRequestSchema } from './node-requests.ts';
+import { type AppRequest, callOf, digestOf, nodeRequestSchema } from './node-requests.ts';
 import {
   type OwnChangesOptions,
   openOwnChanges,
@@ -35,6 +37,8 @@ interface AppRecord {
   readonly user: string;
   /** The app was installed or has run, so `install` is never run again. */
   readonly isInstalled: boolean;
+  /** The definition with which the app last worked. Root may have installed a bad one since. */
+  readonly lastGood?: AppDefinition;
 }
 
 export class Helper {
@@ -80,6 +84,7 @@ export class Helper {
         path,
         definition: definitionToJson(definition),
       }));
+      for (const { definition } of apps) this.#noteLastGood(definition, 'unless-known');
       hear({ type: 'described', apps: described, problems });
       return { stop: () => {}, cancel: () => {} };
     }
@@ -105,10 +110,35 @@ export class Helper {
         // The node also compares an app that root is about to install.
         return request.method === 'compare' ? refuseCall(hear, message) : this.#refuse(hear, message);
       }
-      const call = callOf(request, definition);
+      const call = callOf(request, this.#namedBy(request, definition));
       return typeof call === 'string' ? this.#refuse(hear, call) : this.#carryOut(call, hear);
     } catch (error) {
       return this.#refuse(hear, `${this.#recordPath(app)} cannot be used: ${fileReason(error)}`);
+    }
+  }
+
+  // i[impl helper.last-good]
+  /** A helper on another machine, after a restore, knows only the installed definition. */
+  #namedBy(request: AppRequest, installed: AppDefinition): AppDefinition {
+    if (!('digest' in request)) return installed;
+    const lastGood = this.#readRecord(request.app)?.lastGood;
+    const isNamed = lastGood !== undefined && digestOf(lastGood) === request.digest;
+    return isNamed && lastGood.user === installed.user ? lastGood : installed;
+  }
+
+  // i[impl helper.last-good]
+  /** `unless-known` is for apps that ran before helpers kept definitions. Returns why it could not be noted. */
+  #noteLastGood(lastGood: AppDefinition, when: 'always' | 'unless-known'): string | null {
+    try {
+      const record = this.#readRecord(lastGood.name);
+      const known = record?.lastGood;
+      const isNews = known === undefined || (when === 'always' && digestOf(known) !== digestOf(lastGood));
+      if (record?.isInstalled === true && isNews) this.#writeRecord(lastGood.name, { ...record, lastGood });
+      return null;
+    } catch (error) {
+      const problem = `${this.#recordPath(lastGood.name)} cannot be written: ${fileReason(error)}`;
+      this.#options.warn(problem);
+      return problem;
     }
   }
 
@@ -120,6 +150,10 @@ export class Helper {
       return isEarly ? this.#installAndChange(call.request, hear) : this.#change(call.request, hear);
     }
     if (call.method === 'undo' && awaitsInstall) return this.#refuse(hear, `${app} is not installed`);
+    if (call.method === 'confirm' && call.request.step === 'accept') {
+      const problem = this.#noteLastGood(call.request.definition, 'always');
+      if (problem !== null) return refuseCall(hear, problem);
+    }
     return this.#users.perform(call, (answer) =>
       hear(
         answer.type === 'compared' ? { ...answer, comparison: withoutContents(answer.comparison) } : answer,
@@ -160,6 +194,9 @@ export class Helper {
         ? installs && 'install ran before, and was left out'
         : this.#noteInstalled(app, user);
       const { outcome } = answer;
+      // No probation follows these, and so no request to accept them.
+      if (installs || !outcome.isTouched || request.definition.confirm === undefined)
+        this.#noteLastGood(request.definition, 'always');
       return remark ? { ...answer, outcome: { ...outcome, remarks: [...outcome.remarks, remark] } } : answer;
     };
     if (installs) this.#installing.add(app);

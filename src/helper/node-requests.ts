@@ -1,7 +1,9 @@
 /**
  * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
- * a template, a command or a variable. The helper makes a call of it with the definition that root installed.
+ * a template, a command or a variable. The helper makes a call of it with a definition that root installed: the present
+ * one, or for an undo and a comparison the last good one, which the request names by its digest.
  */
+import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { nameField } from '../apps/index.ts';
 import {
@@ -9,6 +11,7 @@ import {
   type AppValues,
   appParamsMax,
   appValueProblem,
+  definitionText,
   type HookReason,
   leftSecretsMax,
   replacedSecretsMax,
@@ -39,6 +42,10 @@ export function nodeRequestSchema() {
       .default([]),
   };
   const values = z.record(nameField, z.string().nullable());
+  const digest = z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .optional();
   const news = {
     reason: z.enum(reasons),
     groveSeq: z.int().nonnegative().nullable(),
@@ -56,20 +63,25 @@ export function nodeRequestSchema() {
       operation: z.enum(['install', 'on_change']),
       isAfterFailure: z.boolean(),
     }),
-    z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable() }),
+    z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable(), digest }),
     z.strictObject({ method: z.literal('confirm'), ...task, values, step: z.enum(['probe', 'accept']) }),
-    z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean() }),
-    z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
+    z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
+    z.strictObject({ method: z.enum(['prepare', 'recover', 'forget']), ...task }),
   ]);
 }
 
 export type NodeRequest = z.infer<ReturnType<typeof nodeRequestSchema>>;
 export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' }>;
 
+export function digestOf(definition: AppDefinition): string {
+  return createHash('sha256').update(definitionText(definition)).digest('hex');
+}
+
 /** In the node: leaves out what the helper does not take. */
 export function requestOf(call: Call): AppRequest {
   const { id, definition, knownSecrets = [] } = call.request;
   const task = { id, app: definition.name, knownSecrets: [...knownSecrets] };
+  const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
   const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
     reason,
     groveSeq,
@@ -81,11 +93,17 @@ export function requestOf(call: Call): AppRequest {
       return { method: 'change', ...task, ...newsOf(call.request), values, operation, isAfterFailure };
     }
     case 'undo':
-      return { method: 'undo', ...task, ...newsOf(call.request), values: call.request.values };
+      return { method: 'undo', ...task, ...earlier, ...newsOf(call.request), values: call.request.values };
     case 'confirm':
       return { method: 'confirm', ...task, values: call.request.values, step: call.request.step };
     case 'compare':
-      return { method: 'compare', ...task, values: call.request.values, remembers: call.request.remembers };
+      return {
+        method: 'compare',
+        ...task,
+        ...earlier,
+        values: call.request.values,
+        remembers: call.request.remembers,
+      };
     default:
       return { method: call.method, ...task };
   }
@@ -94,7 +112,8 @@ export function requestOf(call: Call): AppRequest {
 // i[impl helper.values]
 /** In the helper. A text says why the request is refused, and shows no value. */
 export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
-  const task = { id: request.id, definition, knownSecrets: request.knownSecrets };
+  const earlier = 'digest' in request ? { isEarlierDefinition: true } : {};
+  const task = { id: request.id, definition, knownSecrets: request.knownSecrets, ...earlier };
   if (!('values' in request)) return { method: request.method, request: task };
   const given = request.values ?? {};
   const values = Object.fromEntries(
@@ -113,7 +132,7 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     request.reason === 'undo' &&
     definition.confirm !== undefined
   )
-    return callOf({ ...request, values: null }, definition);
+    return callOf({ ...request, values: null }, withoutFirstUndo(definition));
   if (problem !== null) return problem;
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };
@@ -132,6 +151,10 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     return { method: 'undo', request: { ...news, values: request.values === null ? null : values } };
   const { operation, isAfterFailure } = request;
   return { method: 'change', request: { ...news, values, operation, isAfterFailure } };
+}
+
+function withoutFirstUndo({ on_first_undo: _command, ...definition }: AppDefinition): AppDefinition {
+  return definition;
 }
 
 function valuesProblem({ name: app, params }: AppDefinition, given: AppValues): string | null {

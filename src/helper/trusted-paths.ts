@@ -19,8 +19,16 @@ const interpreters = /^(?:(?:ba|da|k|z)?sh|env|node|perl|php|python|ruby)[\d.]*$
 /** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
 export function untrustedPart(definition: AppDefinition, account: Account, searched: string): string | null {
   const users = [...ownUsers(), account.uid];
-  const { install, on_change, check, confirm, render, signal } = definition;
-  const commands = [install, on_change, check, confirm?.command, ...render.map((file) => file.check)];
+  const { prepare, install, on_change, on_first_undo, check, confirm, render, signal } = definition;
+  const commands = [
+    prepare,
+    install,
+    on_change,
+    on_first_undo,
+    check,
+    confirm?.command,
+    ...render.map((file) => file.check),
+  ];
   const read = [
     ...render.flatMap(({ template_file }) => template_file ?? []),
     ...commands.flatMap((command) => (command ? pathsOf(command, searched) : [])),

@@ -35,7 +35,9 @@ export interface AppParamView extends Partial<ValueSource> {
   readonly default_value: string | null;
   readonly description: string;
   readonly secret: boolean;
-  /** The app's current value, or the default when none is set. Null without either, and always null for a secret. */
+  /** Only while the app runs with another value than `value`, as after an undo. Null for none, and for a secret. */
+  readonly runs_with?: string | null;
+  /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */
   readonly value: string | null;
   readonly is_set: boolean;
   /** The grove param it follows. */
@@ -64,6 +66,13 @@ export interface OperationView {
   readonly signal: string | null;
   readonly detail: string | null;
   readonly output: string | null;
+  /** Its checks, and the last health checks that passed and failed with its values, oldest first. Absent: none ran. */
+  readonly checks?: readonly {
+    readonly name: string;
+    readonly state: 'passed' | 'failed';
+    readonly exit_code: number | null;
+    readonly output: string | null;
+  }[];
 }
 
 /** An app's definition with its values and operations. */

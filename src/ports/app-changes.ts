@@ -15,12 +15,14 @@ import type {
   ParamChange,
 } from '../apps/rules/app-types.ts';
 import type { ActionOutcome, FileContent, FileStanding, UnitStanding } from './app-actions.ts';
-import type { AppFileRow } from './app-store.ts';
+import type { AppFileRow, CheckResult } from './app-store.ts';
 
 export interface AppTask {
   /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
   readonly id: string;
   readonly definition: AppDefinition;
+  /** `definition` is the last good one, which a newer one has replaced. */
+  readonly isEarlierDefinition?: boolean;
   /** Hidden in the output of commands and in copies of files, besides the secrets among the values of the task. */
   readonly knownSecrets?: readonly string[];
 }
@@ -75,8 +77,12 @@ export interface ChangeOutcome {
   readonly isTouched: boolean;
   /** Warnings, also of a success. */
   readonly remarks: readonly string[];
-  /** Of all commands, without secrets. */
+  /** Of all commands but the checks that passed, without secrets. */
   readonly output: string;
+  /** Absent: no check and no health check ran. */
+  readonly checks?: readonly CheckResult[];
+  /** The last good values gave other files than the last good ones, so a template has changed. */
+  readonly hasNewFiles?: boolean;
   /** Of the last command or check. */
   readonly exitCode: number | null;
   readonly signal: string | null;
@@ -109,6 +115,8 @@ export interface RunningTask {
 }
 
 export interface AppChanges {
+  /** Runs the app's `prepare`, and touches no file. */
+  prepare(task: AppTask, handler: ChangeHandler): RunningTask;
   /** For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change. */
   change(request: ChangeRequest, handler: ChangeHandler): RunningTask;
   /** Writes no file of the app. */
@@ -129,14 +137,26 @@ export interface EarlierFile {
   readonly content: FileContent | null;
   /** The file had been written for the app and was missing, as after a boot that emptied `/run`. */
   readonly isLost: boolean;
+  /** Somebody else wrote the content: a person, or the distribution. It is no last good file. */
+  readonly isForeign?: boolean;
+}
+
+/** All files of an app as the node wrote them, with the values that they were made of. */
+export interface FileSet {
+  readonly values: AppValues;
+  readonly files: readonly EarlierFile[];
 }
 
 export interface JournalEntry {
-  /** `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: the earlier ones are back. */
+  /** `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: no change is open. */
   readonly phase: 'replacing' | 'placed' | 'undone';
   readonly earlier: readonly EarlierFile[];
   /** The unconfirmed values that the app's commands may have received; null when they have the last good ones. */
   readonly tried: AppValues | null;
+  /** The files of the change that waits to be accepted. */
+  readonly placed?: FileSet | undefined;
+  /** The files of the last accepted change. Their templates may be gone, and what is on the disk may be somebody's edit. */
+  readonly good?: FileSet | undefined;
 }
 
 /** One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole or absent. */

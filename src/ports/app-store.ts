@@ -4,36 +4,19 @@
  * cannot tell them from others.
  */
 import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
-import type { AppFailure, AppPlan, AppSafety } from '../apps/rules/index.ts';
+import type { AppFacts, AppFailure, AppPlan, AppSafety, PhaseChange } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
 
-export interface AppRow {
-  readonly definition: AppDefinition;
-  readonly installed: boolean;
-  /** Counts changes of the app's values; 1 when it was created. */
-  readonly generation: number;
-  /** The generation whose values the last successful `on_change` received. */
-  readonly toldGeneration: number;
-  /** Operations begun since then. */
-  readonly attempts: number;
-  /** Why the last operation failed; null when it did not. */
-  readonly lastError: string | null;
+export interface AppRow extends AppFacts {
   readonly createdAt: string;
-  /** Counts changes of the definition; 1 when it was created. */
-  readonly revision: number;
-  /** Why a command has to run although no value changed; null when none has to. */
-  readonly owed: OwedReason | null;
-  /** Why retries are paused until an operator asks or a newer value arrives; null when they are not. */
+  /** @deprecated Derived for programs that were written for 0.2.0: read `phase`. */
   readonly held: string | null;
+  /** @deprecated Derived for programs that were written for 0.2.0: read `phase` and `hold`. */
+  readonly safety: AppSafety;
   /** Result of the last comparison of the app's files; `unseen` before the first comparison after a start. */
   readonly filesState: FilesState;
   /** Which files differ, and how. */
   readonly difference: string | null;
-  /** The step that `lastError` is about; null when that is unknown. */
-  readonly failedStep: AppStepName | null;
-  /** An operation has succeeded and was confirmed, so the told values are the last good ones. */
-  readonly hasGoodValues: boolean;
-  readonly safety: AppSafety;
   /** The differences that its files had at the upgrade, which are not repaired; empty before the first comparison. */
   readonly inherited: readonly string[] | null;
 }
@@ -49,7 +32,7 @@ export interface LeftSecretRow extends ReplacedSecretRow {
   readonly app: string;
 }
 
-/** A step of a trial or a hold. What is absent stays as it is. */
+/** A `PhaseChange` in the form of version 0.2.0, which the store still takes. */
 export interface SafetyChange {
   readonly safety: AppSafety;
   readonly failure?: AppFailure | null;
@@ -70,7 +53,7 @@ export interface AppSafetyRow {
   } | null;
   readonly isHeldByOperator: boolean;
   readonly isOnProbation: boolean;
-  /** The longest time from a new value to its verdict, without the commands: `rest`, `spread` and `within`. */
+  /** The longest time from a new value to its verdict, without the change's own commands: `prepare`, `rest`, `spread` and `within`. */
   readonly takesMs: number;
 }
 
@@ -146,7 +129,19 @@ export interface NewOperation {
   readonly actor: RequestActor;
 }
 
+/** One run of a check or of the health check. */
+export interface CheckResult {
+  /** `check`, `check of /etc/nftables.conf` or `health check`. */
+  readonly name: string;
+  readonly passed: boolean;
+  readonly exitCode: number | null;
+  /** Without secrets. */
+  readonly output: string;
+}
+
 export interface OperationRow extends NewOperation {
+  /** Oldest first. Of the health checks only the last that passed and the last that failed are kept. Absent: none ran. */
+  readonly checks?: readonly CheckResult[];
   readonly id: number;
   readonly app: string;
   readonly state: OperationState;
@@ -175,7 +170,7 @@ export interface AppChange extends Omit<AppPlan, 'values' | 'run'> {
   /** Absent: the stored reason stays. A successful operation clears it. */
   readonly owed?: OwedReason;
   readonly redefined?: AppRedefinition;
-  readonly safety?: SafetyChange;
+  readonly safety?: PhaseChange | SafetyChange;
   /** Flush the change to the disk, because an operator is told that it is done. */
   readonly durable: boolean;
 }
@@ -205,7 +200,7 @@ export interface OperationEnd {
   readonly held?: string;
   readonly step?: AppStepName;
   /** Takes the place of all that the ending would do to the app, and makes the write durable. */
-  readonly safety?: SafetyChange;
+  readonly safety?: PhaseChange | SafetyChange;
 }
 
 export interface AppStore {
@@ -228,8 +223,8 @@ export interface AppStore {
   /** The app's values count as told, or its error is kept. Survives a killed process. Nothing happens to an operation that does not run. */
   finishOperation(end: OperationEnd): void;
   /** Durable. */
-  changeSafety(app: string, change: SafetyChange): void;
-  /** Apps that are held, on trial or undone, or whose changes take time, ascending by name. */
+  changeSafety(app: string, change: PhaseChange | SafetyChange): void;
+  /** Apps that are held, on probation or undone, or whose changes take time, ascending by name. */
   safety(): readonly AppSafetyRow[];
   noteInherited(app: string, differences: readonly string[] | null): void;
   /** The kind of operation that runs now, by app. */
@@ -238,6 +233,8 @@ export interface AppStore {
   noteFailure(app: string, detail: string): void;
   /** The unit of a running operation is restarted from now on. Survives a killed process. */
   noteRestart(operation: number): void;
+  /** Adds them to the operation, in place of earlier ones with the same name and result. */
+  noteChecks(operation: number, checks: readonly CheckResult[]): void;
   /** Pauses retries for the app until an operator asks or a newer value arrives. */
   hold(app: string, why: string): void;
   /** Records that a command has to run for the app. */
@@ -252,7 +249,7 @@ export interface AppStore {
 
   /**
    * Marks operations that were running when the previous process ended as interrupted. One that was restarting a
-   * unit counts as succeeded, because the unit may have been the node's own; a trial or an undo is left for the caller
+   * unit counts as succeeded, because the unit may have been the node's own; a judged change or an undo is left for the caller
    * to continue. Returns these operations.
    */
   interruptOperations(at: string): readonly OperationRow[];

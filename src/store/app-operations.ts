@@ -1,7 +1,8 @@
 /** `app_operations`: the newest operations of each app, with their results. */
-import { type AppSafety, noSafety } from '../apps/rules/index.ts';
+import type { AppPhase } from '../apps/rules/index.ts';
 import type {
   AppStore,
+  CheckResult,
   NewOperation,
   OperationChange,
   OperationKind,
@@ -9,7 +10,7 @@ import type {
   OperationState,
 } from '../ports/app-store.ts';
 import type { RequestActor } from '../protocol/types.ts';
-import { safetyWriter, toldWriter } from './app-safety.ts';
+import { resumedSql, safetyWriter, stoppedSql, toldWriter } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { boundedLimit, operationsPerAppMax } from './limits.ts';
@@ -33,9 +34,14 @@ interface OperationColumns {
   readonly detail: string | null;
   readonly output: string | null;
   readonly restart_begun: number;
+  readonly checks_json: string | null;
 }
 
+/** Largest part of a check's output that is stored, taken from its end. */
+const checkOutputCharactersMax = 2_048;
+
 type OperationMethods =
+  | 'noteChecks'
   | 'finishOperation'
   | 'interruptOperations'
   | 'noteRestart'
@@ -61,8 +67,12 @@ export function operationsTable({
   );
   const noteRestart = connection.prepare('UPDATE app_operations SET restart_begun = 1 WHERE id = ?');
   const read = (columns: OperationColumns) => toOperation(columns, connection.path);
-  const safetyOf = connection.prepare<{ readonly json: string | null }>(
-    'SELECT safety_json AS json FROM apps WHERE name = ?',
+  const openPhase = connection.prepare<{ readonly json: string }>(
+    `SELECT phase_json AS json FROM apps
+     WHERE name = ? AND (phase_json ->> 'is' != 'settled' OR tried_params_json != '[]' OR ? = 'undo')`,
+  );
+  const saveChecks = connection.prepare(
+    'UPDATE app_operations SET checks_json = @json WHERE id = @id AND checks_json IS NOT @json',
   );
   const finishDurably = finishing(durable);
   const finishRelaxed = finishing(connection);
@@ -75,9 +85,7 @@ export function operationsTable({
   function countRestartAsDone({ id, app, reason }: OperationRow, at: string): void {
     const none = { exitCode: null, signal: null, output: null, durationMs: null };
     const detail = 'the node ended while the unit was restarted';
-    const json = safetyOf.get(app)?.json ?? null;
-    const safety = json === null ? noSafety : parseJson<AppSafety>(json, connection.path);
-    const isUnconfirmed = safety.trial !== null || reason === 'undo';
+    const open = openPhase.get(app, reason);
     finishRelaxed({
       id,
       app,
@@ -85,7 +93,7 @@ export function operationsTable({
       at,
       detail,
       ...none,
-      ...(isUnconfirmed ? { safety: { safety } } : {}),
+      ...(open === undefined ? {} : { safety: { phase: parseJson<AppPhase>(open.json, connection.path) } }),
     });
   }
 
@@ -94,6 +102,17 @@ export function operationsTable({
     running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
     noteRestart: (id) => {
       noteRestart.run(id);
+    },
+    noteChecks: (id, checks) => {
+      const known = parseJson<readonly CheckResult[]>(one.get(id)?.checks_json ?? '[]', connection.path);
+      const others = known.filter(
+        ({ name, passed }) => !checks.some((check) => check.name === name && check.passed === passed),
+      );
+      const added = checks.map((check) => ({
+        ...check,
+        output: check.output.slice(-checkOutputCharactersMax),
+      }));
+      saveChecks.run({ id, json: JSON.stringify([...others, ...added]) });
     },
     interruptOperations: (at) =>
       connection.write(() => {
@@ -117,7 +136,8 @@ function finishing(connection: Writer): AppStore['finishOperation'] {
      RETURNING generation`,
   );
   const fail = connection.prepare(
-    `UPDATE apps SET last_error = @detail, held = @held, failed_step = @step, failed_exit_code = nullif(@exitCode, 0)
+    `UPDATE apps SET last_error = @detail, failed_step = @step, failed_exit_code = nullif(@exitCode, 0),
+       phase_json = iif(@why IS NULL, ${resumedSql}, ${stoppedSql})
      WHERE name = @app`,
   );
   const tell = toldWriter(connection);
@@ -131,7 +151,7 @@ function finishing(connection: Writer): AppStore['finishOperation'] {
       if (safety !== undefined) writeSafety(app, safety);
       // Values cannot change during an operation, so the app's current values are those that the command received.
       else if (state === 'succeeded') tell(app, finished.generation);
-      else fail.run({ app, detail: detail ?? 'failed', held, step, exitCode: how.exitCode });
+      else fail.run({ app, detail: detail ?? 'failed', why: held, step, exitCode: how.exitCode });
     });
   };
 }
@@ -189,5 +209,8 @@ function toOperation(columns: OperationColumns, path: string): OperationRow {
     restartBegun: columns.restart_begun === 1,
     detail: columns.detail,
     output: columns.output,
+    ...(columns.checks_json === null
+      ? {}
+      : { checks: parseJson<readonly CheckResult[]>(columns.checks_json, path) }),
   };
 }

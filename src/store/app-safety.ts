@@ -1,13 +1,22 @@
-/** The columns of `apps` about trials, undone changes and holds, and the moment at which values become the last good ones. */
-import { type AppDefinition, type AppSafety, noSafety, restMs } from '../apps/rules/index.ts';
+/** The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an app. */
+import {
+  type AppDefinition,
+  type AppPhase,
+  type LastGoodCopy,
+  type PhaseChange,
+  phaseOfSafety,
+  restMs,
+  undoneIn,
+} from '../apps/rules/index.ts';
 import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 
 interface SafetyColumns {
   readonly app: string;
-  readonly safety_json: string | null;
-  /** `[restart, rest_ms, spread_ms, confirm, check]` of the definition. */
+  readonly phase_json: string;
+  readonly hold_json: string | null;
+  /** `[restart, rest_ms, spread_ms, confirm, check, prepare.timeout_ms]` of the definition. */
   readonly times_json: string;
   readonly isPending: number;
 }
@@ -18,6 +27,7 @@ type Times = [
   number | null,
   AppDefinition['confirm'] | null,
   AppDefinition['check'] | null,
+  number | null,
 ];
 
 /** How long a good change of this app keeps the apps waiting that change one at a time; null when it is none of them. */
@@ -32,10 +42,12 @@ export function safetyTable({
   const write = safetyWriter(durable);
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
   const rows = durable.prepare<SafetyColumns>(
-    `SELECT name AS app, safety_json,
-       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check') AS times_json,
+    `SELECT name AS app, phase_json, hold_json,
+       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check',
+         '$.prepare.timeout_ms') AS times_json,
        EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
-     FROM apps WHERE safety_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,
+     FROM apps WHERE phase_json ->> 'is' != 'settled' OR hold_json IS NOT NULL
+       OR times_json != '[null,null,null,null,null,null]' ORDER BY name`,
   );
   const untold = durable.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings AS mapping
@@ -52,23 +64,27 @@ export function safetyTable({
 
   /** `queuedMs`: the turns of other apps that it may have to wait for. */
   function toRow(
-    { app, safety_json, isPending }: SafetyColumns,
+    { app, phase_json, hold_json, isPending }: SafetyColumns,
     times: Times,
     queuedMs: number,
   ): AppSafetyRow {
-    const { trial, undone, hold } =
-      safety_json === null ? noSafety : parseJson<AppSafety>(safety_json, durable.path);
-    const [restart, rest, spread, confirm] = times;
-    const cause = isPending === 1 ? undefined : undone?.cause;
+    const phase = parseJson<AppPhase>(phase_json, durable.path);
+    const [restart, rest, spread, confirm, , prepareMs] = times;
+    const cause = isPending === 1 ? undefined : undoneIn(phase)?.cause;
     return {
       app,
       undone:
         cause === undefined
           ? null
           : { step: cause.step, reason: cause.message, params: untold.all(app).map(({ name }) => name) },
-      isHeldByOperator: hold !== null,
-      isOnProbation: trial?.phase === 'probation',
-      takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + queuedMs + (confirm?.within_ms ?? 0),
+      isHeldByOperator: hold_json !== null,
+      isOnProbation: phase.is === 'probation',
+      takesMs:
+        (prepareMs ?? 0) +
+        (rest ?? restMs({ restart })) +
+        (spread ?? 0) +
+        queuedMs +
+        (confirm?.within_ms ?? 0),
     };
   }
 
@@ -82,34 +98,98 @@ export function safetyTable({
 }
 
 /** Part of a transaction. */
-export function safetyWriter(connection: Writer): (app: string, change: SafetyChange) => void {
-  const save = connection.prepare('UPDATE apps SET safety_json = ? WHERE name = ?');
+export function safetyWriter(connection: Writer): (app: string, change: PhaseChange | SafetyChange) => void {
+  const set = (column: string) => connection.prepare(`UPDATE apps SET ${column} = ? WHERE name = ?`);
+  const asJson = {
+    phase: set('phase_json'),
+    hold: set('hold_json'),
+    lastGood: set('last_good_json'),
+    triedParams: set('tried_params_json'),
+  };
+  const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
   const fail = connection.prepare(
     'UPDATE apps SET last_error = ?, failed_step = ?, failed_exit_code = ? WHERE name = ?',
   );
-  const hold = connection.prepare('UPDATE apps SET held = ? WHERE name = ?');
-  const tell = toldWriter(connection);
-  return (app, { safety, failure, held, told }) => {
-    const isEmpty = Object.values(safety).every((part) => part === null);
-    save.run(isEmpty ? null : JSON.stringify(safety), app);
+  const whyStopped = connection.prepare<{ readonly why: string | null }>(
+    "SELECT phase_json ->> 'why' AS why FROM apps WHERE name = ?",
+  );
+  const tell = wantedWriter(connection);
+  const putBack = putBackWriter(connection);
+  const accept = connection.prepare(acceptSql);
+  const tellGood = toldWriter(connection);
+
+  function write(app: string, change: PhaseChange): void {
+    const { failure, prepared, attempts, runsWith, isLastGood } = change;
+    for (const field of ['phase', 'hold', 'lastGood', 'triedParams'] as const) {
+      const value = change[field];
+      if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
+    }
+    if (prepared !== undefined) setPrepared.run(prepared, app);
+    if (attempts !== undefined) setAttempts.run(attempts, app);
     if (failure !== undefined)
       fail.run(failure?.message ?? null, failure?.step ?? null, failure?.exitCode ?? null, app);
-    if (held !== undefined) hold.run(held, app);
-    if (told !== undefined) tell(app, told);
+    if (runsWith === 'wanted') tell(app, null);
+    if (runsWith === 'last-good') putBack(app);
+    if (isLastGood) accept.run(app);
+  }
+
+  return (app, change) => {
+    if ('phase' in change) return write(app, change);
+    const { safety, held = whyStopped.get(app)?.why ?? null, told, ...failure } = change;
+    write(app, { ...failure, phase: phaseOfSafety(safety, held), hold: safety.hold });
+    if (told !== undefined) tellGood(app, told);
   };
 }
 
+const acceptSql = 'UPDATE apps SET has_good_values = 1, last_good_json = NULL WHERE name = ?';
+/** The phase of an app that is not stopped any more, and that of one which is stopped for the reason `@why`. */
+export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
+export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
+
 /** Part of a transaction: the app has the values of this generation, and they are good. */
 export function toldWriter(connection: Writer): (app: string, generation: number) => void {
+  const tell = wantedWriter(connection);
+  const accept = connection.prepare(acceptSql);
+  return (app, generation) => {
+    tell(app, generation);
+    accept.run(app);
+  };
+}
+
+/** The app has the values of this generation; null stands for its newest. */
+function wantedWriter(connection: Writer): (app: string, generation: number | null) => void {
   const succeed = connection.prepare(
-    `UPDATE apps SET installed = 1, attempts = 0, last_error = NULL, owed = NULL, held = NULL, has_good_values = 1,
-       inherited = NULL, told_generation = @generation WHERE name = @app`,
+    `UPDATE apps SET installed = 1, attempts = 0, last_error = NULL, owed = NULL, phase_json = ${resumedSql},
+       inherited = NULL, told_generation = coalesce(@generation, generation) WHERE name = @app`,
   );
   const tellValues = connection.prepare(
-    'UPDATE app_params SET told_value = value WHERE app_name = @app AND generation <= @generation',
+    'UPDATE app_params SET told_value = value WHERE app_name = @app AND generation <= coalesce(@generation, generation)',
   );
   return (app, generation) => {
     succeed.run({ app, generation });
     tellValues.run({ app, generation });
+  };
+}
+
+/** After an undo. Tried values counted as told, and so did a definition that came during their trial. */
+function putBackWriter(connection: Writer): (app: string) => void {
+  const read = connection.prepare<{ readonly copy: string | null; readonly params: string }>(
+    `SELECT last_good_json AS copy, definition_json -> 'params' AS params FROM apps
+     WHERE name = ? AND (last_good_json IS NOT NULL OR has_good_values = 0)`,
+  );
+  const rewind = connection.prepare(
+    `UPDATE apps SET told_generation = @generation, owed = coalesce(owed, iif(revision > @revision, 'definition', NULL))
+     WHERE name = @app`,
+  );
+  const tellValue = connection.prepare(
+    'UPDATE app_params SET told_value = ? WHERE app_name = ? AND name = ?',
+  );
+  return (app) => {
+    const row = read.get(app);
+    if (row === undefined) return;
+    const copy = row.copy === null ? null : parseJson<LastGoodCopy>(row.copy, connection.path);
+    rewind.run({ app, generation: copy?.generation ?? 1, revision: copy?.revision ?? null });
+    for (const { name, secret } of parseJson<AppDefinition['params']>(row.params, connection.path))
+      tellValue.run(copy?.sealed.includes(name) === secret ? (copy.values[name] ?? null) : null, app, name);
   };
 }

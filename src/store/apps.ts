@@ -1,7 +1,13 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
 
 import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
-import { type AppSafety, appsMax, noSafety } from '../apps/rules/index.ts';
+import {
+  type AppHold,
+  type AppPhase,
+  appsMax,
+  type LastGoodCopy,
+  safetyOfPhase,
+} from '../apps/rules/index.ts';
 import type {
   AppChange,
   AppFileRow,
@@ -13,7 +19,7 @@ import type {
 } from '../ports/app-store.ts';
 import { assert } from '../protocol/index.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
-import { safetyTable, safetyWriter } from './app-safety.ts';
+import { resumedSql, safetyTable, safetyWriter, stoppedSql } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { leftSecretsTable, leftSecretsWriter } from './left-secrets.ts';
@@ -30,12 +36,15 @@ interface AppColumns {
   readonly created_at: string;
   readonly revision: number;
   readonly owed: OwedReason | null;
-  readonly held: string | null;
   readonly files_state: FilesState;
   readonly difference: string | null;
   readonly failed_step: AppStepName | null;
   readonly has_good_values: number;
-  readonly safety_json: string | null;
+  readonly phase_json: string;
+  readonly hold_json: string | null;
+  readonly last_good_json: string | null;
+  readonly tried_params_json: string;
+  readonly prepared: string | null;
   readonly inherited: string | null;
 }
 
@@ -61,7 +70,9 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
   const remove = durable.prepare('DELETE FROM apps WHERE name = ?');
   const removeMappings = durable.prepare('DELETE FROM grove_param_mappings WHERE app_name = ?');
   const count = durable.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
-  const hold = relaxed.prepare('UPDATE apps SET held = @why, last_error = @why WHERE name = @app');
+  const hold = relaxed.prepare(
+    `UPDATE apps SET phase_json = ${stoppedSql}, last_error = @why WHERE name = @app`,
+  );
   const owe = relaxed.prepare('UPDATE apps SET owed = @reason WHERE name = @app');
   const noteFailure = relaxed.prepare(
     'UPDATE apps SET attempts = attempts + 1, last_error = ?, failed_step = NULL, failed_exit_code = NULL WHERE name = ?',
@@ -115,7 +126,8 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
 
 function readApps(connection: Writer): Pick<AppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
-    revision, owed, held, files_state, difference, failed_step, has_good_values, safety_json, inherited`;
+    revision, owed, files_state, difference, failed_step, has_good_values, inherited,
+    phase_json, hold_json, last_good_json, tried_params_json, prepared`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
@@ -143,9 +155,10 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
     readonly exitCode: number | null;
     readonly isUndone: number;
   }>(
-    `SELECT name AS app, installed, held IS NOT NULL AS isHeld, attempts, last_error AS lastError, failed_step AS step,
-       failed_exit_code AS exitCode, safety_json ->> 'undone' IS NOT NULL AS isUndone
-     FROM apps WHERE last_error IS NOT NULL AND (failed_step IS NULL OR held IS NOT NULL OR NOT EXISTS (
+    `SELECT name AS app, installed, phase_json ->> 'is' = 'stopped' AS isHeld, attempts, last_error AS lastError,
+       failed_step AS step, failed_exit_code AS exitCode,
+       coalesce(phase_json ->> '$.resumes.is', phase_json ->> 'is') = 'undone' AS isUndone
+     FROM apps WHERE last_error IS NOT NULL AND (failed_step IS NULL OR failed_step = 'prepare' OR isHeld OR NOT EXISTS (
        SELECT 1 FROM grove_mapping_progress WHERE app_name = apps.name AND pending_seq IS NOT NULL))
      ORDER BY name`,
   );
@@ -179,11 +192,11 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
   );
   const raise = connection.prepare(
     `UPDATE apps SET generation = @generation, attempts = attempts + @begun, owed = coalesce(@owed, owed),
-       held = CASE WHEN @begun THEN NULL ELSE held END WHERE name = @app`,
+       phase_json = iif(@begun, ${resumedSql}, phase_json) WHERE name = @app`,
   );
   const tell = connection.prepare(
-    `UPDATE apps SET told_generation = generation, attempts = 0, last_error = NULL, owed = NULL, held = NULL
-     WHERE name = ?`,
+    `UPDATE apps SET told_generation = generation, attempts = 0, last_error = NULL, owed = NULL,
+       phase_json = ${resumedSql} WHERE name = ?`,
   );
   const tellValues = connection.prepare('UPDATE app_params SET told_value = value WHERE app_name = ?');
   const keepSecrets = replacedSecretsWriter(connection);
@@ -297,6 +310,8 @@ function toColumns(row: NewAppRow) {
 }
 
 function toApp(columns: AppColumns, path: string): AppRow {
+  const phase = parseJson<AppPhase>(columns.phase_json, path);
+  const hold = parseJson<AppHold | null>(columns.hold_json ?? 'null', path);
   return {
     definition: parseJson<AppDefinition>(columns.definition_json, path),
     installed: columns.installed === 1,
@@ -307,12 +322,17 @@ function toApp(columns: AppColumns, path: string): AppRow {
     createdAt: columns.created_at,
     revision: columns.revision,
     owed: columns.owed,
-    held: columns.held,
     filesState: columns.files_state,
     difference: columns.difference,
     failedStep: columns.last_error === null ? null : columns.failed_step,
     hasGoodValues: columns.has_good_values === 1,
-    safety: columns.safety_json === null ? noSafety : parseJson<AppSafety>(columns.safety_json, path),
+    phase,
+    hold,
+    lastGood: parseJson<LastGoodCopy | null>(columns.last_good_json ?? 'null', path),
+    triedParams: parseJson<readonly string[]>(columns.tried_params_json, path),
+    prepared: columns.prepared,
+    held: phase.is === 'stopped' ? phase.why : null,
+    safety: safetyOfPhase({ phase, hold }),
     inherited:
       columns.inherited === null ? null : columns.inherited.split('\n').filter((line) => line !== ''),
   };

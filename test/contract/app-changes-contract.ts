@@ -152,6 +152,58 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(files()).toEqual(['1', '1']);
     });
 
+    // g[verify change.last-good] i[verify helper.last-good]
+    it('undoes a definition with the last good one, whose template is gone and whose file was edited', async () => {
+      writeFileSync(path('a.tpl'), 'good {{size}}\n', { mode: 0o644 });
+      define({ confirm: true, render: [{ target: path('a.conf'), template_file: path('a.tpl') }] });
+      const good = { definition, isEarlierDefinition: true, values: { size: '1' }, stamp: null };
+      await change('1');
+      await confirm('accept', '1');
+      rmSync(path('a.tpl'));
+      writeFileSync(path('a.conf'), 'by hand');
+      define({ confirm: true, on_change: shell('exit 3') });
+      await change('2');
+      const changes = harness.reopen();
+      await ended((handler) =>
+        changes.undo({ ...task(), ...good, reason: 'undo', groveSeq: null, changes: [] }, handler),
+      );
+      expect([...files(), read('ran')]).toEqual(['good 1\n', null, 'changed >1\nundo 2>1\n']);
+      const compared = () =>
+        new Promise<Comparison>((done) => changes.compare({ ...task(), ...good, remembers: true }, done));
+      expect((await compared()).files).toMatchObject([{ outcome: { result: { state: 'same' } } }]);
+      writeFileSync(path('a.conf'), 'by hand');
+      expect((await compared()).files).toMatchObject([{ outcome: { result: { byOthers: true } } }]);
+    });
+
+    // g[verify change.repair]
+    it('says when the last good values give other files', async () => {
+      define({ confirm: true });
+      await change('1');
+      await confirm('accept', '1');
+      expect(await change('1')).not.toHaveProperty('hasNewFiles');
+      define({ confirm: true, render: [file('a.conf', { template: 'other' }), file('b.conf')] });
+      expect(await change('1')).toMatchObject({ hasNewFiles: true });
+    });
+
+    // i[verify app.first-undo]
+    it('runs on_first_undo in place of the command, unless there are last good values', async () => {
+      define({ confirm: true, on_first_undo: shell('test -e a.conf || echo "$OPERATION" >> ran') });
+      await change('1');
+      expect(await undo(null)).toMatchObject({ failure: null });
+      await change('2');
+      await undo({ size: '1' });
+      expect(read('ran')).toBe('changed >1\non_first_undo\nchanged >2\nundo 2>1\n');
+    });
+
+    it('runs prepare without values, and writes no file', async () => {
+      define({
+        params: [{ name: 'size', default_value: '1' }],
+        prepare: shell('echo "$OPERATION$PARAM_SIZE"'),
+      });
+      const outcome = await ended((handler) => harness.changes.prepare(task(), handler));
+      expect([outcome.output, ...files()]).toEqual(['prepare\n', null, null]);
+    });
+
     it('renders the last good values when the journal has no files', async () => {
       define();
       await change('2');

@@ -1,6 +1,6 @@
 /** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
-import { change, compare, confirm, recover, undo, writeJournal } from './change-steps.ts';
+import { change, compare, confirm, prepare, recover, undo, writeJournal } from './change-steps.ts';
 import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-run.ts';
 
 export type { AppChangesParts };
@@ -56,6 +56,7 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
   }
 
   return {
+    prepare: (task, handler) => enqueue(task, handler, prepare),
     change: (request, handler) => enqueue(request, handler, (run) => change(run, request)),
     undo: (request, handler) => enqueue(request, handler, (run) => undo(run, request)),
     confirm: (request, handler) => enqueue(request, handler, (run) => confirm(run, request)),

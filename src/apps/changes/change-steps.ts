@@ -22,6 +22,7 @@ import {
   candidateMark,
   effectiveValues,
   type HookNews,
+  hasSameValues,
   isStepDue,
   operationSteps,
   runningUnit,
@@ -37,6 +38,16 @@ interface Drafted extends FileDraft {
 
 /** The seal of a new file that was taken away again: its absence is no drift. */
 const takenAway = 'taken away';
+/** What a file is made from that somebody else wrote and the node has put back. */
+const putBackForOthers = 'put back';
+
+// g[impl apps.prepare]
+export function* prepare(run: TaskRun): Ending {
+  const { prepare: command } = run.definition;
+  if (command === undefined) return null;
+  const news = { app: run.app, groveSeq: null, values: {}, changes: [] };
+  return yield* run.command('prepare', command, { ...news, operation: 'prepare', reason: 'definition' });
+}
 
 // i[impl app.all-or-none] i[impl app.journal]
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
@@ -45,6 +56,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   if (!Array.isArray(drafts)) return drafts;
   const open = readJournal(run);
   const news = newsOf(run, { ...request, operation }, open);
+  const files = drafts.map(fileOf);
+  run.hasNewFiles = goodFiles(open, values).some((good) => !files.some((file) => isSameFile(file, good)));
   const differing = drafts.filter(({ isSame }) => !isSame);
   const progress = {
     reason,
@@ -57,12 +70,13 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
   if (refusal !== null) return refusal;
 
-  const isOnTrial = definition.confirm !== undefined && operation === 'on_change';
+  const isJudged = definition.confirm !== undefined && operation === 'on_change';
   // One file is replaced in one step, so without a later judgement there is nothing to write down.
   const isJournalled =
-    isOnTrial || open !== null || differing.length > (definition.check === undefined ? 1 : 0);
+    isJudged || open !== null || differing.length > (definition.check === undefined ? 1 : 0);
   const entry: JournalEntry = {
     phase: 'replacing',
+    good: open?.good,
     earlier: earlierFiles(run, drafts, open),
     tried: open?.tried ?? null,
   };
@@ -72,7 +86,10 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     (yield* placeAll(run, drafts)) ??
     (yield* checkApp(run, news)) ??
     (isJournalled
-      ? writeJournal(run, isOnTrial ? { ...entry, phase: 'placed', tried: values } : null)
+      ? writeJournal(
+          run,
+          isJudged ? { ...entry, phase: 'placed', tried: values, placed: { values, files } } : null,
+        )
       : null);
   if (failure === null) {
     run.isTouched ||= progress.anyChanged;
@@ -91,8 +108,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const { definition, values, reason, stamp } = request;
-  const open = readJournal(run);
-  const saved = (open?.earlier ?? []).filter(({ isLost }) => !isLost || values === null);
+  const open = readEntry(run);
+  const saved = savedFiles(run, open, values);
   const unsaved = definition.render.filter(({ target }) => !saved.some((file) => file.target === target));
   const drafts = values === null ? [] : yield* draftAll(run, unsaved, values, stamp);
   if (!Array.isArray(drafts)) return drafts;
@@ -105,13 +122,14 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const refusal = yield* checkCandidates(run, drafts, news);
   if (refusal !== null) return refusal;
 
-  const rendered = drafts.map(({ render: { target }, content }) => ({ target, content, isLost: false }));
   const entry: JournalEntry = {
     phase: 'replacing',
-    earlier: [...saved, ...rendered],
+    good: open?.good,
+    earlier: [...saved, ...drafts.map(fileOf)],
     tried: open?.tried ?? null,
   };
-  if (entry.earlier.length === 0 && values === null) return writeJournal(run, null);
+  const first = values === null ? definition.on_first_undo : undefined;
+  if (entry.earlier.length === 0 && values === null && first === undefined) return writeJournal(run, null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
   if (unwritten !== null) run.remarks.push(unwritten.message);
@@ -125,7 +143,9 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     isAfterFailure: reason !== 'drift',
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
-  const failure = (isChecked ? yield* checkApp(run, news) : null) ?? (yield* run.tell(news, progress));
+  const failure =
+    (isChecked ? yield* checkApp(run, news) : null) ??
+    (yield* first === undefined ? run.tell(news, progress) : run.tellFirstUndo(first, news));
   const unclosed = writeJournal(run, {
     ...entry,
     phase: 'undone',
@@ -135,8 +155,48 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   return failure;
 }
 
+// g[impl change.last-good]
+/** The files that an undo takes from the journal. The other files of the definition are rendered from the last good values. */
+function savedFiles(
+  run: TaskRun,
+  open: JournalEntry | null,
+  values: AppValues | null,
+): readonly EarlierFile[] {
+  if (open === null || values === null) return open?.earlier ?? [];
+  const isOwn = ({ target }: EarlierFile) => run.definition.render.some((file) => file.target === target);
+  const own =
+    open.good === undefined
+      ? open.earlier.filter(({ content, isForeign }) => content !== null && isForeign !== true)
+      : goodFiles(open, values);
+  return [...own.filter(isOwn), ...open.earlier.filter((file) => !isOwn(file))];
+}
+
+/** None when the journal's good files were made of other values, as after the restore of an older database. */
+function goodFiles(open: JournalEntry | null, values: AppValues): readonly EarlierFile[] {
+  return open?.good !== undefined && hasSameValues(open.good.values, values) ? open.good.files : [];
+}
+
+function fileOf({ render: { target }, content }: Drafted): EarlierFile {
+  return { target, content, isLost: false };
+}
+
+function isSameFile(one: EarlierFile, other: EarlierFile): boolean {
+  const [left = [], right = []] = [one.content?.bytes, other.content?.bytes];
+  const isSameContent = left.length === right.length && left.every((byte, index) => byte === right[index]);
+  return one.target === other.target && isSameContent;
+}
+
+/** Leaves only the last good files in the journal. */
+function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure | null {
+  const isEmpty = good === undefined || good.files.length === 0;
+  return writeJournal(run, isEmpty ? null : { phase: 'undone', earlier: [], tried: null, good });
+}
+
 export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequest): Ending {
-  if (step === 'accept') return writeJournal(run, null);
+  if (step === 'accept') {
+    const open = readJournal(run);
+    return closeJournal(run, open?.placed ?? open?.good);
+  }
   const command = definition.confirm?.command ?? null;
   const news = {
     app: run.app,
@@ -146,8 +206,7 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
     values,
     changes: [],
   } as const;
-  const failure =
-    command === null ? null : yield* run.command('confirm', command, news, 'the command of confirm');
+  const failure = command === null ? null : yield* run.check('health check', 'confirm', command, news);
   if (failure === null) yield* run.noteInvocation();
   return failure;
 }
@@ -166,7 +225,7 @@ export function* recover(run: TaskRun): Ending {
 /** `mayRemember`: false once a change of the app has begun, whose seals are newer. */
 export function* compare(
   run: TaskRun,
-  { definition, values, stamp }: CompareRequest,
+  { definition, values, stamp, isEarlierDefinition }: CompareRequest,
   mayRemember: () => boolean,
 ): Steps<Comparison> {
   const files: Comparison['files'][number][] = [];
@@ -175,15 +234,36 @@ export function* compare(
     let outcome = yield* wait<ActionOutcome<FileStanding>>((resume) =>
       run.parts.actions.compareFile(request, resume),
     );
+    if (!outcome.ok && isEarlierDefinition === true)
+      outcome = yield* compareWithJournal(run, request, outcome);
     const standing = outcome.ok ? outcome.result : null;
     if (standing?.state === 'same' && standing.file !== request.known && mayRemember())
       run.remember(standing.file);
     if (standing?.state === 'differs' && standing.found === null && request.known?.seal === takenAway)
       outcome = { ok: true, result: { ...standing, byOthers: false } };
+    if (standing?.state === 'differs' && run.known(render.target)?.madeFrom === putBackForOthers)
+      outcome = { ok: true, result: { ...standing, byOthers: true } };
     files.push({ target: render.target, isKnown: isWritten(request.known), outcome });
   }
   const name = runningUnit(definition);
   return { files, unit: name === null ? null : { name, standing: yield* run.unit(mayRemember()) } };
+}
+
+/** The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has replaced. */
+function* compareWithJournal(
+  run: TaskRun,
+  request: RenderRequest,
+  failed: ActionOutcome<FileStanding>,
+): Steps<ActionOutcome<FileStanding>> {
+  const { render, values } = request;
+  const good = savedFiles(run, readJournal(run), values).find(({ target }) => target === render.target);
+  if (good?.content == null) return failed;
+  const verbatim = {
+    ...request,
+    render: { ...render, template: '{{{text}}}', template_file: null },
+    values: { text: new TextDecoder('utf-8', { ignoreBOM: true }).decode(good.content.bytes) },
+  };
+  return yield* wait((resume) => run.parts.actions.compareFile(verbatim, resume));
 }
 
 function renderRequest(
@@ -236,8 +316,7 @@ function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNe
     const staged = yield* stage(content.bytes);
     if (!staged.ok) return failureOf('check', staged);
     const command = check.command.map((word) => word.replaceAll(candidateMark, () => staged.result));
-    const checking = { ...news, operation: 'check' } as const;
-    const failure = yield* run.command('check', { ...check, command }, checking, `the check of ${target}`);
+    const failure = yield* run.check(`check of ${target}`, 'check', { ...check, command }, news);
     const removed = yield* stage(null);
     if (!removed.ok) run.remarks.push(removed.failure.message);
     if (failure !== null) return failure;
@@ -248,7 +327,7 @@ function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNe
 function* checkApp(run: TaskRun, news: HookNews): Ending {
   const { check } = run.definition;
   if (check === undefined) return null;
-  return yield* run.command('check', check, { ...news, operation: 'check' }, 'the check');
+  return yield* run.check('check', 'check', check, news);
 }
 
 function isAnyStepDue(run: TaskRun, operation: ChangeRequest['operation'], progress: StepProgress): boolean {
@@ -258,12 +337,21 @@ function isAnyStepDue(run: TaskRun, operation: ChangeRequest['operation'], progr
 
 /** The files on the disk are not the last good ones while an unconfirmed change has replaced them. */
 function earlierFiles(run: TaskRun, drafts: readonly Drafted[], open: JournalEntry | null): EarlierFile[] {
-  const inherited = open === null || open.phase === 'undone' ? [] : open.earlier;
-  const found = drafts.flatMap(({ render: { target }, found: content }) =>
-    inherited.some((file) => file.target === target)
-      ? []
-      : [{ target, content, isLost: content === null && isWritten(run.known(target)) }],
-  );
+  const inherited = open === null || (open.phase === 'undone' && open.tried === null) ? [] : open.earlier;
+  const found = drafts.flatMap(({ render: { target }, found: content, seal }): EarlierFile[] => {
+    if (inherited.some((file) => file.target === target)) return [];
+    const known = run.known(target);
+    return content === null
+      ? [{ target, content, isLost: isWritten(known) }]
+      : [
+          {
+            target,
+            content,
+            isLost: false,
+            isForeign: seal !== known?.seal || known.madeFrom === putBackForOthers,
+          },
+        ];
+  });
   return [...inherited, ...found];
 }
 
@@ -286,8 +374,10 @@ function* restoreAll(
 ): Steps<{ readonly anyChanged: boolean; readonly failure: ChangeFailure | null }> {
   let anyChanged = false;
   let failure: ChangeFailure | null = null;
-  for (const { target, content, isLost } of earlier) {
+  for (const { target, content, isLost, isForeign } of earlier) {
     const placed = yield* place(run, target, content, '');
+    // Somebody's edit does not become the node's own file by being put back.
+    if (placed.ok && isForeign === true) run.remember({ ...placed.result.file, madeFrom: putBackForOthers });
     failure ??= failureOf('render', placed);
     anyChanged ||= placed.ok && placed.result.changed;
     if (placed.ok && content === null && !isLost && run.known(target) !== null)
@@ -299,7 +389,10 @@ function* restoreAll(
 function* putBack(run: TaskRun, entry: JournalEntry): Ending {
   const { failure } = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= failure !== null;
-  return failure ?? writeJournal(run, entry.tried === null ? null : { ...entry, phase: 'undone' });
+  if (failure !== null) return failure;
+  return entry.tried === null
+    ? closeJournal(run, entry.good)
+    : writeJournal(run, { ...entry, phase: 'undone' });
 }
 
 function* place(
@@ -337,10 +430,13 @@ function newsOf(
   return run.noteSecrets({ ...news, changes: since });
 }
 
-/** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */
 function readJournal(run: TaskRun): JournalEntry | null {
   const { render, confirm: judged } = run.definition;
-  if (render.length === 0 && judged === undefined) return null;
+  return render.length === 0 && judged === undefined ? null : readEntry(run);
+}
+
+/** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */
+function readEntry(run: TaskRun): JournalEntry | null {
   const entry = run.parts.journal.read(run.app);
   if (!entry.ok) run.remarks.push(entry.failure.message);
   return entry.ok ? entry.result : null;

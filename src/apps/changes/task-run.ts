@@ -11,6 +11,7 @@ import type {
   ChangeFailure,
   ChangeHandler,
   ChangeOutcome,
+  CheckResult,
   FileSeals,
   HookEnd,
   HookRunner,
@@ -70,11 +71,13 @@ export class TaskRun {
   readonly definition: AppDefinition;
   readonly remarks: string[] = [];
   isTouched = false;
+  hasNewFiles = false;
   /** The secret values that the task was told of; null before it was told any values, as in a recovery. */
   secrets: readonly string[] | null;
   readonly #id: string;
   readonly #knownSecrets: readonly string[];
   readonly #begins: ChangeHandler['begins'];
+  readonly #checks: CheckResult[] = [];
   #output = '';
   #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
   #probed: Pick<ChangeOutcome, 'invocation'> = {};
@@ -131,6 +134,8 @@ export class TaskRun {
       output: this.#output,
       ...this.#exit,
       ...this.#probed,
+      ...(this.#checks.length === 0 ? {} : { checks: this.#checks }),
+      ...(this.hasNewFiles ? { hasNewFiles: true } : {}),
     };
   }
 
@@ -159,6 +164,33 @@ export class TaskRun {
       if (failure !== null) return failure;
     }
     return null;
+  }
+
+  // i[impl app.first-undo]
+  *tellFirstUndo(command: AppCommand, news: HookNews): Steps<ChangeFailure | null> {
+    const refusal = this.#begins?.('command');
+    if (typeof refusal === 'string') return { step: 'undo', message: refusal };
+    this.isTouched = true;
+    return yield* this.command('undo', command, { ...news, operation: 'on_first_undo' }, 'on_first_undo');
+  }
+
+  // i[impl app.checks-shown]
+  /** Runs a check or the health check, and lists it under `name` with its own output. */
+  *check(
+    name: string,
+    step: 'check' | 'confirm',
+    command: AppCommand,
+    news: HookNews,
+  ): Steps<ChangeFailure | null> {
+    const before = this.#output;
+    this.#exit = { exitCode: null, signal: null };
+    const what = step === 'check' ? `the ${name}` : 'the command of confirm';
+    const failure = yield* this.command(step, command, { ...news, operation: step }, what);
+    const output = this.#output.slice(before.length);
+    this.#checks.push({ name, passed: failure === null, exitCode: this.#exit.exitCode, output });
+    // The output of a failed check also stays with the task, whose failure it explains.
+    if (failure === null && step === 'check') this.#output = before;
+    return failure;
   }
 
   /** `what` names the command in a message. */

@@ -1,8 +1,20 @@
 /**
- * What a node remembers of an app beyond its values: the change on trial, the change that was undone, and an
- * operator's hold. The functions say how each ending of a step changes that.
+ * The form in which version 0.2.0 kept an app's phase, for programs that import it. The node decides nothing with it:
+ * see `app-phase.ts` and `app-decisions.ts`. What is called a trial here is a probation.
  */
-import type { AppStepName } from './app-types.ts';
+import { unknownsMax } from './app-decisions.ts';
+import {
+  type AppFacts,
+  type AppFailure,
+  type AppPhase,
+  type ChangeSubject,
+  isAbout,
+  type LinkTarget,
+  type ProbeDirection,
+  settledPhase,
+} from './app-phase.ts';
+
+export { type AppFailure, type ChangeSubject, isAbout, type LinkTarget, type ProbeDirection, unknownsMax };
 
 export interface AppSafety {
   readonly trial: AppTrial | null;
@@ -12,32 +24,6 @@ export interface AppSafety {
 }
 
 export const noSafety: AppSafety = { trial: null, undone: null, hold: null };
-
-/** The values and the definition that a change was made of. */
-export interface ChangeSubject {
-  readonly generation: number;
-  readonly revision: number;
-}
-
-export interface AppFailure {
-  readonly step: AppStepName;
-  readonly message: string;
-  readonly exitCode: number | null;
-  /** Of a link probe: whether a connection from this node or to it failed. */
-  readonly direction?: ProbeDirection;
-  /** Of a link probe: a later one passed with the change still in force, so the failure had another cause. */
-  readonly isTransient?: true;
-}
-
-export type ProbeDirection = 'outbound' | 'inbound';
-
-/** The member that a new connection reached just before the change. */
-export interface LinkTarget {
-  readonly fingerprint: string;
-  readonly address: string;
-  /** A peer made a new connection to this node before the change, so that must stay possible. */
-  readonly needsInbound: boolean;
-}
 
 /** A change from its first step until it is confirmed or undone. */
 export type AppTrial = ChangeSubject & {
@@ -73,20 +59,12 @@ export interface UndoneChange extends ChangeSubject {
 
 /** Starts within one probation, or within one change, that make a bad verdict. */
 const startsMax = 2;
-/** Further tries of a change whose verdict was unknown. */
-export const unknownsMax = 3;
 
-export function isAbout(known: ChangeSubject | null, { generation, revision }: ChangeSubject): boolean {
-  return known !== null && known.generation === generation && known.revision === revision;
-}
-
-// g[impl change.remembered]
 /** These values and this definition are on probation, were undone, or could not be undone: they are not run once more. */
 export function isJudged({ trial, undone }: AppSafety, subject: ChangeSubject): boolean {
   return isAbout(undone, subject) || (trial?.phase !== 'changing' && isAbout(trial, subject));
 }
 
-// g[impl change.newer-values]
 export function beginTrial(
   safety: AppSafety,
   { generation, revision }: ChangeSubject,
@@ -115,7 +93,6 @@ export function beginUndo(
   return { ...safety, trial: { ...baseOf(trial), phase: 'undoing', cause, isBad } };
 }
 
-// g[impl change.unknown]
 export function endUndo(safety: AppSafety, isLinkDown: boolean): AppSafety {
   const { trial } = safety;
   if (trial?.phase !== 'undoing' || !trial.isBad) return { ...safety, trial: null };
@@ -128,7 +105,6 @@ export function endUndo(safety: AppSafety, isLinkDown: boolean): AppSafety {
   };
 }
 
-// g[impl change.start]
 /** `isDone`: the step that the node ended in counts as done, because it may have been the node's own restart. */
 export function afterStart(safety: AppSafety, isDone: boolean): AppSafety {
   const { trial, hold } = safety;
@@ -147,4 +123,46 @@ export function afterStart(safety: AppSafety, isDone: boolean): AppSafety {
 
 function baseOf({ generation, revision, link, unknowns }: Omit<AppTrial, 'phase'>) {
   return { generation, revision, link, unknowns, starts: 0 };
+}
+
+export function safetyOfPhase({ phase, hold }: Pick<AppFacts, 'phase' | 'hold'>): AppSafety {
+  const none = { ...noSafety, hold };
+  switch (phase.is) {
+    case 'stopped':
+    case 'mending':
+      return safetyOfPhase({ phase: phase.resumes, hold });
+    case 'changing':
+    case 'repairing': {
+      const isInherited = phase.is === 'repairing' || phase.isInherited;
+      return { ...none, trial: { ...phase.change, phase: 'changing', isInherited } };
+    }
+    case 'probation':
+      return { ...none, trial: { ...phase.change, phase: 'probation' } };
+    case 'undoing':
+      return {
+        ...none,
+        trial: { ...phase.change, phase: 'undoing', cause: phase.cause, isBad: phase.isBad },
+      };
+    case 'undone': {
+      const { change, cause, retry, templates } = phase;
+      return { ...none, undone: { ...change, cause, isInDoubt: retry !== 'never', templates } };
+    }
+    default:
+      return none;
+  }
+}
+
+export function phaseOfSafety(safety: AppSafety, held: string | null): AppPhase {
+  const { trial, undone } = safety;
+  if (held !== null) return { is: 'stopped', why: held, resumes: phaseOfSafety(safety, null) };
+  if (trial === null) {
+    if (undone === null) return settledPhase;
+    const { cause, templates, isInDoubt } = undone;
+    const change = baseOf({ ...undone, starts: 0 });
+    return { is: 'undone', change, cause, templates, retry: isInDoubt ? 'when-linked' : 'never' };
+  }
+  const change = { ...baseOf(trial), starts: trial.starts };
+  if (trial.phase === 'changing') return { is: 'changing', change, isInherited: trial.isInherited };
+  if (trial.phase === 'probation') return { is: 'probation', change, isRepair: false };
+  return { is: 'undoing', change, cause: trial.cause, isBad: trial.isBad, failures: 0 };
 }

@@ -93,6 +93,10 @@ export interface AppDefinition {
   readonly on_drift?: DriftManner;
   /** Makes it a system app, whose files and commands are this user's. */
   readonly user?: string;
+  /** Installs packages and makes directories. It runs when it is new or has changed, before anything else, without values. */
+  readonly prepare?: AppCommand;
+  /** Undoes a change of an app without last good values, in place of `on_change` and the signal or restart. */
+  readonly on_first_undo?: AppCommand;
   /** Judges the app with all new files in place, before anything else runs. */
   readonly check?: AppCommand;
   /** Absent: a change is never undone. */
@@ -105,6 +109,7 @@ export interface AppDefinition {
 
 /** The step at which a change failed. */
 export type AppStepName =
+  | 'prepare'
   | 'render'
   | 'check'
   | 'install'

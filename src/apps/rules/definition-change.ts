@@ -3,7 +3,7 @@
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
-import type { AppDefinition, OwedReason } from './app-types.ts';
+import type { AppDefinition, AppValues, OwedReason } from './app-types.ts';
 
 export interface DefinitionChange {
   /** The fields of the definition that differ, by their names in a file. */
@@ -98,6 +98,8 @@ const fieldsInOrder = [
   'follow',
   'on_drift',
   'user',
+  'prepare',
+  'on_first_undo',
   'check',
   'confirm',
   'rest_ms',
@@ -117,11 +119,26 @@ function owedFor(
   after: AppDefinition,
   values: { readonly [name: string]: HeldValue },
 ): OwedReason | null {
-  const told = (definition: AppDefinition) =>
-    Object.entries(effectiveValues(definition, values)).filter(([, value]) => value !== null);
   if (!isSame(before.on_change, after.on_change)) return 'definition';
-  if (!isSame(told(before), told(after))) return 'definition';
+  if (!hasSameValues(effectiveValues(before, values), effectiveValues(after, values))) return 'definition';
   return isSame(before.render, after.render) ? null : 'template';
+}
+
+/** Both write the same files and run the same commands for a change. How a change is judged and paced may differ. */
+export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
+  const steps = ['render', 'on_change', 'signal', 'restart', 'user'] as const;
+  return steps.every((field) => isSame(one[field], other[field]));
+}
+
+/** A param without a value counts like one that does not exist. */
+export function hasSameValues(one: AppValues, other: AppValues): boolean {
+  const given = (values: AppValues) => Object.entries(values).filter(([, value]) => value !== null);
+  return isSame(Object.fromEntries(given(one)), Object.fromEntries(given(other)));
+}
+
+/** Equal for equal definitions, in whatever order their fields were written. */
+export function definitionText(definition: AppDefinition): string {
+  return JSON.stringify(sorted({ follow: {}, on_drift: 'repair', ...definition }));
 }
 
 /** Definitions are written in one order of fields, whoever wrote them. */

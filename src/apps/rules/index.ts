@@ -1,6 +1,8 @@
 /** The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation. */
 
+export * from './app-decisions.ts';
 export * from './app-limits.ts';
+export * from './app-phase.ts';
 export * from './app-plan.ts';
 export * from './app-safety.ts';
 export * from './app-trial.ts';

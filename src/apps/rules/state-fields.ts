@@ -11,6 +11,7 @@ export const appStateFields = [
 ] as const;
 export const paramStateFields = [
   'value',
+  'runs_with',
   'is_set',
   'grove_param',
   'source',

@@ -4,6 +4,7 @@ import { nanoid } from 'nanoid';
 import type { GroveSystem, SettledRequest } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
+import { type AppValues, isUnderWay, undoneIn } from '../../apps/rules/index.ts';
 import type {
   AppParamView,
   AppState,
@@ -16,6 +17,7 @@ import type {
 } from '../../operator/index.ts';
 import type {
   AppRow,
+  CheckResult,
   Clock,
   FilesState,
   GroveStore,
@@ -61,7 +63,9 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
 
   // g[impl apps.busy]
   async function request(app: string, ask: AppAsk, actor: RequestActor): Promise<SettledRequest> {
-    const until = clock.monotonicMs() + (patienceMs[ask.what] ?? 0);
+    // A script that applies an app and then installs it meets the app's `prepare`.
+    const meetsPrepare = ask.what === 'install' && apps.operations(app, 1)[0]?.reason === 'prepare';
+    const until = clock.monotonicMs() + (patienceMs[meetsPrepare ? 'apply' : ask.what] ?? 0);
     for (;;) {
       const outcome = await system.requestApp({ requestId: nanoid(), app, ask, actor });
       const isBusy = !outcome.ok && outcome.reason.code === 'operation_in_progress';
@@ -109,7 +113,9 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
     },
     show: (app) => {
       const row = apps.app(app);
-      return row === null ? unknownApp(app) : { ok: true, value: viewOf(store, row, ownSources(parts)) };
+      return row === null
+        ? unknownApp(app)
+        : { ok: true, value: viewOf(store, row, ownSources(parts), system.survey.runsWith(row)) };
     },
     mappings: () => {
       if (apps.groveId() === null) return notMember;
@@ -165,20 +171,19 @@ function summaryOf(row: AppRow, running: OperationKind | undefined, bound_count:
 }
 
 function stateOf(
-  { installed, lastError, held, safety }: AppRow,
+  { installed, lastError, failedStep, phase, hold }: AppRow,
   running: OperationKind | undefined,
 ): AppState {
-  const phase = safety.trial?.phase;
-  if (phase === 'undoing' && held === null) return 'undoing';
+  if (phase.is === 'undoing' && (hold === null || phase.failures === 0)) return 'undoing';
   if (running !== undefined) return running === 'install' ? 'installing' : 'operating';
-  if (held !== null || safety.hold !== null) return 'held';
-  if (phase === 'probation') return 'probation';
-  if (safety.undone !== null) return 'rolled-back';
-  if (!installed) return 'not-installed';
+  if (phase.is === 'stopped' || hold !== null) return 'held';
+  if (phase.is === 'probation') return 'probation';
+  if (undoneIn(phase) !== null) return 'rolled-back';
+  if (!installed && failedStep !== 'prepare') return 'not-installed';
   return lastError === null ? 'idle' : 'retrying';
 }
 
-function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources): AppView {
+function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources, runsWith: AppValues): AppView {
   const { definition, generation, attempts, lastError, difference, createdAt } = row;
   const app = definition.name;
   const values = new Map(apps.values(app).map(({ name, value }) => [name, value]));
@@ -192,6 +197,7 @@ function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources): AppView {
       return {
         ...param,
         value: param.secret ? null : (value ?? param.default_value),
+        ...(Object.hasOwn(runsWith, param.name) ? { runs_with: runsWith[param.name] ?? null } : {}),
         is_set: value !== null,
         grove_param: bound.get(param.name) ?? null,
         ...sources.get(bound.get(param.name) ?? ''),
@@ -203,7 +209,7 @@ function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources): AppView {
     failures: attempts,
     last_error: lastError,
     difference,
-    ...(row.safety.hold === null ? {} : { hold: row.safety.hold }),
+    ...(row.hold === null ? {} : { hold: row.hold }),
     operations: operations.map(operationView),
   };
 }
@@ -227,7 +233,12 @@ function operationView(row: OperationRow): OperationView {
     signal,
     detail,
     output,
+    ...(row.checks === undefined ? {} : { checks: row.checks.map(checkView) }),
   };
+}
+
+function checkView({ name, passed, exitCode, output }: CheckResult) {
+  return { name, state: passed ? 'passed' : 'failed', exit_code: exitCode, output: output || null } as const;
 }
 
 function mappingsOf({ apps }: GroveStore, sources: Sources): readonly MappingView[] {
@@ -245,7 +256,7 @@ function mappingsOf({ apps }: GroveStore, sources: Sources): readonly MappingVie
 
 interface AppStanding {
   readonly toldGeneration: number;
-  /** An operation runs, or a change is on trial. */
+  /** An operation runs, or a change is on probation. */
   readonly runs: boolean;
   readonly isUndone?: boolean;
   readonly isHeld?: boolean;
@@ -264,9 +275,9 @@ function standingOf(apps: GroveStore['apps'], app: string, runs: boolean): AppSt
   if (row === null) return null;
   return {
     toldGeneration: row.toldGeneration,
-    runs: runs || (row.safety.trial !== null && row.held === null && row.safety.hold === null),
-    isUndone: row.safety.undone !== null,
-    isHeld: row.safety.hold !== null,
+    runs: runs || (isUnderWay(row.phase) && row.lastError === null && row.hold === null),
+    isUndone: undoneIn(row.phase) !== null,
+    isHeld: row.hold !== null,
     isInstalled: row.installed,
     lastError: row.lastError,
     filesState: row.definition.render.length === 0 && row.filesState === 'unseen' ? 'same' : row.filesState,

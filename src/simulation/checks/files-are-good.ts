@@ -1,7 +1,8 @@
 /**
- * Checks that an app with `confirm` which has no change on trial is whole: all its files and its last command have the
+ * Checks that an app with `confirm` which has no change under way is whole: all its files and its last command have the
  * same value, and that value was not refused or undone. It holds while the node is dead too.
  */
+import { isUnderWay } from '../../apps/rules/index.ts';
 import { guardedFilesOf, isWrongValue } from '../plan/app-deeds.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
@@ -22,8 +23,9 @@ function firstBadFile({ store: { apps }, files, programs }: SimulatedNode): stri
     if (!isWhole && programs.running.some((program) => program.app === app && program.isJudge !== true))
       return `a command of ${app} runs with the files ${texts.join(' and ')}`;
     const isGood = isWhole && (text === null || (!isWrongValue(text) && told?.greeting === text));
-    if (isGood || apps.app(app)?.safety.trial !== null) continue;
-    return `${app} has no change on trial, the files ${texts.join(' and ')}, and its command had ${told?.greeting}`;
+    const row = isGood ? null : apps.app(app);
+    if (row === null || isUnderWay(row.phase)) continue;
+    return `${app} has no change under way, the files ${texts.join(' and ')}, and its command had ${told?.greeting}`;
   }
   return null;
 }

@@ -124,6 +124,7 @@ function appsOf(
       )(end),
     changeSafety: between('before-record', writing(apps.changeSafety), 'after-record'),
     noteFailure: relaxed(apps.noteFailure),
+    noteChecks: relaxed(apps.noteChecks),
     noteRestart: relaxed(apps.noteRestart),
     saveFile: relaxed(apps.saveFile),
     interruptOperations: relaxed(apps.interruptOperations),

@@ -105,7 +105,10 @@ describe('a change with confirm', () => {
     grove.advance(2_000);
     expect(standing()).toEqual(['better', 'idle', 'in-sync']);
     expect(member.told('grove.param-applied')).toHaveLength(2);
-    expect(member.hooks.files.journal.size).toBe(0);
+    expect(member.hooks.files.journal.get('web')).toMatchObject({
+      earlier: [],
+      good: { values: { greeting: 'better' } },
+    });
   });
 
   // g[verify change.probation]
@@ -156,16 +159,6 @@ describe('a change with confirm', () => {
     expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
   });
 
-  // g[verify change.back-to-good]
-  it('stays undone when it was the last good value that failed', async () => {
-    await begin({ confirm });
-    await publish('better');
-    member.hooks.manner = ({ environment }) => ({ exitCode: Number(environment.OPERATION === 'confirm') });
-    await publish('good', 70_000);
-    await ask({ what: 'apply', definition: web({ confirm }) });
-    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
-  });
-
   // g[verify change.verdict] g[verify change.remembered]
   it.each<AppAsk>([{ what: 'retry' }, { what: 'apply', definition: web({ confirm, rest_ms: 1 }) }])(
     'whose command fails is undone at once, and tried again after $what',
@@ -176,21 +169,6 @@ describe('a change with confirm', () => {
       expect(received()).toEqual(['good', 'fails on_change', 'good', 'fails on_change', 'good']);
     },
   );
-
-  // g[verify change.undo]
-  it('whose undo fails too is held, until an operator resumes it', async () => {
-    await begin({ confirm });
-    member.hooks.manner = () => ({ exitCode: 3 });
-    await publish('other', 600_000);
-    expect([received(), standing()]).toEqual([
-      ['good', 'other', 'good'],
-      ['good', 'held', 'failed'],
-    ]);
-    expect(lastError()).toBe('on_change exited with 3, and the undo failed: on_change exited with 3');
-    byValue(member.hooks);
-    await ask({ what: 'resume' });
-    expect([received().at(-1), standing()[1]]).toEqual(['good', 'rolled-back']);
-  });
 
   // g[verify change.newer-values]
   it('ends without a verdict when newer values come, and those are undone to the last good ones', async () => {

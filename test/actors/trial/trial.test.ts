@@ -280,7 +280,7 @@ describe('a change that is bad', () => {
     grove.advance(40_000);
     expect(await status()).toMatchObject({
       state: 'aborted',
-      reason: 'node-3: the health check of shop has failed 3 times in a row',
+      reason: 'node-3 undid release: the health check failed',
     });
     const runs = two.hooks.runs.length;
     grove.advance(bakeMs);

@@ -127,6 +127,7 @@ const probation = { kind: 'probation', withinMs: 60_000 } as const;
 const courses: { readonly [label: string]: AppCourse } = {
   'on probation': probation,
   'to be undone': { kind: 'undo' },
+  promoted: { kind: 'promoted' },
   'rolled back': { kind: 'rolled-back', isInDoubt: false },
   'in doubt': { kind: 'rolled-back', isInDoubt: true },
   held: { kind: 'held', forMs: null },
@@ -158,6 +159,7 @@ function safeAnswers({ memory }: Moment<AppMachine, AppMemory>): readonly Possib
         ...[true, false].map((isGuarded) =>
           made(`made, an undo is to run ${isGuarded}`, { ...undo, isGuarded }, 1),
         ),
+        made('made, prepare is to run', { id: 6, kind: 'on_change', isPrepare: true }, 1),
         ...(request === null ? postponed : []),
         ...Object.entries(courses).map(([label, course]) =>
           possible(`made, ${label}`, {
@@ -178,7 +180,7 @@ function safeAnswers({ memory }: Moment<AppMachine, AppMemory>): readonly Possib
       ];
     case 'recording': {
       const labels = operation?.isUndo
-        ? ['rolled back', 'held']
+        ? [succeeded ? 'rolled back' : 'to be undone', 'held']
         : [succeeded ? 'on probation' : 'to be undone'];
       return named(...(installed ? labels : [])).map(([label, course]) =>
         possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, course, events }),
@@ -195,6 +197,9 @@ function safeAnswers({ memory }: Moment<AppMachine, AppMemory>): readonly Possib
           course: isGood ? null : { kind: 'undo' },
           events,
         }),
+        ...(isGood
+          ? []
+          : [possible('a repair has failed', { type: 'verdict.recorded', isGood, course: null, events })]),
         possible('cannot be judged', { type: 'record.failed', detail: 'no room' }),
       ];
     }
@@ -234,23 +239,15 @@ const doing: { readonly [state: string]: AppMemory['doing'] } = {
   retrying: 'nothing',
   changing: 'changing',
   waiting: 'nothing',
-  'held.untilResumed': 'nothing',
-  'held.forAWhile': 'nothing',
-  'rolledBack.remembered': 'nothing',
-  'rolledBack.inDoubt': 'awaiting the link',
+  held: 'nothing',
+  heldForAWhile: 'nothing',
+  rolledBack: 'nothing',
+  awaitingLink: 'awaiting the link',
   'probation.probing': 'probing',
   'probation.newerValuesWait': 'probing',
   'judging.recording': 'judging',
   'judging.unrecorded': 'to be judged',
-  'undoing.preparing': 'preparing',
-  'undoing.running': 'running',
-  'undoing.recording': 'recording',
-  'undoing.unrecorded': 'to be recorded',
-  'operating.preparing': 'preparing',
-  'installing.preparing': 'preparing',
-  'installing.running': 'running',
-  'installing.recording': 'recording',
-  'installing.unrecorded': 'to be recorded',
+  'operating.awaitingTurn': 'preparing',
   'operating.running': 'running',
   'operating.recording': 'recording',
   'operating.unrecorded': 'to be recorded',

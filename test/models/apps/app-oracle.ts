@@ -155,6 +155,8 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
         verdict: null,
         course: event.course,
         tries: event.isGood ? 0 : memory.tries,
+        waits: memory.waits || memory.course?.kind === 'promoted',
+        failed: memory.failed || (!event.isGood && event.course === null),
       };
       return { memory: rest(judged), said: event.events.map(({ type }) => type) };
     }
@@ -248,7 +250,10 @@ function recorded(memory: AppMemory, held: boolean): AppMemory {
   const isInstall = memory.operation?.kind === 'install';
   const over = { ...memory, operation: null };
   const isSettled = memory.course === null;
-  if (memory.operation?.isUndo) return change({ ...over, failed: false });
+  if (memory.operation?.isPrepare && memory.course?.kind === 'undo')
+    return change({ ...over, failed: false });
+  if (memory.operation?.isUndo || memory.operation?.isPrepare)
+    return memory.succeeded || held ? change({ ...over, failed: false }) : rest({ ...over, failed: true });
   if (memory.succeeded)
     return rest({ ...over, installed: true, failed: false, tries: isSettled ? 0 : memory.tries });
   return rest({ ...over, failed: !isInstall && !held && isSettled });
@@ -260,6 +265,7 @@ function rest(memory: AppMemory): AppMemory {
   if (waits || waitMs !== null || (!failed && (installAgain || course?.kind === 'undo')))
     return change(memory);
   if (course?.kind === 'probation') return { ...memory, doing: 'probing' };
+  if (!failed && course?.kind === 'promoted') return judge(memory, 'good');
   const isInDoubt = !failed && course?.kind === 'rolled-back' && course.isInDoubt;
   return { ...memory, doing: isInDoubt ? 'awaiting the link' : 'nothing' };
 }

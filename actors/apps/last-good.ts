@@ -1,0 +1,127 @@
+/** Reads an app's last good definition and values, and copies them before something unconfirmed takes their place. */
+import {
+  type AppDefinition,
+  type AppValues,
+  effectiveValues,
+  type HeldApp,
+  hasSameSteps,
+  hasSameValues,
+  isRunFor,
+  type LastGoodCopy,
+  missingValues,
+  resumed,
+  undoneIn,
+} from '../../src/apps/rules/index.ts';
+import type { AppRow } from '../../src/ports/index.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import { goodStampOf, goodValues, isSecret, readApp, stampOf } from './app-values.ts';
+
+type GoodNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets'> };
+
+/** In the form of a request to the port for changes. */
+export interface LastGood {
+  readonly definition: AppDefinition;
+  readonly isEarlierDefinition: boolean;
+  /** With defaults, secrets opened. */
+  readonly values: AppValues;
+  readonly stamp: string;
+}
+
+// g[impl change.last-good]
+/** Null for an app that has never worked. */
+export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
+  const copy = row.lastGood;
+  if (copy === null) {
+    const values = goodValues(readApp(needs, row), row);
+    return (
+      values && { definition: row.definition, isEarlierDefinition: false, values, stamp: goodStampOf(row) }
+    );
+  }
+  // Whoever gives an app to another user takes the earlier user's rights away, also from an undo.
+  const isEarlierDefinition = copy.revision !== row.revision && copy.definition.user === row.definition.user;
+  const definition = isEarlierDefinition ? copy.definition : row.definition;
+  const values = mapValues(openCopy(needs, row, copy), (value) => ({ value }));
+  if (missingValues(definition, values).length > 0) return null;
+  return {
+    definition,
+    isEarlierDefinition,
+    values: effectiveValues(definition, values),
+    stamp: stampOf(copy),
+  };
+}
+
+// g[impl change.repair]
+/** Whether a run of `wanted` only puts the last good state in force again. */
+export function isLastGood(needs: GoodNeeds, row: AppRow, { definition, values, owed }: HeldApp): boolean {
+  // Without a copy, as in a database of 0.2.0, the definition before the new one is unknown.
+  if (owed === 'template' || (owed === 'definition' && row.lastGood === null)) return false;
+  const good = lastGoodOf(needs, row);
+  return (
+    good !== null &&
+    hasSameValues(good.values, effectiveValues(definition, values)) &&
+    hasSameSteps((row.lastGood ?? row).definition, definition)
+  );
+}
+
+// i[impl app.runs-with]
+/** The values that the app's commands and files have now; null for an app that runs with none. */
+export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
+  const { definition, values } = readApp(needs, row);
+  const phase = resumed(row.phase);
+  const hasRun =
+    phase.is === 'probation' ||
+    (phase.is === 'undoing' && phase.isBad) ||
+    (phase.is === 'repairing' && (row.failedStep === 'confirm' || row.failedStep === 'link'));
+  if (!isRunFor(definition) || (hasRun && phase.change.generation === row.generation))
+    return effectiveValues(definition, values);
+  if (undoneIn(phase) !== null || !row.installed) return lastGoodOf(needs, row)?.values ?? null;
+  return effectiveValues(
+    definition,
+    mapValues(values, ({ toldValue }) => ({ value: toldValue })),
+  );
+}
+
+/** The copy to store while the app takes the definition `next`, or a tried value. Null: there is nothing to go back to. */
+export function copyLastGood(
+  needs: GoodNeeds,
+  row: AppRow,
+  next: AppDefinition,
+  replaced: AppValues = {},
+): LastGoodCopy | null {
+  if (!row.hasGoodValues || !isRunFor(next)) return null;
+  const { definition, revision, toldGeneration: generation } = row;
+  const told = needs.ports.store.apps.values(definition.name).map(({ name, toldValue }) => [name, toldValue]);
+  const secrets = definition.params.flatMap(({ name, secret }) => (secret ? [name] : []));
+  const copy: LastGoodCopy = row.lastGood ?? {
+    definition,
+    revision,
+    generation,
+    values: Object.fromEntries(told),
+    sealed: secrets,
+  };
+  const sealed = new Set(copy.sealed.filter((name) => !Object.hasOwn(replaced, name)));
+  const values = mapValues({ ...copy.values, ...replaced }, (value, param) => {
+    if (value === null || sealed.has(param) || !isSecret(next, param)) return value;
+    sealed.add(param);
+    // The same key seals the app's own value in this step, and that failure is reported.
+    const verdict = needs.ports.secrets.seal(value, { app: definition.name, param });
+    return verdict.ok ? verdict.value : null;
+  });
+  return { ...copy, values, sealed: [...sealed] };
+}
+
+/** A secret that a lost key sealed gives way to the one that was set since. */
+export function openCopy(needs: GoodNeeds, row: AppRow, { values, sealed }: LastGoodCopy): AppValues {
+  return mapValues(values, (value, param) => {
+    if (value === null || !sealed.includes(param)) return value;
+    const opened = needs.ports.secrets.open(value, { app: row.definition.name, param });
+    return opened.ok ? opened.value : (readApp(needs, row).values[param]?.value ?? null);
+  });
+}
+
+function mapValues<From, To>(
+  values: { readonly [name: string]: From },
+  map: (value: From, name: string) => To,
+): { readonly [name: string]: To } {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, map(value, name)]));
+}
