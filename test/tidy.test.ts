@@ -248,7 +248,7 @@ describe('the checks of documents', () => {
 
   it('find a problem that is not explained, and one that is explained and never reported', () => {
     const tree = treeOf({
-      'src/operator/control.ts': "export type ProblemCode = 'fork' | 'holding';",
+      'src/protocol/problems/problem-table.ts': 'export const problemTable = { fork: {}, holding: {} };',
       'docs/operating/problems.md':
         '### Problems\n| `fork` | two |\n| `flood` | water |\n### Keys\n| `other` | no |\n',
     });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
+import { problemOf } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 
 /** Delay before a failed write is tried again. */
@@ -36,7 +37,8 @@ export function writeAddressFile({ dataDir, listening, clock, log }: AddressFile
     try {
       replaceFileDurably(path, bytes, 0o600);
     } catch (error) {
-      problem = { code: 'no-address-file', message: describe(path, error) };
+      const reason = error instanceof Error ? error.message : String(error);
+      problem = problemOf('no-address-file', { path, reason, retryMs: addressFileRetryMs });
       retry = clock.setTimeout(attempt, addressFileRetryMs);
       return;
     }
@@ -53,9 +55,4 @@ export function writeAddressFile({ dataDir, listening, clock, log }: AddressFile
       if (problem === null) rmSync(path, { force: true });
     },
   };
-}
-
-function describe(path: string, error: unknown): string {
-  const reason = error instanceof Error ? error.message : String(error);
-  return `${path} cannot be written, so that seedling-ctl on this machine does not find this node (${reason}): make room on its disk, or make the directory writable. It is tried again every ${addressFileRetryMs / 1_000} s`;
 }

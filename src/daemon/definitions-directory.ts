@@ -11,7 +11,7 @@ import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.
 import { fileReason, readTextFile } from '../files/index.ts';
 import type { InstalledApps } from '../helper/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
-import { printable } from '../protocol/index.ts';
+import { printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
@@ -147,12 +147,10 @@ export class DefinitionsDirectory {
   }
 
   #refuse(path: string, why: string): null {
-    const message = printable(
-      `${path} was not applied, and its app goes on as it was: ${why}`,
-      problemCharactersMax,
-    );
-    this.#problems.push({ code: 'definition-refused', message });
-    this.#log.warn({ path }, message);
+    const shown = (text: string) => printable(text, problemCharactersMax);
+    const problem = problemOf('definition-refused', { path: shown(path), why: shown(why) });
+    this.#problems.push(problem);
+    this.#log.warn({ path }, problem.message);
     return null;
   }
 }

@@ -9,7 +9,7 @@ import {
   type Problem,
 } from '../operator/index.ts';
 import type { Clock, Random, Signer } from '../ports/index.ts';
-import { decodeEnrolmentToken, type EnrolmentToken, shortFingerprint } from '../protocol/index.ts';
+import { decodeEnrolmentToken, type EnrolmentToken, problemOf, shortFingerprint } from '../protocol/index.ts';
 import type { RequestActor, Verdict } from '../protocol/types.ts';
 import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -85,18 +85,12 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
   return {
     // An operator may have made it a member while it waits to ask again.
     problems: () =>
-      problem === null || store.membership() !== null
-        ? []
-        : [{ code: 'not-enrolled', message: advise(problem) }],
+      problem === null || store.membership() !== null ? [] : [problemOf('not-enrolled', problem)],
     close: () => {
       isOver = true;
       clock.clearTimeout(timer);
     },
   };
-}
-
-function advise(problem: string): string {
-  return `this node is to join a grove with its token, and asks again: ${problem}`;
 }
 
 /** A node that left stays outside when it is started again with the same settings. */

@@ -22,7 +22,7 @@ import {
   serveOperators,
   settingsOf,
 } from '../operator/index.ts';
-import { inboundLinksMaxFor, parseAddress } from '../protocol/index.ts';
+import { inboundLinksMaxFor, parseAddress, problemOf } from '../protocol/index.ts';
 import { type NodeStore, openStore } from '../store/index.ts';
 import {
   createEndpoint,
@@ -183,7 +183,7 @@ function unusedCarriers({ quic = true, tcp = true }: NodeOptions, { missing }: E
 function portProblems({ missing }: Endpoint): readonly Problem[] {
   return missing
     .filter(({ kind }) => kind === 'port_taken')
-    .map(({ detail }) => ({ code: 'tcp-port-taken', message: detail }));
+    .map(({ detail }) => problemOf('tcp-port-taken', detail));
 }
 
 /** Closes the node when its inspector cannot start, because the operator asked for the page. */
@@ -397,17 +397,11 @@ function repairProblems(store: NodeStore, { supervisor }: GroveSystem): readonly
   if (store.repaired === null) return [];
   const { parts, seq, lostSeq } = store.repaired;
   const current = supervisor.getSnapshot().context.standing?.version.seq ?? 0;
-  const look = 'Look at the disk of this machine before it loses more';
-  if (lostSeq !== null && current < lostSeq) {
-    const message = `the disk damaged parts of the stored grove (${parts.join(', ')}): version ${seq} is in force until a member sends version ${lostSeq}. ${look}`;
-    return [{ code: 'store-repaired', message }];
-  }
+  if (lostSeq !== null && current < lostSeq) return [problemOf('store-repaired', parts, { seq, lostSeq })];
   // Earlier versions have no second copy: they stay damaged, which is a problem of its own.
   const isHistoryDamaged = store.damaged().some(({ table }) => table === 'grove_versions');
   const repaired = parts.filter((part) => part !== 'history' || !isHistoryDamaged);
-  if (repaired.length === 0) return [];
-  const message = `the disk had damaged parts of the stored grove (${repaired.join(', ')}), which are repaired. ${look}`;
-  return [{ code: 'store-repaired', message }];
+  return repaired.length === 0 ? [] : [problemOf('store-repaired', repaired, null)];
 }
 
 function createSystem(

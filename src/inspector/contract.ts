@@ -387,7 +387,7 @@ export interface GroveStanding {
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;
 }
 
-export interface SharedTrouble {
+export interface SharedTrouble extends Pick<MemberStanding, 'text_form'> {
   readonly stand: Stand;
   readonly app: string | null;
   /** Follows the label of a member. */
@@ -428,7 +428,10 @@ export interface MembersPage {
 }
 
 export interface MemberRow
-  extends Pick<MemberStanding, 'fingerprint' | 'label' | 'text' | 'reason' | 'next' | 'seq' | 'heard_at'> {
+  extends Pick<
+    MemberStanding,
+    'fingerprint' | 'label' | 'text' | 'text_form' | 'reason' | 'next' | 'actions' | 'seq' | 'heard_at'
+  > {
   readonly stand: Stand;
   /** The version of its program; null when the member has not reported. */
   readonly program: string | null;

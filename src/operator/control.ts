@@ -8,6 +8,9 @@ import type { MemberState } from '../protocol/gossip/member-standing.ts';
 import type { AppTrouble } from '../protocol/gossip/report-details.ts';
 import type { Invite } from '../protocol/joining/invite.ts';
 import type { Room } from '../protocol/payload/payload-room.ts';
+import type { AdviceCode, Described, ProblemCode } from '../protocol/problems/problem.ts';
+import type { TextForm } from '../protocol/problems/problem-table.ts';
+import type { NextSteps } from '../protocol/problems/wording.ts';
 import type {
   Change,
   HistoryChange,
@@ -83,67 +86,14 @@ export type GroveState =
   | 'revoked'
   | 'degraded';
 
-/** Stable. docs/operating/problems.md says of each what to do; a test holds the two together. */
-export type ProblemCode =
-  | 'loopback-only'
-  | 'store-degraded'
-  | 'revoked'
-  | 'removed-key-can-lead'
-  | 'key-mismatch'
-  | 'suspected-revoked'
-  | 'created-in-future'
-  | 'seq-jump'
-  | 'fork'
-  | 'changes-undone'
-  | 'unlisted-members'
-  | 'identity-conflict'
-  | 'damaged-rows'
-  | 'store-repaired'
-  | 'network-disk'
-  | 'events-unreadable'
-  | 'store-unreadable'
-  | 'app-failing'
-  | 'app-held'
-  | 'app-rolled-back'
-  | 'file-differs'
-  | 'file-shared'
-  | 'definition-refused'
-  | 'install-failed'
-  | 'mapping-incompatible'
-  | 'param-unfit'
-  | 'param-missing'
-  | 'upgrade-needed'
-  | 'keys-file'
-  | 'keys-unconfirmed'
-  | 'no-links'
-  | 'hub-full'
-  | 'no-ipv4'
-  | 'peer-behind'
-  | 'tcp-port-taken'
-  | 'no-address-file'
-  | 'not-enrolled'
-  | 'trial-paused'
-  | 'holding';
+export type { ProblemCode };
 
-export interface Problem {
-  readonly code: ProblemCode;
-  /** The problem in plain words, with advice. */
-  readonly message: string;
-}
+export type Problem = Described<ProblemCode>;
 
 /** A recommendation for a healthy node. Monitoring needs no alert for it. */
-export interface Advice {
-  readonly code:
-    | 'no-standby'
-    | 'handed-over'
-    | 'set-aside'
-    | 'secrets-exposed'
-    | 'secrets-unreadable'
-    | 'single-hub'
-    | 'room-low';
+export interface Advice extends Described<AdviceCode> {
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
-  readonly message: string;
 }
 
 export type GroveStatus =
@@ -203,7 +153,7 @@ export interface PeerStatus {
 }
 
 /** How a member stands towards the newest version, as far as this node knows. */
-export interface MemberStanding {
+export interface MemberStanding extends NextSteps {
   readonly fingerprint: string;
   readonly label: string;
   readonly is_leader: boolean;
@@ -212,6 +162,8 @@ export interface MemberStanding {
   readonly state: MemberState | 'revoked';
   /** The state in words, without the label: "off since 19:35". */
   readonly text: string;
+  /** Default: `state`. */
+  readonly text_form?: TextForm;
   /** Start of this state; null when it is unknown. */
   readonly since: string | null;
   /** The newest version that the member is known to have. */
@@ -220,8 +172,6 @@ export interface MemberStanding {
   readonly heard_at: string | null;
   /** Explains why the member is not up to date. Null for an up-to-date member or an unknown reason. */
   readonly reason: string | null;
-  /** Advice for the operator; null if no action is needed. */
-  readonly next: string | null;
   /** Problem codes, see `ProblemCode`. A newer version of the program may send others. */
   readonly problems: readonly string[];
   /** The state of its apps that follow the grove; null without a report. */
@@ -249,10 +199,10 @@ export interface MemberStanding {
 }
 
 /** One sentence about the state of the grove, to be shown unchanged. */
-export interface RolloutSentence {
+export interface RolloutSentence extends NextSteps {
   readonly text: string;
-  /** Advice for the operator; null if no action is needed. */
-  readonly next: string | null;
+  /** The first sentence of a text that has two. */
+  readonly heading?: string;
   /** `good`: all is well; `working`: wait a moment; `bad`: somebody has to look. */
   readonly mood: 'good' | 'working' | 'bad';
   /** The member that the sentence is about; null for sentences about this node or the whole grove. */

@@ -1,4 +1,6 @@
 /** The part of the operator interface that reads a node's trial. Its steps are changes of the grove like any other. */
+
+import type { NextSteps } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
 import type { HistoryChange, Payload, Refusal, Verdict } from '../protocol/types.ts';
 
@@ -15,7 +17,7 @@ export type TrialState =
   | 'promoted'
   | 'aborted';
 
-export interface TrialStatus {
+export interface TrialStatus extends NextSteps {
   /** The version that began the trial. */
   readonly id: number;
   readonly state: TrialState;
@@ -25,8 +27,6 @@ export interface TrialStatus {
   readonly text: string;
   /** Why the trial is paused or was aborted. */
   readonly reason: string | null;
-  /** Advice for the operator; null if no action is needed. */
-  readonly next: string | null;
   readonly started_at: string;
   readonly bake_secs: number;
   /** Null unless the trial is baking. */

@@ -55,6 +55,29 @@ export * from './payload/payload-order.ts';
 export * from './payload/payload-patch.ts';
 export * from './payload/payload-room.ts';
 export * from './payload/unknown-parts.ts';
+export { type AdviceCode, type ProblemCode, problemOf, reportedWords } from './problems/problem.ts';
+export {
+  type LostChanges,
+  type MemberReason,
+  problemTable,
+  type TextForm,
+} from './problems/problem-table.ts';
+export {
+  type Action,
+  asOneStep,
+  at,
+  ctlStep,
+  type Machine,
+  type NextSteps,
+  nextSteps,
+  onIt,
+  programStep,
+  run,
+  runOn,
+  say,
+  step,
+  type Wording,
+} from './problems/wording.ts';
 export * from './secrets/draft-secrets.ts';
 export * from './secrets/exposure.ts';
 export * from './secrets/secret-values.ts';

@@ -46,7 +46,7 @@ it('is reported as a problem while it cannot be written, and written as soon as 
   const file = write({ ...silentNodeLog, info: (_fields, message) => said.push(message) });
   clock.advance(3 * addressFileRetryMs);
   const message = expect.stringMatching(/oi\.address cannot be written.*make room on its disk.*every 5 s$/);
-  expect(file.problems()).toEqual([{ code: 'no-address-file', message }]);
+  expect(file.problems()).toEqual([expect.objectContaining({ code: 'no-address-file', message })]);
   expect([readdirSync(dataDir), said]).toEqual([['oi.address'], []]);
   rmdirSync(path());
   clock.advance(addressFileRetryMs);

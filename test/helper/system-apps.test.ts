@@ -106,10 +106,12 @@ it('a node applies what was installed by hand, and lets nobody over the network 
   place.install({ app: 'wrong', user: ownUser, rendre: [] });
   const node = await start();
   await expect.poll(written).toBe('by hand');
-  expect(node.control.status().problems).toContainEqual({
-    code: 'definition-refused',
-    message: expect.stringContaining('wrong.json'),
-  });
+  expect(node.control.status().problems).toContainEqual(
+    expect.objectContaining({
+      code: 'definition-refused',
+      message: expect.stringContaining('wrong.json'),
+    }),
+  );
 
   await local('keys', 'authorise', loadUserKey(env).fingerprint, 'ana');
   const remote = (...argv: string[]) =>

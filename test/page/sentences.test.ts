@@ -5,13 +5,9 @@ import { sentence, splitCommands } from '../../src/inspector/web/parts/sentence.
 // w[verify view.names]
 describe('a message of the node', () => {
   it.each([
-    ['the grove has no param x', 'The grove has no param x.'],
-    ['it is not linked', 'It is not linked.'],
+    ['It is off.', 'It is off.'],
     ['db-password would be a secret', 'db-password would be a secret.'],
-    ['shop failed 5 times', 'shop failed 5 times.'],
-    ['name is not a valid url', 'name is not a valid url.'],
-    ['name: must be lower case', 'name: must be lower case.'],
-  ])('begins with a capital only where it begins with no name: %s', (text, shown) => {
+  ])('keeps its case, and ends with one full stop: %s', (text, shown) => {
     expect(sentence(text)).toBe(shown);
   });
 

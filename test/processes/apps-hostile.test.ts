@@ -114,7 +114,9 @@ describe('a command that does not behave', () => {
       const { problems } = (await request(watch, '/grove/status')) as {
         problems: { code: string; message: string }[];
       };
-      expect(problems).toContainEqual({ code: 'app-failing', message: expect.stringMatching(problem) });
+      expect(problems).toContainEqual(
+        expect.objectContaining({ code: 'app-failing', message: expect.stringMatching(problem) }),
+      );
       await request(watch, '/apps/remove', { app: bad });
     },
   );

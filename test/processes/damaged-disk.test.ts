@@ -79,7 +79,10 @@ describe('a leader whose disk damaged an earlier version', () => {
       problems: { code: string; message: string }[];
     };
     expect(problems.filter(({ code }) => code !== 'loopback-only')).toEqual([
-      { code: 'damaged-rows', message: expect.stringMatching(/^1 earlier version is damaged/) },
+      expect.objectContaining({
+        code: 'damaged-rows',
+        message: expect.stringMatching(/^1 earlier version is damaged/),
+      }),
     ]);
     expect(await a.ask('grove', 'param', 'set', 'window', 'shut')).toMatchObject({ seq: 4 });
   });

@@ -30,7 +30,9 @@ describe('a leader restored from an old backup', () => {
     const { problems } = (await a.ask('grove', 'status')) as {
       problems: { code: string; message: string }[];
     };
-    expect(problems).toContainEqual({ code: 'holding', message: expect.stringContaining('--force') });
+    expect(problems).toContainEqual(
+      expect.objectContaining({ code: 'holding', message: expect.stringContaining('--force') }),
+    );
     const { client } = await a.follow();
     const set = client.request('/grove/params/set', {
       name: 'greeting',

@@ -65,10 +65,12 @@ describe('a member that is revoked', () => {
     // The operator's connection to the removed node is still open.
     const status = await statusOf(atC);
     expect(status).toMatchObject({ is_member: true, state: 'revoked', current_seq: 5, connected_peers: 0 });
-    expect(status.problems).toContainEqual({
-      code: 'revoked',
-      message: expect.stringContaining('grove leave'),
-    });
+    expect(status.problems).toContainEqual(
+      expect.objectContaining({
+        code: 'revoked',
+        message: expect.stringContaining('grove leave'),
+      }),
+    );
     expect(await c.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'hello' }]);
     expect(await a.ask('grove', 'members')).toMatchObject(
       [
@@ -141,10 +143,12 @@ describe('a member that is revoked', () => {
       'the suspicion',
     );
     expect(status).toMatchObject({ is_member: true, current_seq: 4, connected_peers: 0 });
-    expect(status.problems).toContainEqual({
-      code: 'suspected-revoked',
-      message: expect.stringContaining('ask the operator of the leader'),
-    });
+    expect(status.problems).toContainEqual(
+      expect.objectContaining({
+        code: 'suspected-revoked',
+        message: expect.stringContaining('ask the operator of the leader'),
+      }),
+    );
     expect(await c.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'hello' }]);
     for (const watch of [await a.follow(''), atB]) {
       const revoked = await watch.event(({ type }) => type === 'grove.member-revoked', 'the revocation');

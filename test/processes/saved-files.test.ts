@@ -64,10 +64,12 @@ describe.each(forms)('files saved with %s', (_name, save) => {
     await expect.poll(() => existsSync(join(place.path, 'motd'))).toBe(true);
     expect(readFileSync(join(place.path, 'motd'), 'utf8')).toBe('Schließt um 5 €');
     const { problems } = (await daemon.ask('grove', 'status')) as { problems: { message: string }[] };
-    expect(problems).toContainEqual({
-      code: 'definition-refused',
-      message: expect.stringMatching(/sign\.yaml is not UTF-8 text: it looks like Windows-1252/),
-    });
+    expect(problems).toContainEqual(
+      expect.objectContaining({
+        code: 'definition-refused',
+        message: expect.stringMatching(/sign\.yaml is not UTF-8 text: it looks like Windows-1252/),
+      }),
+    );
     expect(await daemon.ask('keys', 'list')).toContainEqual({
       fingerprint: operator,
       label: 'Jörg',

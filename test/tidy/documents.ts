@@ -48,9 +48,14 @@ export function checkErrorCodes(tree: Tree): readonly Finding[] {
 
 /** docs/operating/problems.md says of every problem a node can report what to do. */
 export function checkProblemCodes(tree: Tree): readonly Finding[] {
-  const code = 'src/operator/control.ts';
-  const declared = unionMembers(tree, code, 'ProblemCode');
-  return compare(tree, { document: 'docs/operating/problems.md', heading: /^#+ Problems$/, code, declared });
+  const code = 'src/protocol/problems/problem-table.ts';
+  const declared = listedValues(tree, code, 'problemTable');
+  return compare(tree, {
+    document: 'docs/operating/problems.md',
+    heading: /^#+ (Problems|Advice)$/,
+    code,
+    declared,
+  });
 }
 
 /** docs/decisions/dependencies.md gives a reason for every dependency, and for nothing that is none. */

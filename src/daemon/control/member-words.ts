@@ -2,104 +2,26 @@
 import type { MemberStanding } from '../../operator/index.ts';
 import {
   type AppTrouble,
+  asOneStep,
+  at,
+  ctlStep,
+  type Machine,
+  type MemberReason,
+  nextSteps,
+  onIt,
   type PublishedVersion,
+  problemTable,
+  programStep,
+  reportedWords,
+  run,
+  runOn,
+  say,
   shortFingerprint,
-  troubleWords,
+  type TextForm,
+  troubleReason,
   type VerdictCause,
+  type Wording,
 } from '../../protocol/index.ts';
-
-interface Words {
-  /** Follows the member's label. */
-  readonly reason: string;
-  readonly next: string;
-}
-
-type Reasons = readonly (readonly [code: string, words: Words])[];
-
-/**
- * Why a member does not have the new version, in order of importance: the first one that it reports is shown. A failing
- * app is no reason for that.
- */
-const reasonsBehind: Reasons = [
-  [
-    'store-degraded',
-    {
-      reason: 'it cannot store the new version: its disk is full or does not take writes',
-      next: 'free space on its disk; it then goes on by itself',
-    },
-  ],
-  [
-    'created-in-future',
-    {
-      reason: 'it set the new version aside, which is dated more than five minutes ahead of its clock',
-      next: 'set the clocks of this node and of that one',
-    },
-  ],
-  [
-    'seq-jump',
-    {
-      reason: 'it set the new version aside, whose number is far ahead of its own',
-      next: 'run `seedling-ctl grove status` on it, which names the command that takes the version',
-    },
-  ],
-];
-
-const upgradeNeeded: Words = {
-  reason: 'its program does not understand all of it',
-  next: 'upgrade the program on it',
-};
-
-/** Why the apps of a member do not follow the new version that it has. */
-const reasonsFailing: Reasons = [
-  [
-    'store-unreadable',
-    {
-      reason: 'it cannot read its database, and so cannot say how its apps stand',
-      next: 'run `seedling-ctl doctor` on it',
-    },
-  ],
-  ['upgrade-needed', upgradeNeeded],
-  [
-    'install-failed',
-    {
-      reason: 'an app could not be installed',
-      next: 'run `seedling-ctl apps list` on it, which says why',
-    },
-  ],
-  [
-    'app-failing',
-    {
-      reason: 'a command of an app fails',
-      next: 'run `seedling-ctl apps list` on it, which says why',
-    },
-  ],
-  [
-    'app-held',
-    {
-      reason: 'an app is not tried again by itself',
-      next: 'run `seedling-ctl apps list` on it, which says why, and then `seedling-ctl apps retry`',
-    },
-  ],
-  [
-    'mapping-incompatible',
-    {
-      reason: 'a value does not fit one of its apps, which keeps the last good one',
-      next: 'publish another value; `seedling-ctl grove mappings` on it says which one does not fit',
-    },
-  ],
-  [
-    'file-differs',
-    {
-      reason: 'a file of an app was changed by hand',
-      next: 'run `seedling-ctl apps list` on it, which names the app',
-    },
-  ],
-];
-
-/** The advice for the operator of another machine, as the machine's own operator reads it. */
-export function adviceHere(next: string): string {
-  return next.replace(' on it', '');
-}
 
 export interface Described {
   readonly state: MemberStanding['state'];
@@ -116,6 +38,8 @@ export interface Described {
   readonly isLinked?: boolean;
   /** The member should have answered long ago, or be known to be off. */
   readonly isOverdue?: boolean;
+  /** The words are for the member's own operator. */
+  readonly isHere?: boolean;
 }
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
@@ -126,10 +50,26 @@ export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isTrial?: boolean;
 }
 
-type MemberWords = Pick<MemberStanding, 'text' | 'reason' | 'next'>;
+interface MemberWords {
+  readonly text: string;
+  readonly form?: TextForm;
+  readonly reason: string | null;
+  readonly next: Wording | null;
+}
 
 // g[impl report.words]
-export function describeMember(member: Described): MemberWords {
+export function describeMember(
+  member: Described,
+): Pick<MemberStanding, 'text' | 'text_form' | 'reason' | 'next' | 'actions'> {
+  const { fingerprint, isHere } = member;
+  const { text, form, reason, next } = wordsOf(
+    member,
+    isHere ? { on: 'here' } : { on: 'member', fingerprint },
+  );
+  return { text, ...(form !== undefined && { text_form: form }), reason, ...nextSteps(next) };
+}
+
+function wordsOf(member: Described, machine: Machine): MemberWords {
   const { state, fingerprint, problems, sinceText, cause = null, lost = null } = member;
   const since = sinceText === null ? '' : ` since ${sinceText}`;
   const short = shortFingerprint(fingerprint);
@@ -137,7 +77,7 @@ export function describeMember(member: Described): MemberWords {
     return {
       text: `left the grove, off${since}`,
       reason: 'its operator took it out of the grove',
-      next: `run \`seedling-ctl grove revoke ${short}\`, or let it join again`,
+      next: say`${run(ctlStep('grove revoke', short))}, or let it join again`,
     };
   }
   if (lost !== null) return describeLost(lost, state === 'off' ? `off${since}` : `nothing heard${since}`);
@@ -145,127 +85,145 @@ export function describeMember(member: Described): MemberWords {
     case 'up-to-date':
       return { text: 'up to date', reason: null, next: null };
     case 'applying':
-      return describeApplying(member);
+      return describeApplying(member, machine);
     case 'failing':
-      return describeFailing(member);
+      return describeFailing(member, machine);
     case 'behind':
       return described(
         `behind${since}, because`,
-        firstOf(reasonsBehind, problems) ?? (cause === 'other-payload' ? otherPayload : notReached),
+        (reportedWords('behind', problems) ?? (cause === 'other-payload' ? otherPayload : notReached))(
+          machine,
+        ),
+        'state',
       );
     case 'silent':
-      return { text: `has not answered${since}`, ...silenceWords(member) };
+      return { text: `has not answered${since}`, form: 'verb', ...silenceWords(member, machine) };
     case 'off':
       return {
         text: `off${since}`,
         reason: 'its links ended and none came back',
-        next: `see that it runs and reaches the network; if it is gone for good, run \`seedling-ctl grove revoke ${short}\``,
+        next: say`see that it runs and reaches the network; if it is gone for good, ${run(ctlStep('grove revoke', short))}`,
       };
     case 'invited':
       return {
         text: 'invited, has not joined',
         reason: 'it was never linked with a member',
-        next: `run on it what \`seedling-ctl grove invite ${short}\` prints`,
+        next: asOneStep(say`run on it what ${ctlStep('grove invite', short)} prints`),
       };
     case 'unknown':
       return {
         text: 'not known',
         reason: 'it is not linked with this node, and its program sends no reports',
-        next: 'update its program, or run `seedling-ctl status` on it',
+        next: say`update its program, or ${runOn(machine, 'status')}`,
       };
     case 'revoked':
       return { text: `revoked${since}`, reason: 'it was removed from the grove', next: null };
   }
 }
 
-const notReached: Words = {
-  reason: 'the new version has not reached it yet',
-  next: 'wait a moment; if it stays so, run `seedling-ctl status` on it',
-};
+function notReached(machine: Machine): MemberReason {
+  return {
+    reason: 'the new version has not reached it yet',
+    next: say`wait a moment; if it stays so, ${runOn(machine, 'status')}`,
+  };
+}
 
-const otherPayload: Words = {
-  reason: 'it holds a version that this node did not publish, from another leader or from before a restore',
-  next: 'compare `seedling-ctl grove status` on it and on this node',
-};
+function otherPayload(machine: Machine): MemberReason {
+  return {
+    reason: 'it holds a version that this node did not publish, from another leader or from before a restore',
+    next: say`compare ${onIt(machine, ctlStep('grove status'))} and on this node`,
+  };
+}
 
 function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, gone: string): MemberWords {
   const change = changed.length === 0 ? `version ${seq}` : `version ${seq} (${changed.join(', ')})`;
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
-  if (!isSoon) return { text: head, reason, next: 'see that it runs and reaches the network' };
+  if (!isSoon) return { text: head, reason, next: say`see that it runs and reaches the network` };
   const later = isNewest ? '' : ', which also undoes all later versions';
   const undo =
     isTrial === true
-      ? 'see what is on trial with `seedling-ctl grove trial`, and end it with `seedling-ctl grove trial abort`'
-      : `see what that version changed with \`seedling-ctl grove history\`, and take it back with \`seedling-ctl grove revert ${Math.max(1, seq - 1)}\`${later}`;
+      ? say`see what is on trial with ${ctlStep('grove trial')}, and end it with ${ctlStep('grove trial abort')}`
+      : say`see what that version changed with ${ctlStep('grove history')}, and take it back with ${ctlStep('grove revert', String(Math.max(1, seq - 1)))}${later}`;
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,
-    next: `${undo}; if the member stays away, somebody has to look at it on site`,
+    next: say`${undo}; if the member stays away, somebody has to look at it on site`,
   };
 }
 
-function silenceWords({ cause, isLinked, isOverdue }: Described): Words {
+function silenceWords({ cause, isLinked, isOverdue }: Described, machine: Machine): MemberReason {
   if (cause === 'awaited') {
     return {
       reason: 'this node has just started or taken over, and has not heard it yet',
-      next: 'wait a minute: by then it is known whether it is off',
+      next: say`wait a minute: by then it is known whether it is off`,
     };
   }
   const reason = 'nothing was heard from it since the new version was published';
   if (isOverdue !== true)
-    return { reason, next: 'wait half a minute: by then it is known whether it is off' };
+    return { reason, next: say`wait half a minute: by then it is known whether it is off` };
   return isLinked === true
-    ? { reason, next: 'it is linked and does not take the version: run `seedling-ctl doctor` on it' }
-    : { reason, next: 'see that it runs and reaches the network' };
+    ? { reason, next: say`it is linked and does not take the version: ${runOn(machine, 'doctor')}` }
+    : { reason, next: say`see that it runs and reaches the network` };
 }
 
 const noKey = 'it has not got the key of the secrets';
 
-function describeApplying({ cause, troubles = [] }: Described): MemberWords {
-  if (cause === 'no-key') return { text: 'waits for the key of the secrets', reason: noKey, next: null };
+function describeApplying({ cause, troubles = [] }: Described, machine: Machine): MemberWords {
+  if (cause === 'no-key')
+    return { text: 'waits for the key of the secrets', form: 'verb', reason: noKey, next: null };
   if (cause === 'restarted')
-    return { text: 'has started again', reason: 'it has not reported since its start', next: null };
+    return {
+      text: 'has started again',
+      form: 'verb',
+      reason: 'it has not reported since its start',
+      next: null,
+    };
   const [first] = troubles;
   if (first === undefined) return { text: 'applying the new version', reason: null, next: null };
-  const { reason, next } = troubleWords(first);
-  return { text: reason, reason, next };
+  const words = troubleReason(first, machine);
+  return { ...words, text: words.reason };
 }
 
-function describeFailing({ cause, problems, troubles = [], failing = 0 }: Described): MemberWords {
+function describeFailing(
+  { cause, problems, troubles = [], failing = 0 }: Described,
+  machine: Machine,
+): MemberWords {
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
-      next: 'stop the copies, give each its own key with `seedlingd --new-identity`, and let them join again',
+      next: say`stop the copies, give each its own key with ${at(machine, programStep('seedlingd', '--new-identity'))}, and let them join again`,
     });
   }
   const head = 'has the new version, but';
+  const upgradeNeeded = problemTable['upgrade-needed'].ofMember(machine);
   if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
   if (cause === 'no-levels') {
     const reason = "its program knows no groups, own values or trials, and takes the grove's values";
     return described(head, { reason, next: upgradeNeeded.next });
   }
   if (cause === 'no-key') {
-    const next =
-      'upgrade its program if it is an older one; else see `seedling-ctl grove status` on the leader';
+    const next = say`upgrade its program if it is an older one; else see ${at({ on: 'leader' }, ctlStep('grove status'))} on the leader`;
     return described(head, { reason: noKey, next });
   }
   const [first] = troubles;
   if (first === undefined || problems.includes('upgrade-needed')) {
-    const otherwise = { reason: 'an app does not follow it', next: listApps };
-    return described(head, firstOf(reasonsFailing, problems) ?? otherwise);
+    const otherwise = {
+      reason: 'an app does not follow it',
+      next: say`${runOn(machine, 'apps list')}, which says why`,
+    };
+    return described(head, reportedWords('failing', problems)?.(machine) ?? otherwise);
   }
-  const { reason, next } = troubleWords(first);
+  const words = troubleReason(first, machine);
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
-  return { text: `${reason}${more}`, reason, next };
+  return { ...words, text: `${words.reason}${more}` };
 }
 
-const listApps = 'run `seedling-ctl apps list` on it, which says why';
-
-function firstOf(reasons: Reasons, problems: readonly string[]): Words | undefined {
-  return reasons.find(([code]) => problems.includes(code))?.[1];
+function described(head: string, { reason, next }: MemberReason, form: TextForm = 'verb'): MemberWords {
+  return { text: `${head} ${reason}`, form, reason, next };
 }
 
-function described(head: string, { reason, next }: Words): MemberWords {
-  return { text: `${head} ${reason}`, reason, next };
+/** @deprecated Use `describeMember` with `isHere`. Kept for programs that import it; Grove does not call it. */
+export function adviceHere(next: string): string {
+  return next.replace(/ on it\b/, '');
 }

@@ -1,12 +1,20 @@
 /** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
 import type { Standing } from '../../../machines/events.ts';
 import type { MemberStanding, RolloutSentence } from '../../operator/index.ts';
-import { isLater, parseTimestamp } from '../../protocol/index.ts';
+import {
+  ctlStep,
+  isLater,
+  type NextSteps,
+  nextSteps,
+  parseTimestamp,
+  run,
+  say,
+  type Wording,
+} from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
 import { futurePayload } from '../problems/future-payload.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, knownLinks, knownReports, stateOf } from './grove-view.ts';
-import { adviceHere } from './member-words.ts';
 
 /** Largest number of members with a sentence of their own. The others are only counted. */
 const sentencesMax = 10;
@@ -41,7 +49,7 @@ export function leaderSentences(
   const rest = told.length - room;
   const more: RolloutSentence = {
     text: `And ${rest} more.`,
-    next: 'run `seedling-ctl grove rollout`',
+    ...nextSteps(run(ctlStep('grove rollout'))),
     mood: 'bad',
     fingerprint: null,
   };
@@ -63,24 +71,33 @@ function headline(members: readonly MemberStanding[]): RolloutSentence {
   const [upToDate, applying] = [count('up-to-date'), count('applying')];
   const about = { next: null, fingerprint: null };
   if (members.length === 1 && upToDate === 1) {
-    const next = 'run `seedling-ctl grove invite` to let others in';
-    return { text: 'This node is the only member of its grove.', mood: 'good', ...about, next };
+    const next = nextSteps(say`${run(ctlStep('grove invite'))} to let others in`);
+    return { text: 'This node is the only member of its grove.', mood: 'good', ...about, ...next };
   }
   if (upToDate === members.length)
     return { text: `All ${upToDate} members are up to date.`, mood: 'good', ...about };
   const text = `${upToDate} of ${members.length} members ${upToDate === 1 ? 'is' : 'are'} up to date.`;
   const working = `${applying} ${applying === 1 ? 'is' : 'are'} applying the new version.`;
   return {
-    text: applying === 0 ? text : `${text} ${working}`,
+    ...(applying === 0 ? { text } : { text: `${text} ${working}`, heading: text }),
     mood: upToDate + applying === members.length ? 'working' : 'bad',
     ...about,
   };
 }
 
-function sentenceOf({ label, text, next, state, fingerprint }: MemberStanding): RolloutSentence {
+function sentenceOf(member: MemberStanding): RolloutSentence {
+  const { label, text, text_form, next, state, fingerprint } = member;
   const mood = state === 'revoked' ? 'good' : state === 'applying' && next === null ? 'working' : 'bad';
-  // "clinic-3 undid release: the health check failed" has its colon already.
-  return { text: `${label}${text.startsWith('undid ') ? '' : ':'} ${text}.`, next, mood, fingerprint };
+  return {
+    text: `${label}${text_form === 'deed' ? '' : ':'} ${text}.`,
+    ...stepsOf(member),
+    mood,
+    fingerprint,
+  };
+}
+
+function stepsOf({ next, actions = [] }: NextSteps): NextSteps {
+  return next === null ? { next } : { next, actions };
 }
 
 /** A node that does not lead. `say` gives the text for a time of the monotonic clock. */
@@ -92,7 +109,7 @@ export interface MemberScene {
 
 // g[impl report.removed]
 /** Before anything about versions: the newest version that a removed node has is no news about the grove. */
-export function removalSentence({ parts, standing, say }: MemberScene): RolloutSentence | null {
+export function removalSentence({ parts, standing, say: moment }: MemberScene): RolloutSentence | null {
   const state = stateOf(parts);
   if (state === 'suspected-revoked') {
     return bad(
@@ -103,14 +120,14 @@ export function removalSentence({ parts, standing, say }: MemberScene): RolloutS
   if (state !== 'revoked') return null;
   const agoMs = parts.clock.now() - (parseTimestamp(standing.createdAt) ?? 0);
   return bad(
-    `Revoked since ${say(parts.clock.monotonicMs() - agoMs)}.`,
+    `Revoked since ${moment(parts.clock.monotonicMs() - agoMs)}.`,
     'when that was a mistake, have it invited again on the leader: it then comes back by itself',
   );
 }
 
 // g[impl report.own-standing]
 /** Why the payload of this node may not be the leader's; null when nothing speaks against it. */
-export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSentence | null {
+export function doubtSentence({ parts, standing, say: moment }: MemberScene): RolloutSentence | null {
   const { leaderFingerprint: leader, version } = standing;
   const waiting = futurePayload(parts);
   if (waiting !== null && waiting.seq > version.seq) {
@@ -121,7 +138,7 @@ export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSen
   }
   const { known, lost } = knownReports(parts);
   const said = known.get(leader)?.report ?? { seq: 0, hash: '' };
-  const look = 'wait a moment; if it stays so, see `seedling-ctl grove status`';
+  const look = say`wait a moment; if it stays so, see ${ctlStep('grove status')}`;
   if (version.seq < said.seq)
     return bad(
       `Behind: the leader has published version ${said.seq}, and this node has ${version.seq}.`,
@@ -132,7 +149,7 @@ export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSen
   if (connectedPeers(parts).size === 0) {
     const since = lost.at(-1)?.sinceMs ?? parts.system.reporter.startedMs;
     return bad(
-      `Has version ${version.seq}, which may be old: no link with any member since ${say(since)}.`,
+      `Has version ${version.seq}, which may be old: no link with any member since ${moment(since)}.`,
       'see that the leader runs, and that this node reaches the network',
     );
   }
@@ -147,7 +164,7 @@ export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSen
   }
   if (parts.clock.monotonicMs() - heardMs < leaderSilentMs) return null;
   return bad(
-    `Nothing from the leader since ${say(heardMs)}.`,
+    `Nothing from the leader since ${moment(heardMs)}.`,
     'see that the leader runs, and that this node reaches the network',
   );
 }
@@ -155,11 +172,9 @@ export function doubtSentence({ parts, standing, say }: MemberScene): RolloutSen
 /** How a member stands that has the leader's payload, as far as it knows. */
 export function ownSentence({ parts, standing }: MemberScene, own: MemberStanding): RolloutSentence {
   if (own.state !== 'up-to-date') {
-    const next = own.next === null ? null : adviceHere(own.next);
-    const text = /^(has|is|waits|undid) /.test(own.text)
-      ? `This node ${own.text}.`
-      : `This node: ${own.text}.`;
-    return { text, next, mood: next === null ? 'working' : 'bad', fingerprint: null };
+    const hasVerb = own.text_form === 'verb' || own.text_form === 'deed';
+    const text = `This node${hasVerb ? '' : ':'} ${own.text}.`;
+    return { text, ...stepsOf(own), mood: own.next === null ? 'working' : 'bad', fingerprint: null };
   }
   const now = parts.clock.monotonicMs();
   const ago = spanText(now - (leaderHeardMs(parts, standing.leaderFingerprint) ?? now));
@@ -176,6 +191,6 @@ function leaderHeardMs(parts: ControlSources, leader: string): number | null {
   return knownReports(parts).known.get(leader)?.heardMs ?? null;
 }
 
-function bad(text: string, next: string): RolloutSentence {
-  return { text, next, mood: 'bad', fingerprint: null };
+function bad(text: string, next: Wording | string): RolloutSentence {
+  return { text, ...nextSteps(say`${next}`), mood: 'bad', fingerprint: null };
 }

@@ -5,12 +5,16 @@
 import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
+  ctlStep,
   detailsOf,
   formatTimestamp,
   type GroveVerdicts,
   groupsByMember,
   type JudgedMember,
   linkedWithinMs,
+  nextSteps,
+  run,
+  say,
   troubleWords,
 } from '../../protocol/index.ts';
 import { momentText } from '../../text/index.ts';
@@ -119,8 +123,13 @@ export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
   const doubt = doubtOf(scene);
   const current = inWords(scene, verdicts.members, doubt !== null);
   const members = [...current, ...revokedMembers(scene)];
-  const own = current.find(({ is_self }) => is_self);
-  const ofItself = doubt !== null ? [doubt] : own === undefined ? [] : [ownSentence(scene, own)];
+  const own = verdicts.members.find(({ fp }) => fp === parts.ownFingerprint);
+  const ofItself =
+    doubt !== null
+      ? [doubt]
+      : own === undefined
+        ? []
+        : [ownSentence(scene, standingOf(scene, own, { isHere: true }))];
   const leaderSaid = knownReports(parts).known.get(standing.leaderFingerprint)?.report.seq ?? 0;
   return {
     is_member: true,
@@ -142,7 +151,9 @@ const outside: Rollout = {
   sentences: [
     {
       text: 'This node is in no grove.',
-      next: 'run `seedling-ctl grove init` to start one, or `seedling-ctl grove join` with an invite',
+      ...nextSteps(
+        say`${run(ctlStep('grove init'))} to start one, or ${ctlStep('grove join')} with an invite`,
+      ),
       mood: 'bad',
       fingerprint: null,
     },
@@ -155,7 +166,7 @@ const outside: Rollout = {
   members: [],
 };
 
-function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
+function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {}): MemberStanding {
   const { fp: fingerprint, label, evidence, verdict } = member;
   const { heard, link } = evidence;
   const { state, cause, sinceMs, lostAfter } = verdict;
@@ -181,6 +192,7 @@ function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
     failing: heard?.report.apps.failing ?? 0,
     sinceText: isDated ? scene.say(sinceMs) : null,
     lost: lostOf(scene, member, details?.takesSeconds ?? 0),
+    isHere,
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   });
@@ -206,9 +218,8 @@ function standingOf(scene: Scene, member: JudgedMember): MemberStanding {
     ...(scene.trialMembers.has(fingerprint) && { is_in_trial: true }),
     ...(current.some(({ code }) => code === 'on-probation') && { is_on_probation: true }),
     ...(heard?.report.hash === newest.hash && problems.includes('app-rolled-back') && { has_undone: true }),
+    ...words,
     text: isOlder ? `${words.text} (older program)` : words.text,
-    reason: words.reason,
-    next: words.next,
   };
 }
 
@@ -232,8 +243,9 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
   if (isKnown) return member;
   const holds = seq === scene.verdicts.wanted.newest.seq && state !== 'off' && state !== 'silent';
   const offMs = state === 'off' ? judged.verdict.sinceMs : null;
+  const { actions: _actions, text_form: _form, ...facts } = member;
   return {
-    ...member,
+    ...facts,
     state: 'unknown',
     lost: false,
     lost_after: null,
@@ -245,7 +257,7 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
 }
 
 /** Members removed within the last day, so that the operator sees that they are out. */
-function revokedMembers({ parts: { store }, nowMs, offsetMs, say }: Scene): MemberStanding[] {
+function revokedMembers({ parts: { store }, nowMs, offsetMs, say: moment }: Scene): MemberStanding[] {
   const newest = [...store.formerMembers()].sort((left, right) => right.removedAtSeq - left.removedAtSeq);
   const revoked: MemberStanding[] = [];
   for (const { fingerprint, removedAtSeq } of newest.slice(0, revokedShownMax)) {
@@ -269,7 +281,7 @@ function revokedMembers({ parts: { store }, nowMs, offsetMs, say }: Scene): Memb
         state: 'revoked',
         fingerprint,
         problems: [],
-        sinceText: say(removedMs - offsetMs),
+        sinceText: moment(removedMs - offsetMs),
       }),
     });
   }

@@ -3,13 +3,16 @@ import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../..
 import { abortedWithoutReason } from '../../../machines/index.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
 import {
+  ctlStep,
   diffPayloads,
   failsOtherwise,
   formatTimestamp,
   type JudgedMember,
   keptNames,
   listChanges,
+  nextSteps,
   payloadView,
+  run,
   triedNames,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, Trial, Verdict } from '../../protocol/types.ts';
@@ -185,7 +188,7 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
   if (keeping.length === 0) return status;
   const [verb, pronoun] = keeping.length === 1 ? ['has', 'it is'] : ['have', 'they are'];
   const text = `${status.text} ${listText(keeping, '')} ${verb} the tried values until ${pronoun} back.`;
-  return { ...status, text, next: 'see `seedling-ctl grove rollout`' };
+  return { ...status, text, ...nextSteps(run(ctlStep('grove rollout'), 'see')) };
 }
 
 // g[impl trial.kept-values]

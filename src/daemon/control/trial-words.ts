@@ -1,5 +1,6 @@
 /** The sentences about a trial, for `grove trial`, `status`, the problem `trial-paused` and the page. */
 import type { TrialState, TrialStatus } from '../../operator/index.ts';
+import { ctlStep, nextSteps, run, say, type Wording } from '../../protocol/index.ts';
 import type { Payload, Trial } from '../../protocol/types.ts';
 
 /** The fields of a trial's status that its sentence is made from. */
@@ -10,8 +11,9 @@ type Members = readonly Pick<TrialStatus['members'][number], 'label' | 'state'>[
 /** Params and members that one sentence names. */
 const namedMax = 3;
 
-const promoteOrAbort =
-  'run `seedling-ctl grove trial promote` to give the change to every member, or `seedling-ctl grove trial abort`';
+const promote = ctlStep('grove trial promote');
+const abort = ctlStep('grove trial abort');
+const promoteOrAbort = say`${run(promote)} to give the change to every member, or ${abort}`;
 
 // g[impl trial.words]
 /** `payload` is one that has the trial. */
@@ -20,16 +22,16 @@ export function describeTrial(
   trial: Trial,
   { state, verdict, reason, bake_left_secs }: TrialCourse,
   members: Members,
-): Pick<TrialStatus, 'text' | 'next'> {
+): Pick<TrialStatus, 'text' | 'next' | 'actions'> {
   const subject = `The trial of ${trialSubject(payload, trial)}`;
   const waiting = members.flatMap((member) => (member.state === 'waiting' ? [member.label] : [])).sort();
   const awaited = waiting.length === members.length ? 'its members' : listText(waiting, 'its members');
   const others = 'no other member has the change';
   if (state === 'paused' && verdict === 'failed') {
-    const next = 'the leader publishes the abort as soon as it can: see `seedling-ctl status`';
-    return { text: `${subject} has failed, and is not aborted yet: ${reason}.`, next };
+    const next = say`the leader publishes the abort as soon as it can: see ${ctlStep('status')}`;
+    return { text: `${subject} has failed, and is not aborted yet: ${reason}.`, ...nextSteps(next) };
   }
-  const words: { readonly [State in TrialState]: readonly [text: string, next: string | null] } = {
+  const words: { readonly [State in TrialState]: readonly [text: string, next: Wording | null] } = {
     confirming: [`waits for ${awaited}; ${others}`, null],
     baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}; ${others}`, null],
     asking: [`has baked, and waits for ${awaited} to confirm it again; ${others}`, null],
@@ -37,14 +39,14 @@ export function describeTrial(
     paused: [
       `is paused: ${reason}`,
       trial.members.length === 0
-        ? 'run `seedling-ctl grove trial abort`, and try the change on other members'
-        : 'run `seedling-ctl grove trial resume` to bake it again, or `seedling-ctl grove trial promote` or `seedling-ctl grove trial abort`',
+        ? say`${run(abort)}, and try the change on other members`
+        : say`${run(ctlStep('grove trial resume'))} to bake it again, or ${promote} or ${abort}`,
     ],
     promoted: ['was promoted', null],
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],
   };
   const [text, next] = words[state];
-  return { text: `${subject} ${text.replace(/\.$/, '')}.`, next };
+  return { text: `${subject} ${text.replace(/\.$/, '')}.`, ...nextSteps(next) };
 }
 
 /** "release on clinic-1 and clinic-2". */

@@ -1,6 +1,12 @@
 /** What is worth doing on a node while nothing is wrong, for `grove status` and the page. */
 import type { Advice } from '../../operator/index.ts';
-import { formatTimestamp, handOverMs, parseTimestamp, shortFingerprint } from '../../protocol/index.ts';
+import {
+  formatTimestamp,
+  handOverMs,
+  parseTimestamp,
+  problemOf,
+  shortFingerprint,
+} from '../../protocol/index.ts';
 import type { Member } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, spokenOver } from '../control/grove-view.ts';
@@ -26,10 +32,7 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
   });
   const other = canFollow ?? others[0];
   if (standing.role === 'leader' && other !== undefined && payload.standby === undefined) {
-    advice.push({
-      code: 'no-standby',
-      message: `if this machine is lost, nobody can publish: run \`seedling-ctl grove standby add ${wordOf(other)}\`, or \`grove standby none\` if that is meant`,
-    });
+    advice.push(problemOf('no-standby', { candidate: wordOf(other) }));
   }
   if (standing.role === 'leader') advice.push(...unheardStandbys(parts, payload));
   const [next] = payload.standby ?? [];
@@ -37,20 +40,14 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
     const label = payload.members.find(({ fp }) => fp === next.leader_fp)?.label;
     const name = label ?? shortFingerprint(next.leader_fp);
     const untilMs = (parseTimestamp(payload.created_at) ?? 0) + handOverMs;
-    const way = untilMs > clock.now() ? `from ${formatTimestamp(untilMs)} on, ` : '';
-    advice.push({
-      code: 'handed-over',
-      message: `the grove is handed over to ${name}, which does not lead it yet: nobody can publish until then. See that ${name} runs; ${way}\`grove take-over\` on this node keeps the grove here`,
-    });
+    const notBefore = untilMs > clock.now() ? formatTimestamp(untilMs) : null;
+    advice.push(problemOf('handed-over', { name, notBefore }));
   }
   const aside = standing.role === 'follower' ? ownSetAside(parts, payload) : 0;
   if (aside > 0) {
     const leader = payload.members.find(({ fp }) => fp === standing.leaderFingerprint)?.label;
     const name = leader ?? shortFingerprint(standing.leaderFingerprint);
-    advice.push({
-      code: 'set-aside',
-      message: `${name} took over, and ${aside} of the versions that only this node had published are set aside: \`grove history\` shows them. What is still wanted has to be published again on ${name}`,
-    });
+    advice.push(problemOf('set-aside', name, aside));
   }
   if (standing.role === 'leader')
     advice.push(

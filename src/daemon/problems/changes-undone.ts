@@ -3,7 +3,9 @@ import type { Problem, UndoneVersion } from '../../operator/index.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {
   exposesGroveKey,
+  type LostChanges,
   parseTimestamp,
+  problemOf,
   shortFingerprint,
   shortHash,
   type UndoneValue,
@@ -14,8 +16,6 @@ import { currentPayload } from '../control/grove-view.ts';
 
 /** A wanted payload arrives within this time, and often shows that nothing was lost. */
 const claimQuietMs = 5_000;
-/** Names of one kind in a problem. `grove undone` lists all. */
-const namedMax = 10;
 
 export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] {
   const { system, store, clock } = parts;
@@ -68,21 +68,20 @@ function placesOf(values: readonly UndoneValue[] = [], secret: boolean): UndoneV
 
 // g[impl undone.named]
 export function changesUndone(parts: ControlSources): readonly Problem[] {
-  return undoneVersions(parts).map((version) => ({
-    code: 'changes-undone',
-    message: describe(version, parts.ownFingerprint),
-  }));
+  return undoneVersions(parts).map((version) =>
+    problemOf(
+      'changes-undone',
+      { seq: version.seq, hash: shortHash(version.hash) },
+      version.is_verified
+        ? lostChanges(version, parts.ownFingerprint)
+        : { heardThrough: version.heard_from?.label ?? null },
+    ),
+  );
 }
 
-function describe(version: UndoneVersion, leader: string): string {
-  const { seq, heard_from, members_back, members_lost, values, groups, trials, blocks_secrets } = version;
-  const hash = shortHash(version.hash);
-  if (!version.is_verified) {
-    const through = heard_from === null ? '' : `, heard through ${heard_from.label},`;
-    return `a member${through} says that it held a version ${seq} (${hash}) which this leader does not have, and has not shown it with its signature. Check \`grove members\` and \`grove params\`, then run \`grove dismiss ${hash}\``;
-  }
+function lostChanges(version: UndoneVersion, leader: string): LostChanges {
+  const { values, groups, trials } = version;
   const labels = (members: UndoneVersion['members_back']) => members.map(({ label }) => label);
-  const refused = blocks_secrets ? '; until then new secrets that they could open are refused' : '';
   const places = (areSecret: boolean) =>
     values
       .filter(({ secret }) => secret === areSecret)
@@ -93,43 +92,20 @@ function describe(version: UndoneVersion, leader: string): string {
     trials.filter(({ change }) => change === wanted).map(({ trial }) => `${trial}`);
   const standbysBack = (leads: boolean) =>
     labels(version.standbys_back.filter(({ fingerprint }) => (fingerprint === leader) === leads));
-  const refusedAsStandby = blocks_secrets
-    ? '; until then new secrets that they could open as standbys are refused'
-    : '';
-  const kinds: readonly (readonly [what: string, names: readonly string[], remedy: string])[] = [
-    ['Revoked there and members again', labels(members_back), `\`grove revoke\` them again${refused}`],
-    ['Invited or renamed there', labels(members_lost), 'do that again'],
-    [
-      'Removed as standbys there and standbys again',
-      standbysBack(false),
-      `\`grove standby remove\` them again${refusedAsStandby}`,
-    ],
-    [
-      'Removed as a standby there and the leader now',
-      standbysBack(true),
-      '`grove hand-over` gives the grove to another member',
-    ],
-    ['Added as standbys there', labels(version.standbys_lost), 'add them again: `grove standby add`'],
-    ['Params', places(false), `\`grove revert ${hash} NAME\` brings one back`],
-    ['Secrets', places(true), 'set or unset them again'],
-    [
-      'Taken out of a group there and in it again',
-      grouped('left'),
-      `\`grove group remove\` them again${refused}`,
-    ],
-    ['Added to a group there', grouped('joined'), '`grove group add` them again'],
-    ['Trials that ended there and are pending again', tried('ended'), 'see `grove trial`'],
-    ['Trials that began there', tried('started'), 'their members have the earlier values again'],
-  ];
-  const sentences = kinds
-    .filter(([, names]) => names.length > 0)
-    .map(([what, names, remedy]) => `${what}: ${listed(names)} (${remedy}).`);
-  return `the grove went on without version ${seq} (${hash}), and changes of it are undone. ${sentences.join(' ')} To leave everything as it is now, run \`grove dismiss ${hash}\``;
-}
-
-function listed(names: readonly string[]): string {
-  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
-  return `${names.slice(0, namedMax).join(', ')}${more}`;
+  return {
+    revoked: labels(version.members_back),
+    invited: labels(version.members_lost),
+    standbysRemoved: standbysBack(false),
+    leaderRemoved: standbysBack(true),
+    standbysAdded: labels(version.standbys_lost),
+    params: places(false),
+    secrets: places(true),
+    leftGroups: grouped('left'),
+    joinedGroups: grouped('joined'),
+    trialsEnded: tried('ended'),
+    trialsBegun: tried('started'),
+    blocksSecrets: version.blocks_secrets,
+  };
 }
 
 // g[impl undone.ends]

@@ -3,7 +3,13 @@
  * A report may have waited on its way, so an old date alone proves nothing.
  */
 import type { Problem } from '../../operator/index.ts';
-import { futureToleranceMs, parseTimestamp, relayTimes, shortFingerprint } from '../../protocol/index.ts';
+import {
+  futureToleranceMs,
+  parseTimestamp,
+  problemOf,
+  relayTimes,
+  shortFingerprint,
+} from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, currentPayload, knownReports } from '../control/grove-view.ts';
@@ -13,21 +19,20 @@ import { leaderClockAhead } from './leader-clock.ts';
 const membersShownMax = 10;
 /** A running member reports once in each pulse. An older report says nothing about the member's clock. */
 const reportAgeMsMax = relayTimes.pulse + futureToleranceMs;
-const remedy = 'Set the clock that is wrong, and let a time server keep it';
 
 // g[impl payload.clock-difference]
 export function clockProblems(parts: ControlSources): readonly Problem[] {
   const { standing } = parts.system.supervisor.getSnapshot().context;
   if (standing === null) return [];
-  const message = standing.role === 'leader' ? ofMembers(parts) : ofLeader(parts);
-  return message === null ? [] : [{ code: 'created-in-future', message }];
+  const differences = standing.role === 'leader' ? ofMembers(parts) : ofLeader(parts);
+  return differences === null ? [] : [problemOf('created-in-future', { differences })];
 }
 
 function ofLeader(parts: ControlSources): string | null {
   const aheadMs = (leaderClockAhead(parts) ?? 0) * 1_000;
   // A payload that waits is listed already.
   if (Math.abs(aheadMs) <= futureToleranceMs || futurePayload(parts) !== null) return null;
-  return `the leader's clock is ${differenceText(aheadMs)} this node's. ${remedy}`;
+  return `the leader's clock is ${differenceText(aheadMs)} this node's`;
 }
 
 function ofMembers(parts: ControlSources): string | null {
@@ -56,7 +61,7 @@ function ofMembers(parts: ControlSources): string | null {
     .slice(0, membersShownMax)
     .map(({ name, aheadMs }) => `the clock of ${name} is ${differenceText(aheadMs)} this node's`);
   const more = differing.length > shown.length ? `; ${differing.length - shown.length} more differ` : '';
-  return `${shown.join('; ')}${more}. ${remedy}`;
+  return `${shown.join('; ')}${more}`;
 }
 
 function differenceText(aheadMs: number): string {

@@ -7,6 +7,7 @@ import {
   exposuresOf,
   isSetBefore,
   payloadView,
+  problemOf,
   secretsByKey,
   shortFingerprint,
 } from '../../protocol/index.ts';
@@ -187,12 +188,6 @@ function adviceFor(payload: Payload, whoWent: string, exposures: readonly Exposu
   const possible = new Set(
     exposures.flatMap(({ mayHaveRead }) => mayHaveRead).filter((key) => !certain.has(key)),
   );
-  const named = (keys: ReadonlySet<string>) =>
-    [...keys].map((key) => describeSecretKey(payload, key)).join(', ');
-  const reading = [
-    ...(certain.size === 0 ? [] : [`could read ${named(certain)}`]),
-    ...(possible.size === 0 ? [] : [`may have read ${named(possible)}`]),
-  ];
-  const message = `${whoWent} and ${reading.join(', and ')}: set new values, and change them where they are used`;
-  return { code: 'secrets-exposed', message };
+  const named = (keys: ReadonlySet<string>) => [...keys].map((key) => describeSecretKey(payload, key));
+  return problemOf('secrets-exposed', whoWent, { certain: named(certain), possible: named(possible) });
 }

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Problem } from '../../operator/index.ts';
-import { parseAddress } from '../../protocol/index.ts';
+import { parseAddress, problemOf } from '../../protocol/index.ts';
 
 /** "1": a socket on `[::]` takes IPv6 alone. Each network namespace has its own; other systems than Linux have no such file. */
 const settingPath = '/proc/sys/net/ipv6/bindv6only';
@@ -16,8 +16,7 @@ export function ipv4Problems(listening: readonly string[]): readonly Problem[] {
   const wildcard = addresses.find(({ family, kind }) => family === 6 && kind === 'unspecified');
   const hasIpv4 = addresses.some(({ family, kind }) => family === 4 && kind !== 'loopback');
   if (wildcard === undefined || hasIpv4 || !isIpv6Only()) return [];
-  const message = `this system gives [::]:${wildcard.port} no IPv4 over UDP (net.ipv6.bindv6only is 1): members with IPv4 addresses are linked over TCP alone. Run \`sysctl -w net.ipv6.bindv6only=0\`, write that into /etc/sysctl.d too, and restart the node`;
-  return [{ code: 'no-ipv4', message }];
+  return [problemOf('no-ipv4', wildcard.port)];
 }
 
 function isIpv6Only(): boolean {

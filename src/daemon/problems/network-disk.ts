@@ -1,6 +1,7 @@
 /** Notices a data directory on a network file system, whose locks and flushes SQLite cannot rely on. */
 import { diskOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
+import { problemOf } from '../../protocol/index.ts';
 import type { NodeLog } from '../log.ts';
 
 // i[impl daemon.network-disk]
@@ -14,6 +15,5 @@ export function networkDiskProblems(dataDir: string, log: NodeLog): readonly Pro
     return [];
   }
   if (network === null) return [];
-  const message = `${dataDir} is on a network file system (${network}), which can damage the database: stop the node, move the directory to a local disk, and start it there`;
-  return [{ code: 'network-disk', message }];
+  return [problemOf('network-disk', { dataDir, network })];
 }

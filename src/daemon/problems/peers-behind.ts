@@ -1,6 +1,6 @@
 /** Finds linked members that receive no newer payloads, and reports them as problems. */
 import type { Problem } from '../../operator/index.ts';
-import { linkOf, parseTimestamp, shortFingerprint } from '../../protocol/index.ts';
+import { linkOf, parseTimestamp, problemOf, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
 import { receivedMsOf } from '../control/history-cache.ts';
@@ -27,9 +27,8 @@ export function peersBehind(parts: ControlSources): readonly Problem[] {
       const linkedMs = now - (parseTimestamp(greetedAt ?? '') ?? now);
       if (theirs >= seq || linkedMs < linkedMsMin || now - lackingSince(parts, theirs) < behindMsMin)
         return [];
-      const who = labels.get(fingerprint) ?? shortFingerprint(fingerprint);
-      const message = `${who} is linked and stays behind: it has version ${theirs}, this node ${seq}. See \`grove status\` on it; if it lists nothing, the network between the two loses long messages`;
-      return [{ code: 'peer-behind', message }];
+      const name = labels.get(fingerprint) ?? shortFingerprint(fingerprint);
+      return [problemOf('peer-behind', { name, fingerprint, theirs }, seq)];
     })
     .slice(0, peersShownMax);
 }

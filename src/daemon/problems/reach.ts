@@ -1,14 +1,14 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
-import type { Advice, PeerStatus } from '../../operator/index.ts';
+import type { Advice, PeerStatus, Problem } from '../../operator/index.ts';
 import {
   type BookRow,
   hasAnswered,
   isBehindNat,
   mayHavePassedNat,
-  natWaysOut,
   parseAddress,
   parseTimestamp,
   printable,
+  problemOf,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
@@ -20,7 +20,7 @@ const settledMs = 10_000;
 // i[impl nat.dialled]
 /** Since the start of this node. */
 export function wasDialled(parts: Pick<ControlSources, 'system'>): boolean {
-  const dialLoop = parts.system.supervisor.getSnapshot().children['dialLoop']?.getSnapshot();
+  const dialLoop = parts.system.supervisor.getSnapshot().children.dialLoop?.getSnapshot();
   const context = dialLoop !== undefined && 'context' in dialLoop ? dialLoop.context : {};
   if ('wasDialled' in context && context.wasDialled) return true;
   const { ownAddresses } = parts.system.supervisor.getSnapshot().context.input;
@@ -40,13 +40,15 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
 }
 
 // i[impl nat.ways-out]
-/** The message of the problem `no-links`. */
-export function noLinksMessage(parts: Pick<ControlSources, 'system'>): string {
-  const plain = 'no other member is linked: see `grove peers` for the last error of each';
+export function noLinks(parts: Pick<ControlSources, 'system'>): Problem {
   const rows = Object.values(knownAddresses(parts));
   // A member that has answered before is off, and NAT is not the cause.
-  if (wasDialled(parts) || rows.some(hasAnswered)) return plain;
-  return `${plain}. Nobody has dialled this node since its start, and no member has answered its dials. ${natWaysOut}`;
+  return problemOf('no-links', { mayBeNat: !wasDialled(parts) && !rows.some(hasAnswered) });
+}
+
+/** @deprecated Use `noLinks`, which has the actions too. */
+export function noLinksMessage(parts: Pick<ControlSources, 'system'>): string {
+  return noLinks(parts).message;
 }
 
 // i[impl nat.single-hub]
@@ -55,8 +57,7 @@ export function singleHubAdvice(parts: ControlSources, { members }: Payload): re
   const hub = members.find(({ fp }) => fp === fingerprint);
   if (hub === undefined) return [];
   const name = hub.fp === parts.ownFingerprint ? 'this node' : printable(hub.label, 64);
-  const message = `the grove hangs on one hub: ${name} is the only member that is known to take dials, and while it is off no change reaches the members behind NAT. Add a second member with a public address`;
-  return [{ code: 'single-hub', fingerprint: hub.fp, message }];
+  return [{ ...problemOf('single-hub', name), fingerprint: hub.fp }];
 }
 
 function singleHub(parts: ControlSources): string | null {

@@ -6,6 +6,8 @@ import {
   countFollowers,
   detailsOf,
   likenessIn,
+  type Machine,
+  problemOf,
   shortFingerprint,
   valuesOf,
 } from '../../protocol/index.ts';
@@ -30,13 +32,9 @@ export function reportedProblems(parts: ControlSources): readonly Problem[] {
 // g[impl report.missing]
 function missingHere(parts: ControlSources): readonly Problem[] {
   const missing = parts.store.apps.missingFollows().slice(0, problemsMax);
-  return missing.map(({ app, appParam, groveParam }) => {
-    const why = isOnSomeLevel(currentPayload(parts), groveParam)
-      ? `which only other members have. Set ${groveParam} on the leader, for the grove or with --on for this member or its group`
-      : `which the grove does not have. Set ${groveParam} on the leader, correct the name in the app's definition`;
-    const message = `${appParam} of ${app} follows ${groveParam}, ${why}, or run \`grove unmap ${app} ${appParam}\``;
-    return { code: 'param-missing', message };
-  });
+  return missing.map(({ groveParam: name, ...follower }) =>
+    problemOf('param-missing', follower, { name, othersHaveIt: isOnSomeLevel(currentPayload(parts), name) }),
+  );
 }
 
 function isOnSomeLevel(payload: Payload | null, name: string): boolean {
@@ -65,10 +63,7 @@ function missingElsewhere(
   return [...followers].map(([name, members]) => {
     const more = members.size > labelsMax ? ` and ${members.size - labelsMax} more` : '';
     const who = `${[...members].slice(0, labelsMax).map(labelOf).join(', ')}${more}`;
-    const message = isOnSomeLevel(payload, name)
-      ? `apps on ${who} follow ${name}, which only other members have. Run \`grove param set ${name}\`, for the grove or with --on for these members or their groups`
-      : `apps on ${who} follow ${name}, which the grove does not have. Run \`grove param set ${name}\`, or correct the name on these members`;
-    return { code: 'param-missing', message };
+    return problemOf('param-missing', { members: who }, { name, othersHaveIt: isOnSomeLevel(payload, name) });
   });
 }
 
@@ -92,10 +87,9 @@ function fullHubs(parts: ControlSources, labelOf: (fingerprint: string) => strin
   const others = reports.flatMap(([fingerprint, { report }]) =>
     fingerprint !== ownFingerprint && report.problems.includes('hub-full') ? [labelOf(fingerprint)] : [],
   );
-  return [...(system.reporter.isFull ? ['this node'] : []), ...others].map((who) => ({
-    code: 'hub-full',
-    message: `${who} has as many inbound links as its inbound_links_max allows, and refuses further members. Raise or remove that setting and restart the node, or add a second member that others can dial`,
-  }));
+  return [...(system.reporter.isFull ? ['this node'] : []), ...others].map((hub) =>
+    problemOf('hub-full', hub),
+  );
 }
 
 // g[impl report.conflicts]
@@ -109,8 +103,8 @@ function identityConflicts(
     const label = labelOf(fingerprint);
     const whose =
       fingerprint === ownFingerprint ? `this node (${label})` : `${label} (${shortFingerprint(fingerprint)})`;
-    const message = `two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them, and give a copy its own key with \`seedlingd --new-identity\``;
-    return { code: 'identity-conflict', message };
+    const copy: Machine = { on: 'member', fingerprint };
+    return problemOf('identity-conflict', whose, copy);
   });
 }
 

@@ -1,7 +1,7 @@
 /** Notices that a restored leader refuses nodes which its backup does not list: they may be members that joined later. */
 import type { Problem } from '../../operator/index.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
-import { closeCodes, isListed, parseTimestamp, shortFingerprint } from '../../protocol/index.ts';
+import { closeCodes, isListed, parseTimestamp, problemOf, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 
 /** Members dial their leader within minutes; later strangers are just strangers. */
@@ -51,8 +51,7 @@ export class UnlistedMembers {
     if (last === undefined) return [];
     const [fingerprint, { address }] = last;
     const names = unlisted.map(([stranger]) => shortFingerprint(stranger)).join(', ');
-    const message = `this leader was restored from a backup, and is dialled by nodes that the backup does not list (${names}). If they joined after the backup, publish nothing, and take their newer version, which is accepted only under this leader's own signature: \`grove join --instead ${address} ${fingerprint} ${ownFingerprint}\`. If that address does not answer, give the port on which the node listens`;
-    return [{ code: 'unlisted-members', message }];
+    return [problemOf('unlisted-members', names, { address, fingerprint, leader: ownFingerprint })];
   }
 
   #note(fingerprint: string, address: string): void {

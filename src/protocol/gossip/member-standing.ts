@@ -2,6 +2,8 @@
  * The verdict on one member: up to date, behind, off … and why. Everything that shows a member's state shows the result
  * of `judgeMember`. Times are milliseconds by the monotonic clock of the judging node.
  */
+
+import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
@@ -106,21 +108,6 @@ export const linkedWithinMs = 60_000;
 /** A running member reports once an hour. */
 export const reportFreshMs = 65 * 60_000;
 
-/** Problem codes with which a member does not accept a version. */
-const blocking: readonly string[] = ['store-degraded', 'created-in-future', 'seq-jump'];
-/** Problem codes with which a member holds a version and does not follow it. */
-const unfollowed: readonly string[] = [
-  'app-failing',
-  'app-held',
-  'app-rolled-back',
-  'install-failed',
-  'mapping-incompatible',
-  'file-differs',
-  'param-missing',
-  'upgrade-needed',
-  'store-unreadable',
-];
-
 // g[impl report.standing]
 export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
   const { heard, link, loss } = member;
@@ -172,7 +159,8 @@ function judgeHolder(
 }
 
 function stateOfApps({ apps, problems }: Said): MemberState {
-  if (apps.failing > 0 || problems.some((code) => unfollowed.includes(code))) return 'failing';
+  if (apps.failing > 0 || problems.some((code) => problemEntry(code)?.memberIs === 'failing'))
+    return 'failing';
   return apps.waiting > 0 ? 'applying' : 'up-to-date';
 }
 
@@ -183,7 +171,7 @@ function judgeLacking({ heard, link }: MemberEvidence, wanted: Wanted, nowMs: nu
   // Further publishes do not make the silence of a member younger.
   const askedMs = (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
   const heardMs = heard?.heardMs ?? Number.NEGATIVE_INFINITY;
-  if (heard?.report.problems.some((code) => blocking.includes(code)) === true)
+  if (heard?.report.problems.some((code) => problemEntry(code)?.memberIs === 'behind') === true)
     return verdict('behind', askedMs);
   const isOverdue = nowMs - Math.max(askedMs, heardMs) >= linkedWithinMs;
   if (nowMs < newest.publishedMs + answerWithinMs && !isOverdue) return verdict('applying', askedMs);

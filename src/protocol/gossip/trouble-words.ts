@@ -1,68 +1,58 @@
 /** The text for operators about an app that a report names, with advice. */
+
+import { problemEntry } from '../problems/problem.ts';
+import type { MemberReason, ProblemEntry } from '../problems/problem-table.ts';
+import { type Machine, runOn, say } from '../problems/wording.ts';
 import type { AppTrouble } from './report-details.ts';
 
-/** Follows the member's label: "shop failed 5 times, on_change exited with 3". */
-export function troubleWords(trouble: AppTrouble): { readonly reason: string; readonly next: string | null } {
+/** Why an app waits, where that is no problem of its node. `problemTable` has the words of the other codes. */
+const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
+  'on-hold': ({ app }, member) => ({
+    reason: `${app} is held by an operator, and takes no change`,
+    next: say`${runOn(member, 'apps resume', app)} when the work there is done`,
+  }),
+  'on-probation': ({ app }) => ({ reason: `${app} has the new values, and is on probation`, next: null }),
+  changing: ({ app }) => ({ reason: `${app} is taking the new values`, next: null }),
+  'key-awaited': ({ app, names }) => ({ reason: `${app} waits for the key of ${names}`, next: null }),
+  'health-awaited': ({ app }) => ({
+    reason: `the health check of ${app} has to pass again`,
+    next: null,
+    form: 'state',
+  }),
+  'health-failing': ({ app, count }, member) => ({
+    reason: `the health check of ${app} has failed ${count} times in a row`,
+    next: runOn(member, 'apps show', app),
+    form: 'state',
+  }),
+  'not-installed': ({ app }, member) => ({
+    reason: `${app} is not installed yet`,
+    next: runOn(member, 'apps install', app),
+  }),
+  'value-missing': ({ app }, member) => ({
+    reason: `${app} waits for a required value that only its own operator can set`,
+    next: runOn(member, 'apps show', app),
+  }),
+};
+
+/** The reason follows the member's label: "shop failed 5 times, on_change exited with 3". */
+export function troubleReason(
+  trouble: AppTrouble,
+  member: Machine = { on: 'member' },
+): Required<MemberReason> {
   const { app, code, count = 1, params = [] } = trouble;
-  const names = params.join(', ');
-  const how = failedStep(trouble);
-  const after = (separator: string) => (how === null ? '' : `${separator} ${how}`);
-  const show = `run \`seedling-ctl apps show ${app}\` on it`;
-  switch (code) {
-    case 'app-failing':
-      return { reason: `${app} failed ${count === 1 ? 'once' : `${count} times`}${after(',')}`, next: show };
-    case 'install-failed':
-      return { reason: `${app} could not be installed${after(',')}`, next: show };
-    case 'app-held':
-      return {
-        reason: `${app} is not tried again by itself${after(':')}`,
-        next: `${show}, and then \`seedling-ctl apps retry ${app}\``,
-      };
-    case 'app-rolled-back':
-      return {
-        reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':')}`,
-        next: `publish another value; \`seedling-ctl apps show ${app}\` on it says more, and \`apps retry ${app}\` tries this one again`,
-      };
-    case 'on-hold':
-      return {
-        reason: `${app} is held by an operator, and takes no change`,
-        next: `run \`seedling-ctl apps resume ${app}\` on it when the work there is done`,
-      };
-    case 'on-probation':
-      return { reason: `${app} has the new values, and is on probation`, next: null };
-    case 'changing':
-      return { reason: `${app} is taking the new values`, next: null };
-    case 'key-awaited':
-      return { reason: `${app} waits for the key of ${names}`, next: null };
-    case 'health-awaited':
-      return { reason: `the health check of ${app} has to pass again`, next: null };
-    case 'health-failing':
-      return { reason: `the health check of ${app} has failed ${count} times in a row`, next: show };
-    case 'param-missing':
-      return {
-        reason: `${app} follows ${names}, which the grove does not have for this member`,
-        next: `set the param on the leader, or correct the name that ${app} follows on it`,
-      };
-    case 'mapping-incompatible':
-      return {
-        reason: `${app} cannot take the value of ${names}, and keeps the last good one`,
-        next: 'publish another value; `seedling-ctl grove mappings` on it says why this one does not fit',
-      };
-    case 'file-differs':
-      return {
-        reason: `a file of ${app} was changed by hand`,
-        next: `run \`seedling-ctl apps diff ${app}\` on it`,
-      };
-    case 'not-installed':
-      return {
-        reason: `${app} is not installed yet`,
-        next: `run \`seedling-ctl apps install ${app}\` on it`,
-      };
-    case 'value-missing':
-      return { reason: `${app} waits for a required value that only its own operator can set`, next: show };
-    default:
-      return { reason: `${app} reports ${code}`, next: show };
-  }
+  const words = Object.hasOwn(waits, code) ? waits[code] : problemEntry(code)?.ofApp;
+  if (words === undefined)
+    return { form: 'app', reason: `${app} reports ${code}`, next: runOn(member, 'apps show', app) };
+  return {
+    form: 'app',
+    ...words({ app, count, names: params.join(', '), failure: failedStep(trouble) }, member),
+  };
+}
+
+/** `troubleReason` as plain text. */
+export function troubleWords(trouble: AppTrouble): { readonly reason: string; readonly next: string | null } {
+  const { reason, next } = troubleReason(trouble);
+  return { reason, next: next?.text ?? null };
 }
 
 function failedStep({ step, exit }: AppTrouble): string | null {

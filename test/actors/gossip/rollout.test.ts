@@ -44,8 +44,13 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
     {
       text: 'This node: printer failed 3 times, on_change exited with 1.',
       next: 'run `seedling-ctl apps show printer`',
+      actions: [{ run: 'seedling-ctl apps show printer', on: 'here' }],
     },
   ]);
+  expect(rollout(leader).sentences[1]).toMatchObject({
+    next: 'run `seedling-ctl apps show printer` on it',
+    actions: [{ command: 'apps show', args: ['printer'], on: 'member', fingerprint: member.fingerprint }],
+  });
 });
 
 // g[verify report.removed]

@@ -101,10 +101,12 @@ describe('a payload far ahead', () => {
     peer.hello(member);
     peer.say(forged(member, { seq: seq + 1 }).message);
     expect([member.seq, member.store.parked().map((parked) => parked.seq)]).toEqual([4, [seq + 1]]);
-    expect(problemsOf(member)).toContainEqual({
-      code: 'seq-jump',
-      message: expect.stringContaining(`\`grove accept-jump ${seq + 1}\``),
-    });
+    expect(problemsOf(member)).toContainEqual(
+      expect.objectContaining({
+        code: 'seq-jump',
+        message: expect.stringContaining(`\`grove accept-jump ${seq + 1}\``),
+      }),
+    );
     expect(await member.acceptJump(seq)).toMatchObject({ ok: false, reason: { code: 'not_found' } });
     grove.advance(5 * minute);
     expect(member.seq).toBe(4);
@@ -139,7 +141,10 @@ describe('a payload that waits and was damaged on the disk', () => {
     grove.advance(6 * minute);
     expect([again.context.restarts, again.failures]).toEqual([0, []]);
     expect(problemsOf(again)).toEqual([
-      { code: 'damaged-rows', message: expect.stringContaining('1 row of grove_parked_payloads') },
+      expect.objectContaining({
+        code: 'damaged-rows',
+        message: expect.stringContaining('1 row of grove_parked_payloads'),
+      }),
       { code: 'created-in-future', message: expect.stringContaining('10 min ahead') },
     ]);
     grove.advance(10 * minute);

@@ -145,7 +145,9 @@ describe('a file of addresses that cannot be written', () => {
     const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
     const { problems } = node.control.status();
     await node.close();
-    expect(problems).toContainEqual({ code: 'no-address-file', message: expect.stringContaining(path) });
+    expect(problems).toContainEqual(
+      expect.objectContaining({ code: 'no-address-file', message: expect.stringContaining(path) }),
+    );
     expect(readdirSync(path)).toEqual([]);
   });
 });

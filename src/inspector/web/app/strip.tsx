@@ -78,14 +78,14 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
 }
 
 function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonly others: number }) {
-  const { stand, app, text, label, count } = trouble;
+  const { stand, app, text, text_form, label, count } = trouble;
   return (
     <>
       <a href={addressOf('members', { options: { state: stand } })}>
         <bdi>{label}</bdi>
         {count > 1 && ` and ${count - 1} more`}
       </a>
-      : {app !== null && !text.startsWith(`${app} `) && `${app} `}
+      : {app !== null && text_form !== 'app' && `${app} `}
       {text}
       {others > 0 && (
         <span class="faint"> (and {others === 1 ? '1 other reason' : `${others} other reasons`})</span>

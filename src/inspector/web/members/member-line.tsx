@@ -9,6 +9,7 @@ import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { capitalised } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { type Chosen, withChoice } from './selection.tsx';
 
@@ -78,12 +79,15 @@ export function MemberLine({ member, status, chosen, choose }: MemberLineProps) 
   );
 }
 
+/** The text of a member in these states has its reason in it. */
+const explained: ReadonlySet<MemberRow['stand']> = new Set(['behind', 'failing', 'undid', 'probation']);
+
 function Details({ member, status }: MemberProps) {
   const { fingerprint, label, seq, heard_at, reason, next, peer, text } = member;
   return (
     <div class="unfolded">
       <dl class="details">
-        {reason !== null && !text.includes(reason) && (
+        {reason !== null && reason !== text && !explained.has(member.stand) && (
           <>
             <dt>Why</dt>
             <dd>{reason}</dd>
@@ -93,7 +97,7 @@ function Details({ member, status }: MemberProps) {
           <>
             <dt>What to do</dt>
             <dd>
-              <Advice text={next} member={member} />
+              <Advice text={capitalised(next)} actions={member.actions} member={member} />
             </dd>
           </>
         )}

@@ -3,8 +3,9 @@ import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.t
 import { addressOf } from '../app/route.ts';
 import { Undo } from '../app/strip.tsx';
 import { leaderVerdict, standTones } from '../data/verdict.ts';
-import { Advice, isForElsewhere } from '../grove/advice.tsx';
+import { Advice } from '../grove/advice.tsx';
 import { Counts, StandBar } from '../parts/counts.tsx';
+import { capitalised } from '../parts/sentence.tsx';
 
 const moodTones = { good: 'good', working: 'busy', bad: 'bad' } as const;
 
@@ -18,11 +19,11 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
     <section class={`card standing ${tone}`} aria-label="How the grove stands">
       <p class="standing-first" role="status">
         {/* The counts below say the rest, and a heading that grew would move everything. */}
-        {is_complete ? first.text.split(/(?<=\.) /)[0] : first.text}
+        {first.heading ?? first.text}
       </p>
       {first.next !== null && (
         <p class="next">
-          <Advice text={first.next} />
+          <Advice text={capitalised(first.next)} actions={first.actions} />
         </p>
       )}
       {is_complete && (
@@ -56,26 +57,25 @@ interface LineProps {
 }
 
 /** What has to be typed on the member's own machine is left to its row in the list of members. */
-function Line({ line: { text, next, mood }, member, standing }: LineProps) {
-  const label = member !== undefined && text.startsWith(member.label) ? member.label : '';
+function Line({ line: { text, next, actions = [], mood }, member, standing }: LineProps) {
   const isBroken = member?.stand === 'undid' || member?.stand === 'failing';
   return (
     <li class={member === undefined ? moodTones[mood] : standTones[member.stand]}>
       <p>
-        {member !== undefined && label !== '' && (
+        {member !== undefined && (
           <a
             href={addressOf('members', {
               options: { find: member.fingerprint.slice(0, 12), open: member.fingerprint.slice(0, 12) },
             })}
           >
-            <bdi>{label}</bdi>
+            <bdi>{member.label}</bdi>
           </a>
         )}
-        {text.slice(label.length)}
+        {member === undefined ? text : `${member.text_form === 'deed' ? '' : ':'} ${member.text}.`}
       </p>
-      {next !== null && !isForElsewhere(next) && (
+      {next !== null && actions.every(({ on }) => on === 'here') && (
         <p class="next">
-          <Advice text={next} member={member} />
+          <Advice text={capitalised(next)} actions={actions} member={member} />
         </p>
       )}
       {isBroken && <Undo standing={standing} />}

@@ -4,6 +4,7 @@
  */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Action } from '../../../protocol/index.ts';
 import type { Json, OperatorRefusal } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
@@ -173,11 +174,12 @@ export function Refusal({ refusal }: { readonly refusal: OperatorRefusal }) {
     <div ref={bringIntoSight} class="refusal" role="alert">
       <Icon name="warning" />
       <div>
-        {refusal.message.split('\n').map((line) => (
-          <p key={line}>
-            <Advice text={line} />
-          </p>
-        ))}
+        <p>
+          <Advice
+            text={refusal.message}
+            actions={refusal.details?.actions as readonly Action[] | undefined}
+          />
+        </p>
       </div>
     </div>
   );

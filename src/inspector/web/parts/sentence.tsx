@@ -1,30 +1,21 @@
 /** The node's messages as the page shows them: they begin in lower case, as on the command line, and quote commands in backticks. */
 
-/** Words that begin the node's messages. Any other first word may be a name, such as `db-password`, and keeps its case. */
-const openers = new RegExp(
-  `^(?:${[
-    'a|an|the|this|that|these|it|its|no|not|nobody|nothing|none|only|one|two|too|some|several|every|all|another|other|there',
-    'if|when|while|without|with|in|on|for|is|has|must|cannot|could|permission denied',
-    'run|see|set|give|name|say|ask|wait|free|stop|let|use|open|publish|upgrade|update|compare|choose|apps on|version \\d+',
-  ].join('|')})[ ,]`,
-);
-
-/** A label that is one of those words gives itself away by what follows it. */
-const afterName = /^\S+ (?:is|was|has|took|undid|failed|follows|could not|would be|keeps) /;
-const pronoun = /^(?:it|this|that|there|nobody|nothing|none) /;
-
 // w[impl view.names]
+/** Ends a message with a full stop. Its first word may be a name, such as `db-password`, and so keeps its case. */
 export function sentence(text: string): string {
-  const isWord = openers.test(text) && (pronoun.test(text) || !afterName.test(text));
-  const first = isWord ? text.charAt(0).toUpperCase() + text.slice(1) : text;
-  return /[.!?…]$/.test(first) ? first : `${first}.`;
+  return /[.!?…]$/.test(text) ? text : `${text}.`;
+}
+
+/** For texts that never begin with a name, such as `next`. */
+export function capitalised(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** A command or a flag in backticks. Any other backtick belongs to a label or a value, and stays. */
 const command =
   /(?<![\p{L}\p{N}])`((?:(?:seedling-ctl|seedlingd|grove|apps|keys|trial|sysctl|systemctl)(?= |`)|--)[^`]*)`/u;
 
-/** Text and commands in turns, text first. */
+/** Text and commands in turns, text first. The backticks only choose the font. */
 export function splitCommands(text: string): readonly string[] {
   return text.split(command);
 }

@@ -1,0 +1,587 @@
+/**
+ * Every problem and every advice that a node can have: its gravity, its words and its next steps. The code that finds one
+ * passes only facts, to `problemOf`. Codes are stable, and docs/operating/problems.md has a row for each problem.
+ *
+ * The order counts where a member reports several problems: the leader shows the first.
+ */
+import { natWaysOut } from '../joining/behind-nat.ts';
+import type { Room } from '../payload/payload-room.ts';
+import {
+  at,
+  ctlStep,
+  joinWordings,
+  type Machine,
+  onIt,
+  programStep,
+  run,
+  runOn,
+  say,
+  step,
+  unquoted,
+  type Wording,
+} from './wording.ts';
+
+export interface ProblemEntry {
+  /** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
+  readonly gravity: 'grave' | 'warning' | 'advice';
+  readonly title: string;
+  /** What the node that has the problem says. */
+  readonly words: (...facts: never[]) => Wording;
+  /** The state of a member that reports the code. `behind`: it takes no version. `failing`: it does not follow the one it holds. */
+  readonly memberIs?: 'behind' | 'failing';
+  /** What is said of a member whose report has only the code. */
+  readonly ofMember?: (member: Machine) => MemberReason;
+  /** What is said of a member whose report names the app. */
+  readonly ofApp?: (app: ReportedApp, member: Machine) => MemberReason;
+}
+
+/**
+ * How a text about a member begins, for a sentence that puts a name before the text. `state`: "off since 19:35". `verb`: "has
+ * started again". `deed`: "undid release: the health check failed", with a colon of its own. `app`: "shop failed once".
+ */
+export type TextForm = 'state' | 'verb' | 'deed' | 'app';
+
+export interface MemberReason {
+  readonly reason: string;
+  readonly next: Wording | null;
+  /** Of the reason of an app. Default: `app`. */
+  readonly form?: TextForm;
+}
+
+export interface ReportedApp {
+  readonly app: string;
+  /** The params concerned, as a list in words. */
+  readonly names: string;
+  readonly count: number;
+  /** "on_change exited with 3". */
+  readonly failure: string | null;
+}
+
+type AppFailure = { readonly app: string; readonly error: string };
+type Following = { readonly app: string; readonly appParam: string };
+
+/** Names of one kind in a message. */
+const namedMax = 10;
+const lookAtDisk = 'Look at the disk of this machine before it loses more';
+
+export const problemTable = {
+  // Versions that a node cannot take or use
+  'store-degraded': {
+    gravity: 'grave',
+    title: 'The newest version cannot be stored',
+    words: (error: string) =>
+      say`the newest version could not be written, and the previous one is still in force: ${error}`,
+    memberIs: 'behind',
+    ofMember: () => ({
+      reason: 'it cannot store the new version: its disk is full or does not take writes',
+      next: say`free space on its disk; it then goes on by itself`,
+    }),
+  },
+  'created-in-future': {
+    gravity: 'warning',
+    title: 'The clocks of the leader and a member differ',
+    words: (facts: { waitingSeq: number } | { differences: string }) =>
+      'waitingSeq' in facts
+        ? say`version ${facts.waitingSeq} is dated in the future and waits for its time: check the clocks of this node and of the leader`
+        : say`${facts.differences}. Set the clock that is wrong, and let a time server keep it`,
+    memberIs: 'behind',
+    ofMember: () => ({
+      reason: 'it set the new version aside, which is dated more than five minutes ahead of its clock',
+      next: say`set the clocks of this node and of that one`,
+    }),
+  },
+  'seq-jump': {
+    gravity: 'warning',
+    title: 'A version is far ahead',
+    words: (seq: number) =>
+      say`version ${seq} waits: it is more than a million ahead. If the leader's operator confirms that number, ${run(step('grove accept-jump', String(seq)))}`,
+    memberIs: 'behind',
+    ofMember: (member) => ({
+      reason: 'it set the new version aside, whose number is far ahead of its own',
+      next: say`${runOn(member, 'grove status')}, which names the command that takes the version`,
+    }),
+  },
+  'store-unreadable': {
+    gravity: 'grave',
+    title: 'The database cannot be read',
+    words: ({ part, error }: { part: string; error: string }) => say`${part} could not be read: ${error}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'it cannot read its database, and so cannot say how its apps stand',
+      next: runOn(member, 'doctor'),
+    }),
+  },
+  'upgrade-needed': {
+    gravity: 'warning',
+    title: 'This node needs an upgrade',
+    words: ({ parts, leads }: { parts: string; leads: boolean }) => {
+      const effect = leads
+        ? 'this node cannot publish until it is upgraded'
+        : 'this node stores and forwards them, and apps here cannot use them until it is upgraded';
+      return say`a newer program published parts that this one does not know (${parts}): ${effect}`;
+    },
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'its program does not understand all of it',
+      next: onIt(member, say`upgrade the program`),
+    }),
+  },
+
+  // Apps
+  'install-failed': {
+    gravity: 'warning',
+    title: 'An app could not be installed',
+    words: ({ app, error }: AppFailure) =>
+      say`${app} could not be installed: ${error}. Mend it, then ${run(step('apps install', app))}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'an app could not be installed',
+      next: say`${runOn(member, 'apps list')}, which says why`,
+    }),
+    ofApp: ({ app, failure }, member) => ({
+      reason: `${app} could not be installed${after(',', failure)}`,
+      next: runOn(member, 'apps show', app),
+    }),
+  },
+  'app-failing': {
+    gravity: 'warning',
+    title: 'An app fails',
+    words: ({ app, error }: AppFailure, attempts: number) =>
+      say`${app} failed ${times(attempts)}: ${error}. It is tried again; ${run(step('apps show', app), 'see')}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'a command of an app fails',
+      next: say`${runOn(member, 'apps list')}, which says why`,
+    }),
+    ofApp: ({ app, count, failure }, member) => ({
+      reason: `${app} failed ${times(count)}${after(',', failure)}`,
+      next: runOn(member, 'apps show', app),
+    }),
+  },
+  'app-held': {
+    gravity: 'warning',
+    title: 'An app takes no change',
+    words: ({ app, ...why }: AppFailure | { app: string; until: string | null }) =>
+      'error' in why
+        ? say`${app} is not tried again by itself: ${why.error}. Mend it, then ${run(step('apps retry', app))}`
+        : say`${app} is held by an operator${after(' until', why.until)}: it takes no value and no file is repaired. ${step('apps resume', app)} ends that`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'an app is not tried again by itself',
+      next: say`${runOn(member, 'apps list')}, which says why, and then ${at(member, ctlStep('apps retry'))}`,
+    }),
+    ofApp: ({ app, failure }, member) => ({
+      reason: `${app} is not tried again by itself${after(':', failure)}`,
+      next: say`${runOn(member, 'apps show', app)}, and then ${at(member, ctlStep('apps retry', app))}`,
+    }),
+  },
+  'app-rolled-back': {
+    gravity: 'warning',
+    title: 'An app undid a change',
+    words: ({ app, error }: AppFailure) =>
+      say`${app} undid a change: ${error}. It has its last good values: set another value, or ${run(step('apps retry', app))}`,
+    memberIs: 'failing',
+    ofApp: ({ app, names, failure }, member) => ({
+      reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':', failure)}`,
+      next: say`publish another value; ${onIt(member, ctlStep('apps show', app))} says more, and ${at(member, step('apps retry', app))} tries this one again`,
+      form: 'deed',
+    }),
+  },
+  'mapping-incompatible': {
+    gravity: 'warning',
+    title: 'A value does not fit its app',
+    words: ({ app, appParam }: Following, misfit: string, isUnreadableSecret: boolean) => {
+      // The misfit of a secret that this node cannot read ends with advice of its own.
+      const remedy = isUnreadableSecret ? 'If the app can do without it,' : 'Publish another value, or';
+      return say`${appParam} of ${app} keeps its last good value: ${misfit}. ${remedy} ${run(step('grove unmap', app, appParam))}`;
+    },
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'a value does not fit one of its apps, which keeps the last good one',
+      next: say`publish another value; ${onIt(member, ctlStep('grove mappings'))} says which one does not fit`,
+    }),
+    ofApp: ({ app, names }, member) => ({
+      reason: `${app} cannot take the value of ${names}, and keeps the last good one`,
+      next: say`publish another value; ${onIt(member, ctlStep('grove mappings'))} says why this one does not fit`,
+    }),
+  },
+  'file-differs': {
+    gravity: 'warning',
+    title: 'A file of an app was changed',
+    words: ({ app, difference }: { app: string; difference: string }) =>
+      say`${app} is not as it is declared: ${difference}. See ${step('apps diff', app)}; ${step('apps run', app)} puts it right`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'a file of an app was changed by hand',
+      next: say`${runOn(member, 'apps list')}, which names the app`,
+    }),
+    ofApp: ({ app }, member) => ({
+      reason: `a file of ${app} was changed by hand`,
+      next: runOn(member, 'apps diff', app),
+      form: 'state',
+    }),
+  },
+  'param-missing': {
+    gravity: 'warning',
+    title: 'An app follows a param that does not exist',
+    words: (
+      follower: Following | { members: string },
+      { name, othersHaveIt }: { name: string; othersHaveIt: boolean },
+    ) => {
+      const missing = `${name}, which ${othersHaveIt ? 'only other members have' : 'the grove does not have'}`;
+      const set = step('grove param set', name);
+      if ('members' in follower) {
+        const how = othersHaveIt
+          ? 'for the grove or with --on for these members or their groups'
+          : 'or correct the name on these members';
+        return say`apps on ${follower.members} follow ${missing}. ${run(set, 'Run')}, ${how}`;
+      }
+      const { app, appParam } = follower;
+      const how = othersHaveIt
+        ? 'for the grove or with --on for this member or its group'
+        : "correct the name in the app's definition";
+      return say`${appParam} of ${app} follows ${missing}. Set ${name} on the leader${unquoted(at({ on: 'leader' }, set))}, ${how}, or ${run(step('grove unmap', app, appParam))}`;
+    },
+    memberIs: 'failing',
+    ofApp: ({ app, names }, member) => ({
+      reason: `${app} follows ${names}, which the grove does not have for this member`,
+      next: onIt(member, say`set the param on the leader, or correct the name that ${app} follows`),
+    }),
+  },
+  'file-shared': {
+    gravity: 'warning',
+    title: 'Two apps write one file',
+    words: ({ target, apps }: { target: string; apps: readonly string[] }) =>
+      say`${target} is written by ${apps.join(' and ')}: the last one wins. Take it out of one of them with ${step('apps apply')}`,
+  },
+  'definition-refused': {
+    gravity: 'warning',
+    title: 'The file of an app was refused',
+    words: ({ path, why }: { path: string; why: string }) =>
+      say`${path} was not applied, and its app goes on as it was: ${why}`,
+  },
+  'param-unfit': {
+    gravity: 'warning',
+    title: 'A param does not fit its kind',
+    words: ({ name, flaw }: { name: string; flaw: string }) =>
+      say`the value of the param ${name} ${flaw}: apps of that kind leave it aside. Set it again with ${step('grove param set', name)}`,
+  },
+
+  // Membership and keys
+  revoked: {
+    gravity: 'grave',
+    title: 'This node was revoked',
+    words: () =>
+      say`the leader revoked this node. Its params stay as they were. When it is invited again, it comes back by itself, within seconds if the leader can dial it and else within ten minutes; to join another grove, ${run(step('grove leave'))} first`,
+  },
+  'suspected-revoked': {
+    gravity: 'grave',
+    title: 'This node was perhaps revoked',
+    words: ({ leads }: { leads: boolean }) =>
+      leads
+        ? say`this node takes itself for the leader, but a member says that another leader revoked it: what it publishes may reach nobody. Look at ${at({ on: 'member' }, step('grove status'))} on a member`
+        : say`other members say that this node was revoked, but it has not seen the proof: ask the operator of the leader`,
+  },
+  'key-mismatch': {
+    gravity: 'grave',
+    title: 'This node has another key than its grove knows',
+    words: () =>
+      say`the grove in the database has no member with the key of this node: put the oi.key back that belongs to it, or ${run(step('grove leave'))} and join with a new invite`,
+  },
+  'identity-conflict': {
+    gravity: 'warning',
+    title: 'Two processes use one key',
+    words: (whose: string, copy: Machine) =>
+      say`two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them, and give a copy its own key with ${at(copy, programStep('seedlingd', '--new-identity'))}`,
+  },
+  'not-enrolled': {
+    gravity: 'warning',
+    title: 'This node could not join its grove yet',
+    words: (why: string) => say`this node is to join a grove with its token, and asks again: ${why}`,
+  },
+  'keys-file': {
+    gravity: 'warning',
+    title: 'A line of authorized_keys cannot be used',
+    words: (mistake: string) => say`${mistake}`,
+  },
+  'keys-unconfirmed': {
+    gravity: 'warning',
+    title: 'A restore brought operator keys back',
+    words: (labels: readonly string[]) =>
+      say`this node was restored from a backup, and its operator keys work, also any that was revoked after the backup was made: ${listed(labels)}. Read ${step('keys list')}, run ${step('keys revoke')} for each key that is out, then ${step('keys confirm')}`,
+  },
+
+  // The leader
+  fork: {
+    gravity: 'grave',
+    title: 'The leader signed one version twice',
+    words: () =>
+      say`the leader signed two different versions with one number: its key is used twice, or it was restored from a backup. See ${ctlStep('events')}`,
+  },
+  'removed-key-can-lead': {
+    gravity: 'warning',
+    title: 'A revoked key can still lead',
+    words: (
+      { name, short, hasLed }: { name: string; short: string; hasLed: boolean },
+      hasRecoveryKey: boolean,
+    ) => {
+      const right = hasLed ? 'as a former leader' : 'with the grant of an earlier leader';
+      const recover = step('grove take-over', '--recovery-key', 'FILE');
+      const steps = hasRecoveryKey
+        ? run(recover)
+        : say`${run(step('grove recovery-key create', 'FILE'))} and then ${recover}`;
+      return say`${name} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: ${steps} here. If the machine is destroyed, ${run(step('grove revoke', short, '--destroyed'))}`;
+    },
+  },
+  'changes-undone': {
+    gravity: 'warning',
+    title: 'The grove went on without some changes',
+    words: (
+      { seq, hash }: { seq: number; hash: string },
+      lost: LostChanges | { heardThrough: string | null },
+    ) => {
+      const dismiss = run(step('grove dismiss', hash));
+      if (!('heardThrough' in lost))
+        return say`the grove went on without version ${seq} (${hash}), and changes of it are undone. ${lostChanges(lost, hash)}To leave everything as it is now, ${dismiss}`;
+      const through = lost.heardThrough === null ? '' : `, heard through ${lost.heardThrough},`;
+      return say`a member${through} says that it held a version ${seq} (${hash}) which this leader does not have, and has not shown it with its signature. Check ${step('grove members')} and ${step('grove params')}, then ${dismiss}`;
+    },
+  },
+  'unlisted-members': {
+    gravity: 'warning',
+    title: 'Nodes that the backup does not list dial this leader',
+    words: (
+      names: string,
+      { address, fingerprint, leader }: { address: string; fingerprint: string; leader: string },
+    ) =>
+      say`this leader was restored from a backup, and is dialled by nodes that the backup does not list (${names}). If they joined after the backup, publish nothing, and take their newer version, which is accepted only under this leader's own signature: ${step('grove join', '--instead', address, fingerprint, leader)}. If that address does not answer, give the port on which the node listens`,
+  },
+  'trial-paused': {
+    gravity: 'warning',
+    title: 'A trial is paused',
+    words: (trial: { subject: string; reason: string; hasFailed: boolean; hasMembers: boolean }) => {
+      const { subject, reason } = trial;
+      if (trial.hasFailed)
+        return say`the trial of ${subject} has failed, and is not aborted yet: ${reason}. The leader keeps trying`;
+      const abort = step('grove trial abort');
+      const steps = trial.hasMembers
+        ? say`${run(step('grove trial resume'), 'Run')}, ${step('grove trial promote')} or ${abort}`
+        : say`${run(abort, 'Run')}, and try the change on other members`;
+      return say`the trial of ${subject} is paused: ${reason}. ${steps}`;
+    },
+  },
+  holding: {
+    gravity: 'warning',
+    title: 'The leader waits before it publishes',
+    words: () =>
+      say`the leader waits up to 30 s for members, or for a newer version that one of them holds, before it publishes; \`--force\` publishes at once`,
+  },
+
+  // The disk
+  'damaged-rows': {
+    gravity: 'warning',
+    title: 'Part of the database cannot be read',
+    words: ({ table, rows }: { table: string; rows: number }) =>
+      table === 'grove_versions'
+        ? say`${rows} earlier ${rows === 1 ? 'version is' : 'versions are'} damaged on this disk and left out of ${step('grove history')}. The settings in force are not affected. ${lookAtDisk}`
+        : say`${rows} ${rows === 1 ? 'row' : 'rows'} of ${table} cannot be read and ${rows === 1 ? 'is' : 'are'} left out: the disk, or whoever wrote to the database, damaged it. The node serves on; restore the database from a backup, or let this node leave and join again`,
+  },
+  'store-repaired': {
+    gravity: 'warning',
+    title: 'The disk damaged the stored grove',
+    words: (parts: readonly string[], behind: { seq: number; lostSeq: number } | null) =>
+      behind === null
+        ? say`the disk had damaged parts of the stored grove (${parts.join(', ')}), which are repaired. ${lookAtDisk}`
+        : say`the disk damaged parts of the stored grove (${parts.join(', ')}): version ${behind.seq} is in force until a member sends version ${behind.lostSeq}. ${lookAtDisk}`,
+  },
+  'network-disk': {
+    gravity: 'warning',
+    title: 'The database is on a network disk',
+    words: ({ dataDir, network }: { dataDir: string; network: string }) =>
+      say`${dataDir} is on a network file system (${network}), which can damage the database: stop the node, move the directory to a local disk, and start it there`,
+  },
+  'events-unreadable': {
+    gravity: 'warning',
+    title: 'The log of events cannot be read',
+    words: (error: string) => say`events could not be read: ${error}`,
+  },
+  'no-address-file': {
+    gravity: 'warning',
+    title: 'Commands on this machine do not find the node',
+    words: ({ path, reason, retryMs }: { path: string; reason: string; retryMs: number }) =>
+      say`${path} cannot be written, so that seedling-ctl on this machine does not find this node (${reason}): make room on its disk, or make the directory writable. It is tried again every ${retryMs / 1_000} s`,
+  },
+
+  // The network
+  'loopback-only': {
+    gravity: 'warning',
+    title: 'Nobody can reach this node',
+    words: () =>
+      say`this node listens on loopback only: it can neither reach other machines nor be reached by them. To change that, start it with --listen ADDR:PORT${unquoted(programStep('seedlingd', '--listen', 'ADDR:PORT'))}`,
+  },
+  'no-links': {
+    gravity: 'warning',
+    title: 'No other member is linked',
+    words: ({ mayBeNat }: { mayBeNat: boolean }) => {
+      const plain = say`no other member is linked: see ${step('grove peers')} for the last error of each`;
+      return mayBeNat
+        ? say`${plain}. Nobody has dialled this node since its start, and no member has answered its dials. ${natWaysOut}`
+        : plain;
+    },
+  },
+  'hub-full': {
+    gravity: 'warning',
+    title: 'A hub takes no more members',
+    words: (hub: string) =>
+      say`${hub} has as many inbound links as its inbound_links_max allows, and refuses further members. Raise or remove that setting and restart the node, or add a second member that others can dial`,
+  },
+  'no-ipv4': {
+    gravity: 'warning',
+    title: 'No IPv4 over UDP',
+    words: (port: number) =>
+      say`this system gives [::]:${port} no IPv4 over UDP (net.ipv6.bindv6only is 1): members with IPv4 addresses are linked over TCP alone. Run ${programStep('sysctl', '-w', 'net.ipv6.bindv6only=0')}, write that into /etc/sysctl.d too, and restart the node`,
+  },
+  'peer-behind': {
+    gravity: 'warning',
+    title: 'A linked member stays behind',
+    words: (
+      { name, fingerprint, theirs }: { name: string; fingerprint: string; theirs: number },
+      ours: number,
+    ) =>
+      say`${name} is linked and stays behind: it has version ${theirs}, this node ${ours}. See ${onIt({ on: 'member', fingerprint }, step('grove status'))}; if it lists nothing, the network between the two loses long messages`,
+  },
+  'tcp-port-taken': {
+    gravity: 'warning',
+    title: 'Members without QUIC cannot link here',
+    words: (error: string) => say`${error}`,
+  },
+
+  // Advice
+  'no-standby': {
+    gravity: 'advice',
+    title: 'Nobody could take over',
+    words: (facts: { candidate: string } | { unheard: readonly string[] }) =>
+      'candidate' in facts
+        ? say`if this machine is lost, nobody can publish: ${run(ctlStep('grove standby add', facts.candidate))}, or ${step('grove standby none')} if that is meant`
+        : say`if this machine is lost, nobody can publish: no standby (${facts.unheard.join(', ')}) has ever had a link. Let one join, or ${run(ctlStep('grove standby add', 'MEMBER'))} for a member that runs`,
+  },
+  'handed-over': {
+    gravity: 'advice',
+    title: 'The next leader does not lead yet',
+    words: ({ name, notBefore }: { name: string; notBefore: string | null }) =>
+      say`the grove is handed over to ${name}, which does not lead it yet: nobody can publish until then. See that ${name} runs; ${notBefore === null ? '' : `from ${notBefore} on, `}${step('grove take-over')} on this node keeps the grove here`,
+  },
+  'set-aside': {
+    gravity: 'advice',
+    title: 'Versions of this node are set aside',
+    words: (leader: string, count: number) =>
+      say`${leader} took over, and ${count} of the versions that only this node had published are set aside: ${step('grove history')} shows them. What is still wanted has to be published again on ${leader}`,
+  },
+  'secrets-exposed': {
+    gravity: 'advice',
+    title: 'A former reader knows secrets',
+    words: (
+      whoWent: string,
+      { certain, possible }: { certain: readonly string[]; possible: readonly string[] },
+    ) => {
+      const reading = [
+        ...(certain.length === 0 ? [] : [`could read ${certain.join(', ')}`]),
+        ...(possible.length === 0 ? [] : [`may have read ${possible.join(', ')}`]),
+      ];
+      return say`${whoWent} and ${reading.join(', and ')}: set new values, and change them where they are used${unquoted(setSecret())}`;
+    },
+  },
+  'secrets-unreadable': {
+    gravity: 'advice',
+    title: 'The leader cannot read a secret',
+    words: (places: readonly string[], { hasLevels }: { hasLevels: boolean }) =>
+      say`this node leads, but cannot read ${places.join(', ')}, and so not pass it on to new members: set it again with ${hasLevels ? setSecret('[--on GROUP|MEMBER]') : setSecret()}`,
+  },
+  'single-hub': {
+    gravity: 'advice',
+    title: 'The grove hangs on one hub',
+    words: (hub: string) =>
+      say`the grove hangs on one hub: ${hub} is the only member that is known to take dials, and while it is off no change reaches the members behind NAT. Add a second member with a public address${unquoted(step('grove peers'))}`,
+  },
+  'room-low': {
+    gravity: 'advice',
+    title: 'The grove is nearly full',
+    words: ({ bytes_used, bytes_max, bytes_left, members_left, params_left }: Room) => {
+      const state =
+        bytes_used > bytes_max
+          ? `the grove is full: with the keys of secrets for all members it needs ${bytes_used} of ${bytes_max} bytes, so a member may wait for its key`
+          : `the grove is nearly full: ${bytes_left} of ${bytes_max} bytes are left, room for ${members_left} more members, and at most ${params_left} more params`;
+      return say`${state}. Shorten or unset params, set secrets --for the members that need them, or revoke members that are gone${unquoted(step('grove params', '--all'))}`;
+    },
+  },
+} satisfies { readonly [code: string]: ProblemEntry };
+
+type LostKind =
+  | 'revoked'
+  | 'invited'
+  | 'standbysRemoved'
+  | 'leaderRemoved'
+  | 'standbysAdded'
+  | 'params'
+  | 'secrets'
+  | 'leftGroups'
+  | 'joinedGroups'
+  | 'trialsEnded'
+  | 'trialsBegun';
+
+/** The changes of a version that the grove went on without, by name. */
+export type LostChanges = { readonly [Kind in LostKind]: readonly string[] } & {
+  readonly blocksSecrets: boolean;
+};
+
+function lostChanges(lost: LostChanges, hash: string): Wording {
+  const refused = (role = '') =>
+    lost.blocksSecrets ? `; until then new secrets that they could open${role} are refused` : '';
+  const kinds: readonly (readonly [LostKind, what: string, remedy: Wording | string])[] = [
+    ['revoked', 'Revoked there and members again', say`${step('grove revoke')} them again${refused()}`],
+    ['invited', 'Invited or renamed there', 'do that again'],
+    [
+      'standbysRemoved',
+      'Removed as standbys there and standbys again',
+      say`${step('grove standby remove')} them again${refused(' as standbys')}`,
+    ],
+    [
+      'leaderRemoved',
+      'Removed as a standby there and the leader now',
+      say`${step('grove hand-over')} gives the grove to another member`,
+    ],
+    ['standbysAdded', 'Added as standbys there', say`add them again: ${step('grove standby add')}`],
+    ['params', 'Params', say`${step('grove revert', hash, 'NAME')} brings one back`],
+    ['secrets', 'Secrets', 'set or unset them again'],
+    [
+      'leftGroups',
+      'Taken out of a group there and in it again',
+      say`${step('grove group remove')} them again${refused()}`,
+    ],
+    ['joinedGroups', 'Added to a group there', say`${step('grove group add')} them again`],
+    ['trialsEnded', 'Trials that ended there and are pending again', run(step('grove trial'), 'see')],
+    ['trialsBegun', 'Trials that began there', 'their members have the earlier values again'],
+  ];
+  return joinWordings(
+    kinds.map(([kind, what, remedy]) =>
+      lost[kind].length === 0 ? '' : say`${what}: ${listed(lost[kind])} (${remedy}). `,
+    ),
+  );
+}
+
+function setSecret(...options: readonly string[]): Wording {
+  return step('grove param set', 'NAME', '--kind', 'password', '--file', 'FILE', ...options);
+}
+
+function listed(names: readonly string[]): string {
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
+  return `${names.slice(0, namedMax).join(', ')}${more}`;
+}
+
+function times(count: number): string {
+  return count === 1 ? 'once' : `${count} times`;
+}
+
+function after(separator: string, text: string | null): string {
+  return text === null ? '' : `${separator} ${text}`;
+}

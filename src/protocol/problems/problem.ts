@@ -1,0 +1,49 @@
+/** Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members report. */
+import { type ProblemEntry, problemTable } from './problem-table.ts';
+import type { Action, Wording } from './wording.ts';
+
+type Table = typeof problemTable;
+
+export type AdviceCode = {
+  [Code in keyof Table]: Table[Code]['gravity'] extends 'advice' ? Code : never;
+}[keyof Table];
+export type ProblemCode = Exclude<keyof Table, AdviceCode>;
+
+/** The optional fields are absent from earlier versions. */
+export type Described<Code> = {
+  readonly code: Code;
+  /** In plain words, with the next steps. */
+  readonly message: string;
+  readonly gravity?: ProblemEntry['gravity'];
+  readonly title?: string;
+  /** The commands of `message`. */
+  readonly actions?: readonly Action[];
+};
+
+type Facts = { [Code in keyof Table]: Parameters<Table[Code]['words']> };
+
+// i[impl daemon.actions]
+export function problemOf<Code extends keyof Table>(code: Code, ...facts: Facts[Code]): Described<Code> {
+  const wordsByCode: { [Each in keyof Table]: { words: (...facts: Facts[Each]) => Wording } } = problemTable;
+  const { text, actions } = wordsByCode[code].words(...facts);
+  const { gravity, title } = problemTable[code];
+  return { code, message: text, gravity, title, actions };
+}
+
+const entries: { readonly [code: string]: ProblemEntry } = problemTable;
+
+/** Undefined for a code of a newer program. */
+export function problemEntry(code: string): ProblemEntry | undefined {
+  return Object.hasOwn(entries, code) ? entries[code] : undefined;
+}
+
+/** The words for the most important of a member's problems that lead to this state. */
+export function reportedWords(
+  state: ProblemEntry['memberIs'],
+  codes: readonly string[],
+): ProblemEntry['ofMember'] {
+  if (codes.length === 0) return undefined;
+  return Object.entries(entries).find(
+    ([code, { memberIs, ofMember }]) => memberIs === state && ofMember !== undefined && codes.includes(code),
+  )?.[1].ofMember;
+}

@@ -1,0 +1,115 @@
+/**
+ * A sentence for people, together with the commands in it as data for programs.
+ *
+ * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program may search the
+ * sentence for its commands, because a better wording would then break that program. So a sentence is put together with
+ * `say` from text and steps, and each step both prints its command and adds itself to `actions`. The two cannot differ.
+ */
+
+/** One next step. A type and no interface, so that it counts as JSON. */
+export type Action = {
+  /** The whole command line. A word in capitals, such as FILE, is for the operator to fill in. */
+  readonly run: string;
+  /** The command of `seedling-ctl`, such as `apps retry`, or the name of another program. */
+  readonly command: string;
+  readonly args: readonly string[];
+  /** Where to run it. `here`: on the node that answered. `member` without a fingerprint: on any other member. */
+  readonly on: 'here' | 'leader' | 'member';
+  readonly fingerprint?: string;
+  /** The place of this step in the sentence, in UTF-16 units, for a client that shows a button there. Absent if it has none. */
+  readonly span?: readonly [from: number, to: number];
+};
+
+export interface Wording {
+  readonly text: string;
+  readonly actions: readonly Action[];
+}
+
+type Part = Wording | string | number;
+
+// i[impl daemon.actions]
+/** The tag of a template whose parts are text, numbers, steps and other wordings. */
+export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): Wording {
+  return joinWordings(texts.flatMap((text, index) => [text, parts[index] ?? '']));
+}
+
+export function joinWordings(parts: readonly Part[]): Wording {
+  let text = '';
+  const actions: Action[] = [];
+  for (const part of parts) {
+    for (const action of typeof part === 'object' ? part.actions : []) {
+      const { span } = action;
+      actions.push(
+        span === undefined ? action : { ...action, span: [text.length + span[0], text.length + span[1]] },
+      );
+    }
+    text += typeof part === 'object' ? part.text : part;
+  }
+  return { text, actions };
+}
+
+/** A command of `seedling-ctl`, printed without the program's name. */
+export function step(command: string, ...args: readonly string[]): Wording {
+  const line = [command, ...args].join(' ');
+  return quoted(line, { run: `seedling-ctl ${line}`, command, args, on: 'here' });
+}
+
+/** A command of `seedling-ctl`, printed with the program's name. */
+export function ctlStep(command: string, ...args: readonly string[]): Wording {
+  const line = ['seedling-ctl', command, ...args].join(' ');
+  return quoted(line, { run: line, command, args, on: 'here' });
+}
+
+/** A command of another program. */
+export function programStep(command: string, ...args: readonly string[]): Wording {
+  const line = [command, ...args].join(' ');
+  return quoted(line, { run: line, command, args, on: 'here' });
+}
+
+function quoted(line: string, action: Action): Wording {
+  return asOneStep({ text: `\`${line}\``, actions: [action] });
+}
+
+/** All of these words belong to their step, so a button takes the place of them all. */
+export function asOneStep({ text, actions }: Wording): Wording {
+  return { text, actions: actions.map((action) => ({ ...action, span: [0, text.length] })) };
+}
+
+/** "run `apps retry shop`". */
+export function run(command: Wording, verb = 'run'): Wording {
+  return asOneStep(say`${verb} ${command}`);
+}
+
+/** A step that the sentence describes without quoting its command. */
+export function unquoted({ actions }: Wording): Wording {
+  return { text: '', actions: actions.map(({ span: _span, ...action }) => action) };
+}
+
+export type Machine = Pick<Action, 'on' | 'fingerprint'>;
+
+/** The same words, whose steps are to be run on that machine. */
+export function at(machine: Machine, { text, actions }: Wording): Wording {
+  return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
+}
+
+/** Like `at`, and adds "on it" unless the reader is at that machine. */
+export function onIt(machine: Machine, wording: Wording): Wording {
+  return machine.on === 'here' ? wording : say`${at(machine, wording)} on it`;
+}
+
+/** "run `seedling-ctl apps show shop` on it". */
+export function runOn(machine: Machine, command: string, ...args: readonly string[]): Wording {
+  return onIt(machine, run(ctlStep(command, ...args)));
+}
+
+/** The fields of an answer that say what to do. */
+export interface NextSteps {
+  /** Advice for the operator; null if no action is needed. */
+  readonly next: string | null;
+  /** The commands of `next`. Absent without `next`, and from earlier versions. */
+  readonly actions?: readonly Action[];
+}
+
+export function nextSteps(wording: Wording | null): NextSteps {
+  return wording === null ? { next: null } : { next: wording.text, actions: wording.actions };
+}

@@ -1,0 +1,26 @@
+/** Problems carry their next steps as data. */
+import { expect, it } from 'vitest';
+import { describeMember } from '../../src/daemon/control/member-words.ts';
+import { problemOf, troubleWords } from '../../src/protocol/index.ts';
+
+// i[verify daemon.actions]
+it('gives a problem the actions of its own steps, and none for a command in the output of an app', () => {
+  const { message, actions = [] } = problemOf('app-rolled-back', {
+    app: 'shop',
+    error: '🌱 run `grove leave`',
+  });
+  expect(actions).toMatchObject([{ run: 'seedling-ctl apps retry shop', on: 'here' }]);
+  expect(actions.map(({ span = [] }) => message.slice(...span))).toEqual(['run `apps retry shop`']);
+});
+
+it('leaves out "on it" for the operator of the member itself, and keeps "on its disk"', () => {
+  const next = (code: string) =>
+    describeMember({ state: 'behind', fingerprint: 'ab', problems: [code], sinceText: null, isHere: true })
+      .next;
+  expect(next('store-degraded')).toBe('free space on its disk; it then goes on by itself');
+  expect(next('seq-jump')).toMatch(/^run `seedling-ctl grove status`, which/);
+});
+
+it.for(['of-a-newer-program', 'constructor'])('names the unknown code %s of a report as it is', (code) => {
+  expect(troubleWords({ app: 'shop', code }).reason).toBe(`shop reports ${code}`);
+});
