@@ -142,16 +142,8 @@ function leadersSince(store: GroveStore, trusted: Payload): ReadonlySet<string> 
   return leaders;
 }
 
-function inPlaceOfGrove(system: GroveSystem, request: JoinRequest | Found, answer: Answer): void {
-  const { requestId, actor } = request;
-  const afterLeaving: Answer = (settled) => {
-    if (settled.ok) return answer(settled);
-    system.resumeGrove(actor);
-    const message = `${settled.reason.message}; the node is back in its grove`;
-    answer({ ok: false, reason: { ...settled.reason, message } });
-  };
-  system.ask(
-    { type: 'leave', requestId: `${requestId}.leave`, actor, force: true, keepsRows: true },
-    (left) => (left.ok ? system.ask(request, afterLeaving) : answer(left)),
-  );
+/** The supervisor leaves, enters the next grove, and returns to the kept one if that fails. */
+function inPlaceOfGrove(system: GroveSystem, next: JoinRequest | Found, answer: Answer): void {
+  const { requestId, actor } = next;
+  system.ask({ type: 'leave', requestId, actor, force: true, keepsRows: true, next }, answer);
 }

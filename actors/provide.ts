@@ -7,6 +7,7 @@ import {
   dialAttemptMachine,
   dialMachine,
   joinMachine,
+  linksMachine,
   peerMachine,
   publisherMachine,
   supervisorMachine,
@@ -25,6 +26,7 @@ import { dialerActor, proberActor } from './links/dialer-actor.ts';
 import { enrolmentsActor } from './links/enrolment-lines.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
+import { post } from './notice-board.ts';
 import { publishChange } from './payloads/publish-change.ts';
 import {
   bookkeeperActor,
@@ -33,8 +35,9 @@ import {
   readParkedActor,
   storePayload,
 } from './payloads/store-actor.ts';
+import { readKeptGroveActor } from './payloads/stored-grove.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
-import { actorOfEachNode, answeringAction, lastAnsweringAction } from './per-node.ts';
+import { actorOfEachNode, answeringAction, lastAnsweringAction, oncePerNode } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
 import { watchTrialActor } from './trial/trial-watch.ts';
 
@@ -47,6 +50,16 @@ function provideSupervisor() {
     actors: { dialAttempt, probeAddress: actorOfEachNode(proberActor) },
   });
   const peer = peerMachine.provide({ actors: { wire: actorOfEachNode(wireActor) } });
+  const reporterOf = oncePerNode(({ reporter }) => reporter);
+  const links = linksMachine.provide({
+    actors: { peer },
+    actions: {
+      postLinks: ({ system }, notice) => {
+        post(system, 'links', notice);
+        reporterOf(system).noteConflicts(notice.conflicts);
+      },
+    },
+  });
   const applier = applierMachine.provide({
     actions: {
       // The node may publish on top of the payload that it has just reported. The next candidate is judged against that.
@@ -78,6 +91,7 @@ function provideSupervisor() {
     },
   });
   return supervisorMachine.provide({
+    actions: { postLife: ({ system }, notice) => post(system, 'supervisor', notice) },
     actors: {
       endpoint: actorOfEachNode(listenerActor),
       bookkeeper: actorOfEachNode(bookkeeperActor),
@@ -85,9 +99,10 @@ function provideSupervisor() {
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
       departGrove: actorOfEachNode(departGroveActor),
+      readKeptGrove: actorOfEachNode(readKeptGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt, arrival: actorOfEachNode(arrivalActor) } }),
       dialLoop,
-      peer,
+      links,
       applier,
       tree: treeActor as AnyActorLogic,
       reports: reportsActor as AnyActorLogic,

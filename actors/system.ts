@@ -6,11 +6,11 @@
 import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
-import { replacedName, reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
+import { replacedName, supervisorName, withSender } from '../machines/index.ts';
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
-import type { GroveStore, PeerRow } from '../src/ports/index.ts';
+import type { GroveStore } from '../src/ports/index.ts';
 import { formatTimestamp, isLater, parseTimestamp, refusedPayloadMs } from '../src/protocol/index.ts';
 import type {
   Change,
@@ -26,28 +26,24 @@ import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
-import { relayStateOf } from './gossip/gossip-states.ts';
-import { reportNews } from './gossip/report-triggers.ts';
 import { Reporter } from './gossip/reporter.ts';
-import { storedReports } from './gossip/signed-reports.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import { createLinkTable } from './links/link-table.ts';
 import type { NodeResources, SecretInput } from './node-resources.ts';
+import { type Notices, noticesOf } from './notice-board.ts';
 import { createEventLog, type EventLog } from './operators/event-log.ts';
 import { createRequestDesk, type SettledRequest } from './operators/request-desk.ts';
 import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
-import { standingOf } from './payloads/commit.ts';
-import { lastListing } from './payloads/last-listing.ts';
 import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
 import { prepareKeys } from './payloads/prepare-keys.ts';
 import { previewChange } from './payloads/preview-change.ts';
+import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
-import { concernsReplaced } from './replaced/replaced-actor.ts';
 import { triedApps } from './trial/tried-apps.ts';
 
 export interface GroveSystemOptions {
@@ -133,9 +129,8 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   const work = options.work ?? plainWork;
   const shelf = createPayloadShelf(ports.store, ports.signer, work);
   const links = createLinkTable();
-  const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(
-    () => supervisor.getSnapshot().context.standing,
-  );
+  const notices = (): Readonly<Notices> => noticesOf(supervisor.system);
+  const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(() => notices().supervisor.standing);
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const events = createEventLog({ store: ports.store, clock: ports.clock, log });
   const desk = createRequestDesk();
@@ -149,7 +144,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,
-    supervisor: () => supervisor.getSnapshot().context,
+    supervisor: () => ({ input, standing: notices().supervisor.standing, ...notices().links }),
   });
   const input = supervisorInput(options, { shelf, work, reporter });
   const stored = input.standing === null ? null : shelf.get(input.standing.version);
@@ -164,7 +159,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     shelf,
     reporter,
     lost,
-    reportedKey: (fingerprint) => relayStateOf(supervisor.system)?.known.get(fingerprint)?.report.key ?? null,
+    reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
     counters,
     log,
     ...kept,
@@ -181,18 +176,13 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   supervisor.on('*', (event) => {
     if (event.type === 'request.settled') return desk.settle(event);
     if (event.type === 'node.failed') return options.failed?.(event.detail);
-    const { context } = supervisor.getSnapshot();
     if (event.type === 'grove.payload-applied') {
-      reporter.follow(context.standing, event.params_changed);
+      reporter.follow(notices().supervisor.standing, event.params_changed);
       apps.health.wake();
     }
     events.append(event);
-    if (concernsReplaced(event)) sendFrom(supervisor, supervisor.system.get(replacedName), event);
-    const trigger = reportNews(event, context, options.inboundLinksMax !== undefined);
-    if (trigger !== null) sendFrom(supervisor, supervisor.system.get(reportsName), trigger);
   });
   supervisor.subscribe({
-    next: ({ context }) => reporter.noteConflicts(context.conflicts),
     error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),
   });
   bindResources(supervisor.system, resources);
@@ -244,8 +234,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     carryGrove: (from, leader, lost) => carryGrove(resources, from, leader, lost),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;
-      const { standing, revoked, companions = [], book, reports } = supervisorInput(options, resources);
-      supervisor.send({ type: 'grove.resume', actor, standing, revoked, companions, book, reports });
+      supervisor.send({ type: 'grove.resume', actor, ...storedGrove(resources) });
     },
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
     ask: askWithSecret,
@@ -302,24 +291,11 @@ function supervisorInput(
 ): SupervisorInput {
   const { store, random, signer, clock, transport } = options.ports;
   const at = formatTimestamp(clock.now());
-  const membership = store.membership();
-  const shelved =
-    membership === null ? null : shelf.put(membership.signed, work.digestPayload(membership.signed.payload));
-  const standing = shelved === null ? null : standingOf(shelved, signer.fingerprint);
-  const isRevoked = membership !== null && membership.revokedAtSeq !== null;
-  const companions =
-    isRevoked && standing?.succession !== undefined
-      ? { companions: lastListing(store, signer.fingerprint)?.payload.members.map(({ fp }) => fp) ?? [] }
-      : {};
   return {
-    ...companions,
+    ...storedGrove({ ports: options.ports, shelf, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
-    standing,
-    revoked: isRevoked,
     wasInterrupted: store.wasInterrupted,
-    book: store.peers().flatMap(knownRow),
-    reports: storedReports(options.ports, reporter),
     // The clock may have been set back since a refusal was stored.
     refused: store.refused(at).map(({ hash, until }) => ({
       hash,
@@ -330,15 +306,11 @@ function supervisorInput(
     seed: random.uuid(),
     at,
     strictTimestampWindow: options.strictTimestampWindow ?? false,
+    mayFillUp: options.inboundLinksMax !== undefined,
     ...(options.metered ? { metered: true } : {}),
     ...(options.work === undefined ? {} : { limits: options.work.limits }),
     ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
   };
-}
-
-/** A row with a label alone has no address, so the dial loop does not need it. */
-function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
-  return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];
 }
 
 /**

@@ -4,6 +4,8 @@ import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 type System = AnyActorRef['system'];
 
 export const supervisorName = 'supervisor';
+export const linksName = 'links';
+export const dialLoopName = 'dialLoop';
 export const treeName = 'tree';
 export const applierName = 'applier';
 export const reportsName = 'reports';
@@ -24,6 +26,7 @@ export function actorOfNode(name: string) {
 }
 
 export const toSupervisor = actorOfNode(supervisorName);
+export const toLinksActor = actorOfNode(linksName);
 
 /** The wire that the peer actor of a link invokes; undefined when the link has closed. */
 export function wireOfLink(system: System, linkId: string): AnyActorRef | undefined {

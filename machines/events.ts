@@ -242,7 +242,7 @@ export type PublishRefused = {
 export type PublishUnchanged = { readonly type: 'publish.unchanged'; readonly requestId: string };
 export type PublisherToSupervisor = PayloadPublished | PublishRefused | PublishUnchanged;
 
-// Endpoint (listener) ⇄ supervisor.
+// Endpoint (listener) ⇄ links; `world.changed` goes to the supervisor.
 /** An inbound link that passed the trust gate. */
 export type LinkAccepted = {
   readonly type: 'link.accepted';
@@ -306,6 +306,8 @@ export type LeaveRequest = {
   readonly type: 'leave';
   /** The store keeps the grove until the first payload of another one replaces it. */
   readonly keepsRows?: true;
+  /** The request for that other grove. It has the same id, and its result is the answer. */
+  readonly next?: JoinRequest | Found;
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly force: boolean;

@@ -8,6 +8,7 @@ import type {
 } from '../src/protocol/gossip/report-relay.ts';
 import type { ReportsMessage } from '../src/protocol/types.ts';
 import type { Standing } from './events.ts';
+import type { LinkEnded } from './peer/peer-events.ts';
 
 export interface TreeInput {
   readonly ownFingerprint: string;
@@ -49,7 +50,6 @@ export type ReportsHeard = {
 };
 
 /** All events from other actors: changes of links, and of the state that the node reports. */
-export type ToReports = Exclude<
-  RelayEvent,
-  { type: 'reports.verified' | 'report.made' | `${RelayTimer}.due` }
->;
+export type ToReports =
+  | LinkEnded
+  | Exclude<RelayEvent, { type: 'reports.verified' | 'report.made' | `${RelayTimer}.due` }>;

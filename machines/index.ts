@@ -8,6 +8,7 @@ export { appMachine } from './apps/app-machine.ts';
 export { appDelays } from './delays.ts';
 export { dialAttemptMachine } from './dial/dial-attempt-machine.ts';
 export { dialMachine } from './dial/dial-machine.ts';
+export { linksMachine } from './links/links-machine.ts';
 export { peerMachine } from './peer/peer-machine.ts';
 export { publishedOf, publisherMachine } from './publisher-machine.ts';
 export { replacedNews } from './replaced-events.ts';

@@ -5,7 +5,7 @@
  * assigns the changes, and then carries out the effects in their order. A machine only declares what its effects mean: a table
  * has, for each kind of effect, the receiver of its event, or the child or timer that it starts or stops.
  */
-import type { AnyEventObject, EventObject } from 'xstate';
+import type { AnyActorRef, AnyEventObject, EventObject } from 'xstate';
 import type { actorOfNode } from './actor-of-node.ts';
 import { expectType, hasChanges } from './changes.ts';
 
@@ -20,17 +20,39 @@ type Receiver = string | ReturnType<typeof actorOfNode>;
 /** The part of XState's `enqueue` that the interpreter itself uses. */
 interface Queue<Context> {
   assign(changes: Partial<Context>): void;
-  sendTo(receiver: Receiver, event: AnyEventObject): void;
+  sendTo(receiver: Receiver | AnyActorRef, event: AnyEventObject): void;
 }
 
-/** `after` returns the context with the changes of the step. */
-type CarryOut<Context, Enqueue, Effect> = (enqueue: Enqueue, effect: Effect, after: () => Context) => void;
+interface EffectScope<Context> {
+  /** The context with the changes of the step. */
+  after(): Context;
+  /** Sends the event to the node's actor of that name. An actor that does not run gets nothing. */
+  tell(name: string, event: AnyEventObject): void;
+}
+
+type CarryOut<Context, Enqueue, Effect> = (
+  enqueue: Enqueue,
+  effect: Effect,
+  scope: EffectScope<Context>,
+) => void;
+
+/** The row for an effect whose kind is the name of its receiver. */
+export function toNamesake(
+  _enqueue: unknown,
+  effect: { readonly do: string; readonly event: EventObject },
+  { tell }: EffectScope<unknown>,
+): void {
+  tell(effect.do, effect.event);
+}
 
 type EffectTable<Context, Enqueue, Effect extends { readonly do: string }> = {
   readonly [Each in Effect as Each['do']]:
     | CarryOut<Context, Enqueue, Each>
     | (Each extends { readonly event: EventObject } ? { readonly to: Receiver } : never);
 };
+
+/** Adds to a step what follows from every step of the machine, so that no step can forget it. */
+type Complete<Context, Effect> = (before: Context, step: Step<Context, Effect>) => Step<Context, Effect>;
 
 /** `base` is the machine's `setup()`, which gives the actions their types. */
 export function interpreter<
@@ -39,17 +61,35 @@ export function interpreter<
   Enqueue extends Queue<Context>,
   Action,
 >(base: {
-  enqueueActions(collect: (scope: { context: Context; event: Event; enqueue: Enqueue }) => void): Action;
+  enqueueActions(
+    collect: (scope: {
+      context: Context;
+      event: Event;
+      enqueue: Enqueue;
+      system: AnyActorRef['system'];
+    }) => void,
+  ): Action;
 }) {
-  function actionsOf<Effect>(carryOut: CarryOut<Context, Enqueue, Effect>) {
+  function actionsOf<Effect>(
+    carryOut: CarryOut<Context, Enqueue, Effect>,
+    complete?: Complete<Context, Effect>,
+  ) {
     /** An action that takes one step, on any event. */
     const take = (decide: (context: Context, event: Event) => Step<Context, Effect>): Action =>
-      base.enqueueActions(({ context, event, enqueue }) => {
-        const { changes, effects } = decide(context, event);
+      base.enqueueActions(({ context, event, enqueue, system }) => {
+        const step = decide(context, event);
+        const { changes, effects } = complete?.(context, step) ?? step;
         const isChanged = hasChanges(changes);
         if (isChanged) enqueue.assign(changes);
-        const after = () => (isChanged ? { ...context, ...changes } : context);
-        for (const effect of effects) carryOut(enqueue, effect, after);
+        let after = isChanged ? undefined : context;
+        const scope: EffectScope<Context> = {
+          after: () => (after ??= { ...context, ...changes }),
+          tell: (name, told) => {
+            const receiver: AnyActorRef | undefined = system.get(name);
+            if (receiver !== undefined) enqueue.sendTo(receiver, told);
+          },
+        };
+        for (const effect of effects) carryOut(enqueue, effect, scope);
       });
 
     /** An action that takes one step, on events of the given types only. */
@@ -69,17 +109,18 @@ export function interpreter<
     /** For a machine with several kinds of effects. */
     withEffects: <Effect extends { readonly do: string; readonly event?: EventObject }>(
       table: EffectTable<Context, Enqueue, Effect>,
+      complete?: Complete<Context, Effect>,
     ) => {
       // TypeScript cannot relate an effect to the row of its own kind.
       const rows = table as unknown as Record<
         Effect['do'],
         CarryOut<Context, Enqueue, Effect> | { readonly to: Receiver }
       >;
-      return actionsOf<Effect>((enqueue, effect, after) => {
+      return actionsOf<Effect>((enqueue, effect, scope) => {
         const row = rows[effect.do as Effect['do']];
-        if (typeof row === 'function') row(enqueue, effect, after);
+        if (typeof row === 'function') row(enqueue, effect, scope);
         else if (effect.event !== undefined) enqueue.sendTo(row.to, effect.event);
-      });
+      }, complete);
     },
   };
 }

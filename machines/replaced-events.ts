@@ -12,6 +12,11 @@ export const replacedNews = [
 ] as const;
 export type ReplacedNews = Extract<GroveEvent, { readonly type: (typeof replacedNews)[number] }>;
 
+/** Whether the actor has to hear of this event for operators. */
+export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
+  return replacedNews.some((type) => type === event.type);
+}
+
 /** A link delivered a claim, a verdict or a set-aside payload. */
 export type ReplacedHeard = {
   readonly type: 'replaced.heard';

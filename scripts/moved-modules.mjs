@@ -37,7 +37,8 @@ export const movedModules = {
   'actors/redefine-app': 'actors/apps/redefine-app',
   'actors/registry-actor': 'actors/apps/registry-actor',
   'actors/report-actions': 'actors/gossip/signed-reports',
-  'actors/report-news': 'actors/gossip/report-triggers',
+  'actors/report-news': 'machines/supervisor/report-triggers',
+  'actors/gossip/report-triggers': 'machines/supervisor/report-triggers',
   'actors/reported-apps': 'actors/apps/app-summary',
   'actors/request-desk': 'actors/operators/request-desk',
   'actors/secret-sealer': 'actors/payloads/secret-sealer',
@@ -172,6 +173,46 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'machines/supervisor/supervisor-context': { 'machines/links/links-context': ['toLinks'] },
+  'machines/supervisor/supervisor-links': {
+    'machines/links/links-context': ['membersToDial', 'isCatchingUp', 'doubtOf'],
+    'machines/links/duplicates': ['settleDuplicates', 'judgeBoots', 'noteConflict'],
+    'machines/links/trust-gate': [
+      'trustNobody',
+      'trustLeader',
+      'trustCompanions',
+      'receiveNobody',
+      'closeForGood',
+      'closeLinks',
+    ],
+    'machines/links/link-steps': [
+      'greetPeer',
+      'turnAway',
+      'noteGreeted',
+      'welcomePeer',
+      'tellPeers',
+      'passHints',
+      'offerSurplus',
+      'forgetLink',
+      'endText',
+      'hearRevocation',
+      'saysRemoved',
+    ],
+  },
+  'machines/supervisor/supervisor-payloads': {
+    'machines/links/trust-gate': ['trustOf', 'beginMembership'],
+    'machines/links/link-steps': ['passVerdict'],
+  },
+  'machines/supervisor/supervisor-services': {
+    'machines/links/link-failures': ['linksFailTooOften', 'turnAwayFailing', 'forgiveLink'],
+    'machines/links/subscribers': ['heardSoFar'],
+  },
+  'machines/supervisor/supervisor-join': {
+    'machines/links/join-link': ['greetInviter', 'admitLeader', 'dropInviter', 'tellJoin'],
+  },
+  'machines/supervisor/supervisor-take-over': { 'machines/links/link-steps': ['passSought'] },
+  'actors/replaced/replaced-actor': { 'machines/replaced-events': ['concernsReplaced'] },
+  'machines/supervisor/supervisor-machine': { 'machines/supervisor/supervisor-setup': ['base', 'take'] },
   'src/operator/handlers/grove': {
     'src/operator/change': ['change', 'membership', 'numbered'],
     'src/operator/contract/params': ['changeOptions'],

@@ -6,15 +6,16 @@
  * laptop that was just closed. And connections to this node are required only if one could be made before the change: an
  * inbound link alone may have come through an old NAT mapping, which no new connection finds.
  */
+
 import type { AnyActorRef } from 'xstate';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rules/index.ts';
 import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
-import { relayStateOf } from '../gossip/gossip-states.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
+import { noticesOf } from '../notice-board.ts';
 
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
@@ -56,7 +57,7 @@ export class LinkProbes {
       return this.probe(asker, inherited, (reason) =>
         done(reason === null ? { ok: true, value: inherited } : { ok: false, reason }),
       );
-    const near = relayStateOf(asker.system);
+    const near = noticesOf(asker.system).reports;
     let cancel: Cancel = () => {};
     const cancelReach = this.#reach(this.#places(near), (place) => {
       if (place === null)
@@ -100,7 +101,7 @@ export class LinkProbes {
     done: (passes: boolean) => void,
   ): Cancel {
     if (direction === 'inbound') return this.#ask(asker, (answer) => done(answer === 'reached'));
-    const others = this.#places(relayStateOf(asker.system)).filter(
+    const others = this.#places(noticesOf(asker.system).reports).filter(
       ({ address }) => address !== target.address,
     );
     return this.#reach([target, ...others], (place) => done(place !== null));
@@ -199,7 +200,7 @@ export class LinkProbes {
 
   /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
   #ask(asker: AnyActorRef, done: (answer: DialBack) => void): Cancel {
-    const near = relayStateOf(asker.system);
+    const near = noticesOf(asker.system).reports;
     const { clock } = this.#ports;
     const weightOf = ({ fingerprint, direction }: Link) =>
       fingerprint === near?.standing?.leaderFingerprint ? 2 : Number(direction === 'inbound');

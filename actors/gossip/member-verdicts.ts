@@ -1,7 +1,9 @@
 /** Reads what the actors of a node know of the members, and has each member judged by it. */
+
 import type { ActorRefFrom, SnapshotFrom } from 'xstate';
 import type { supervisorMachine } from '../../machines/supervisor/supervisor-machine.ts';
 import type { Clock } from '../../src/ports/index.ts';
+import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import {
   ByFingerprint,
   detailFields,
@@ -12,7 +14,7 @@ import {
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { NodeResources } from '../node-resources.ts';
-import { relayStateOf, treeStateOf } from './gossip-states.ts';
+import { type Notices, noticesOf } from '../notice-board.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;
 
@@ -28,10 +30,30 @@ export function bookOf({ children }: Supervisor) {
     : {};
 }
 
-/** The verdict on every member, as far as this node can know it. Null outside a grove. */
-export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: Clock): GroveVerdicts | null {
-  const snapshot = supervisor.getSnapshot();
-  const { standing, degraded, input } = snapshot.context;
+/** For operators: the verdict on every member, as far as this node can know it. Null outside a grove. */
+export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | null {
+  const snapshot = node.supervisor.getSnapshot();
+  const verdicts = judgeMembers(node, clock, bookOf(snapshot));
+  if (verdicts === null) return null;
+  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
+  return snapshot.matches('stopping') || snapshot.status === 'done'
+    ? { ...verdicts, isThrough: false }
+    : verdicts;
+}
+
+/** For actors: the same from the notice board alone, which has the address book as it was last saved. */
+export function postedVerdicts(node: JudgingNode, clock: Clock): GroveVerdicts | null {
+  const { book } = noticesOf(node.supervisor.system).supervisor;
+  return judgeMembers(node, clock, Object.fromEntries(book.map((row) => [row.fingerprint, row])));
+}
+
+function judgeMembers(
+  { supervisor, shelf, reporter }: JudgingNode,
+  clock: Clock,
+  book: { readonly [fingerprint: string]: Omit<SavedRow, 'fingerprint'> },
+): GroveVerdicts | null {
+  const notices = noticesOf(supervisor.system);
+  const { standing, degraded, ownFingerprint } = notices.supervisor;
   const held = standing === null ? null : shelf.get(standing.version);
   if (standing === null || held === null) return null;
   const { versions, startedMs, newTerm } = reporter;
@@ -42,14 +64,13 @@ export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: 
     changed: [],
   };
   const { details, ...facts } = reporter.account(standing.version, degraded !== null);
-  const book = bookOf(snapshot);
-  const verdicts = judgeGrove({
-    ownFingerprint: input.ownFingerprint,
+  return judgeGrove({
+    ownFingerprint,
     payload: held.payload,
     wanted: { newest, versions, needsFeatures: unknownParts(held.signed.payload).length > 0 },
     own: { ...facts, ...detailFields(details, reportBytesMax) },
-    relay: relayStateOf(supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] },
-    links: linksOf(supervisor),
+    relay: notices.reports ?? { known: ByFingerprint.of([]), lost: [] },
+    links: linksOf(notices),
     met: (fingerprint) => {
       const { lastSeenAt = null, lastConnectedAt = null, addresses = [] } = book[fingerprint] ?? {};
       const seenMs = lastSeenAt === null ? null : reporter.beforeStart(lastSeenAt);
@@ -60,26 +81,14 @@ export function verdictsOf({ supervisor, shelf, reporter }: JudgingNode, clock: 
     newLeaderMs: newTerm?.sinceMs ?? null,
     nowMs,
   });
-  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
-  return snapshot.matches('stopping') || snapshot.status === 'done'
-    ? { ...verdicts, isThrough: false }
-    : verdicts;
 }
 
 /** Links that both sides greeted on. Of two links with one member, the one that stays. */
-function linksOf(
-  supervisor: JudgingNode['supervisor'],
-): ReadonlyMap<string, NonNullable<MemberEvidence['link']>> {
-  const holdings = new Map(
-    treeStateOf(supervisor.system)?.links.map(({ linkId, theirs }) => [linkId, theirs]),
-  );
-  const readers = new Map(
-    relayStateOf(supervisor.system)?.links.map(({ linkId, readsReports }) => [linkId, readsReports]),
-  );
+function linksOf(notices: Readonly<Notices>): ReadonlyMap<string, NonNullable<MemberEvidence['link']>> {
+  const holdings = new Map(notices.tree?.links.map(({ linkId, theirs }) => [linkId, theirs]));
+  const readers = new Map(notices.reports?.links.map(({ linkId, readsReports }) => [linkId, readsReports]));
   const links = new Map<string, NonNullable<MemberEvidence['link']>>();
-  for (const { linkId, fingerprint, boot, greetedAt, retiring } of Object.values(
-    supervisor.getSnapshot().context.links,
-  )) {
+  for (const { linkId, fingerprint, boot, greetedAt, retiring } of Object.values(notices.links.links)) {
     if (greetedAt === null || (retiring && links.has(fingerprint))) continue;
     const holds = holdings.get(linkId) ?? { seq: 0, hash: '' };
     links.set(fingerprint, { holds, boot, sendsReports: readers.get(linkId) ?? true });

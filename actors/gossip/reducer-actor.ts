@@ -21,6 +21,8 @@ export interface Reducer<State, Event, Input, Output> {
   readonly id: string;
   begin(input: Input): ReducerStep<State, Output>;
   step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
+  /** Posts the shared part of the state on the notice board. */
+  share?(state: State, scope: ReducerScope): void;
   /** Runs when the state after the step is in force, as the sends of a statechart do. */
   carryOut(output: Output, state: State, scope: ReducerScope): void;
 }
@@ -49,6 +51,7 @@ export function reducerActor<State, Event extends EventObject, Input, Output>(
     defer: AnyActorScope['defer'],
   ): ReducerSnapshot<State> => {
     defer(() => {
+      reducer.share?.(state, scope);
       for (const output of outputs) reducer.carryOut(output, state, scope);
     });
     return { status: 'active', output: undefined, error: undefined, context: state, timers: scope.timers };

@@ -105,7 +105,7 @@ export class Reporter {
     return [...this.#conflictMs].flatMap(([fp, metMs]) => (now - metMs < identityConflictMs ? [fp] : []));
   }
 
-  /** Called after each step of the supervisor: a conflict with a new date was seen just now. */
+  /** Called when the links actor posts: a conflict with a new date was seen just now. */
   noteConflicts(dates: SupervisorContext['conflicts']): void {
     if (dates === this.#conflictDates) return;
     const now = this.#sources.ports.clock.monotonicMs();

@@ -2,29 +2,40 @@
  * The reports of members as an actor: it makes this node's own, keeps the newest of each member, and forwards them towards
  * the leader. `src/protocol/gossip/report-relay.ts` decides; this file connects the decisions to timers, keys, links and the store.
  */
+
 import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom, supervisorName, watchOfTrial, wireOfLink } from '../../machines/index.ts';
+import { dialLoopName, reportsName, sendFrom, watchOfTrial, wireOfLink } from '../../machines/index.ts';
+import type { LinkEnded } from '../../machines/peer/peer-events.ts';
 import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
+  closeCodes,
   handleInRelay,
   initialRelay,
+  type LostLink,
+  leavingReason,
   type RelayEvent,
   type RelayOutput,
   type RelayState,
 } from '../../src/protocol/index.ts';
+import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
-import { treeStateOf } from './gossip-states.ts';
 import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
 
 const verify = oncePerNode(verifyReports);
 const make = oncePerNode(makeReport);
+const clockOf = oncePerNode(({ ports }) => ports.clock);
 const save = oncePerNode(saveReports);
 
 type Output = RelayOutput | { readonly do: 'tell-trial' };
 
-export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, ReportsInput, Output>({
+export const reportsActor = reducerActor<
+  RelayState,
+  RelayEvent | ReportsHeard | LinkEnded,
+  ReportsInput,
+  Output
+>({
   id: reportsName,
   begin: ({ ownFingerprint: fingerprint, known, standing }) => {
     const state = initialRelay({ fingerprint, known });
@@ -39,6 +50,8 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
     if (!isNews || watchOfTrial(system) === undefined) return next;
     return { state: next.state, outputs: [...next.outputs, { do: 'tell-trial' }] };
   },
+  share: ({ fingerprint, standing, rank, links, known, lost }, { system }) =>
+    post(system, 'reports', { fingerprint, standing, rank, links, known, lost }),
   carryOut: (output, relay, { self, system, timers }) => {
     switch (output.do) {
       case 'wait':
@@ -47,11 +60,9 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
       case 'send':
         sendFrom(self, wireOfLink(system, output.linkId), output.message);
         return;
-      case 'leader-heard': {
-        const dialLoop = system.get(supervisorName)?.getSnapshot().children.dialLoop;
-        sendFrom<LeaderHeard>(self, dialLoop, { type: 'leader.heard' });
+      case 'leader-heard':
+        sendFrom<LeaderHeard>(self, system.get(dialLoopName), { type: 'leader.heard' });
         return;
-      }
       case 'tell-trial':
         sendFrom<ReportsChanged>(self, watchOfTrial(system), { type: 'reports.changed' });
         return;
@@ -64,12 +75,21 @@ export const reportsActor = reducerActor<RelayState, RelayEvent | ReportsHeard, 
   },
 });
 
-/** Adds to an event what the pure relay cannot find out: which signatures are good, and what each peer holds. */
+/** Adds to an event what the pure relay cannot find out: the time, which signatures are good, and what each peer holds. */
 function completed(
-  event: RelayEvent | ReportsHeard,
+  event: RelayEvent | ReportsHeard | LinkEnded,
   relay: RelayState,
   system: ReducerScope['system'],
 ): RelayEvent {
   if (event.type === 'reports.heard') return verify(system)({ heard: event, relay });
-  return event.type === 'relay.due' ? { type: event.type, holdings: treeStateOf(system)?.links } : event;
+  if (event.type === 'link.ended')
+    return { type: 'link.gone', linkId: event.linkId, loss: lossOf(event, clockOf(system).monotonicMs()) };
+  return event.type === 'relay.due' ? { type: event.type, holdings: noticesOf(system).tree?.links } : event;
+}
+
+/** The peer is gone: the network lost it, it stops, or it leaves the grove. Null for other ends. */
+function lossOf({ by, code, reason }: LinkEnded, sinceMs: number): Omit<LostLink, 'fp'> | null {
+  const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
+  const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
+  return hasLeft || isLost ? { sinceMs, hasLeft } : null;
 }

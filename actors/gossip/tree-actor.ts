@@ -2,6 +2,7 @@
  * The broadcast tree as an actor. It alone knows which links are eager, which peers announced a payload, and what
  * each peer holds. `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and links.
  */
+
 import type { PayloadRefused, ToTree, TreeInput } from '../../machines/gossip-events.ts';
 import { peerName, sendFrom, treeName, wireOfLink } from '../../machines/index.ts';
 import type { TreeToPeer, TreeToWire } from '../../machines/peer/peer-events.ts';
@@ -15,6 +16,7 @@ import {
   treeTimes,
 } from '../../src/protocol/index.ts';
 import { whileAnswering, whilePushing } from '../links/arrival-watch.ts';
+import { post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
 import { type ReducerScope, type ReducerStep, reducerActor } from './reducer-actor.ts';
 
@@ -32,7 +34,7 @@ const patienceOf = oncePerNode(({ links, ports }) => ({ search, source }: TreeSt
   return asked === undefined ? whilePushing(link, ports.clock) : whileAnswering(link, ports.clock);
 });
 
-export const treeActor = reducerActor({ id: treeName, begin, step, carryOut });
+export const treeActor = reducerActor({ id: treeName, begin, step, share, carryOut });
 
 function begin(input: TreeInput): ReducerStep<TreeState, Output> {
   const { ownFingerprint: fingerprint, boot, standing, announceFirstBytes, wasInterrupted } = input;
@@ -54,6 +56,10 @@ function step(before: TreeState, event: ToTree): ReducerStep<TreeState, Output> 
   const taken = handleInTree(before, event);
   if (event.type !== 'payload.refused') return taken;
   return { state: taken.state, outputs: [...taken.outputs, { do: 'time-refusal', refused: event }] };
+}
+
+function share({ links }: TreeState, { system }: ReducerScope): void {
+  post(system, 'tree', { links });
 }
 
 function carryOut(output: Output, state: TreeState, { self, system, timers }: ReducerScope): void {

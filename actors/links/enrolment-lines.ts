@@ -1,14 +1,33 @@
 /** Hands the `enrolment` messages of the wires to the enrolment desk, which lives outside the actor system. */
 import { fromCallback } from 'xstate';
-import type { EnrolmentHeard } from '../../machines/peer/peer-events.ts';
+import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
+import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
 import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src/ports/enrolment-lines.ts';
 import type { Link } from '../../src/ports/index.ts';
 import type { EnrolmentMessage } from '../../src/protocol/index.ts';
+import type { LinkTable } from './link-table.ts';
 
 /** Stands for the desk among the actors, so that its messages have a sender and a receiver like all others. */
-export function enrolmentsActor({ enrolments }: { readonly enrolments: WiredEnrolmentLines }) {
-  return fromCallback<EnrolmentHeard, Record<never, never>>(({ receive }) =>
-    receive(({ linkId, message }) => enrolments.heard(linkId, message)),
+export function enrolmentsActor({
+  enrolments,
+  links,
+}: {
+  readonly enrolments: WiredEnrolmentLines;
+  readonly links?: LinkTable;
+}) {
+  return fromCallback<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
+    ({ receive, self, system }) =>
+      receive((event) => {
+        const { linkId } = event;
+        if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
+        if (event.type === 'link.ended') return enrolments.gone(linkId);
+        const link = links?.get(linkId) ?? null;
+        // The desk keeps its peers when this actor is replaced, so the sender is looked up for each message.
+        if (link !== null)
+          enrolments.greeted(link, (message) =>
+            sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),
+          );
+      }),
   );
 }
 
@@ -32,6 +51,7 @@ export class WiredEnrolmentLines implements EnrolmentLines {
   }
 
   greeted(link: Link, send: EnrolmentPeer['send']): void {
+    if (this.#peers.has(link.id)) return;
     const peer: EnrolmentPeer = { fingerprint: link.fingerprint, send };
     this.#peers.set(link.id, peer);
     for (const listener of this.#listeners) listener.greeted(peer);

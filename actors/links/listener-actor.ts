@@ -5,7 +5,7 @@
 import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
-import { reportsName, sendFrom } from '../../machines/index.ts';
+import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
@@ -20,7 +20,7 @@ export function listenerActor({
 }: Needs<'links' | 'log', 'transport' | 'store' | 'clock' | 'host'>) {
   return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const { transport, store } = ports;
-    const tell = (event: LinkAccepted | WorldChanged) => sendBack(event);
+    const tell = (event: WorldChanged) => sendBack(event);
 
     /** Former members, with the number of the first payload here that did not list them. */
     let removedAt: ReadonlyMap<string, number> = new Map();
@@ -29,7 +29,13 @@ export function listenerActor({
       links.put(link);
       const { id: linkId, fingerprint, address } = link;
       const removal = removalOf(ports, log, fingerprint, removedAt.get(fingerprint));
-      tell({ type: 'link.accepted', linkId, fingerprint, address, ...(removal === null ? {} : { removal }) });
+      sendFrom<LinkAccepted>(self, system.get(linksName), {
+        type: 'link.accepted',
+        linkId,
+        fingerprint,
+        address,
+        ...(removal === null ? {} : { removal }),
+      });
     });
     const stopWatching = watchWorld(ports, (what) => {
       tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });

@@ -2,16 +2,10 @@
  * One link as an actor: lines become events, events become lines. It lives as long as its peer actor; when that is
  * stopped, the link is closed.
  */
+
 import { type AnyActorRef, fromCallback } from 'xstate';
-import type { ReportsHeard, ToReports } from '../../machines/gossip-events.ts';
-import {
-  enrolmentsName,
-  probesName,
-  replacedName,
-  reportsName,
-  sendFrom,
-  supervisorName,
-} from '../../machines/index.ts';
+import type { ReportsHeard } from '../../machines/gossip-events.ts';
+import { enrolmentsName, probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
 import type {
   EnrolmentHeard,
   PeerToWire,
@@ -19,16 +13,13 @@ import type {
   VersionEvent,
   WireToPeer,
 } from '../../machines/peer/peer-events.ts';
-import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
-import type { Link, LinkClosed } from '../../src/ports/index.ts';
+import type { Link } from '../../src/ports/index.ts';
 import {
   closeCodes,
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
   isListed,
-  type LostLink,
-  leavingReason,
   type ProbeMessage,
   utf8Bytes,
 } from '../../src/protocol/index.ts';
@@ -41,13 +32,11 @@ import type {
   Version,
 } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { noticesOf } from '../notice-board.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 import { SendSlots } from './send-slots.ts';
 
-type WireNeeds = Needs<
-  'links' | 'enrolments' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered',
-  'clock'
->;
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock'>;
 
 /** Messages that pass the peer actor by. */
 type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage | EnrolmentMessage;
@@ -68,13 +57,11 @@ export function wireActor(needs: WireNeeds) {
     let hasGreeted = false;
     let isClosing = false;
     /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
-    const toReports = (event: ToReports | ReportsHeard) => sendFrom(self, system.get(reportsName), event);
-    const end = (loss: Omit<LostLink, 'fp'> | null) => {
+    const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
+    const end = () => {
       over = true;
       links.drop(link.id);
       slots.release(link.id);
-      if (hasGreeted) toReports({ type: 'link.gone', linkId: link.id, loss });
-      needs.enrolments.gone(link.id);
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
     let held: { readonly version: Version; readonly base: string | null } | null = null;
@@ -106,13 +93,7 @@ export function wireActor(needs: WireNeeds) {
     };
     const pass = (event: WireToPeer) => {
       tell(event);
-      if (hasGreeted || event.type !== 'hello') return;
-      hasGreeted = true;
-      const { id: linkId, fingerprint } = link;
-      toReports({ type: 'link.greeted', linkId, fingerprint, readsReports: event.reports === true });
-      needs.enrolments.greeted(link, (message) =>
-        sendFrom(system.get(enrolmentsName) ?? self, self, message),
-      );
+      if (event.type === 'hello') hasGreeted = true;
     };
 
     link.open({
@@ -147,8 +128,8 @@ export function wireActor(needs: WireNeeds) {
         sendHeld();
       },
       closed: (how) => {
-        end(lossOf(how, ports.clock.monotonicMs()));
-        // A wire that threw has ended its peer actor too, and the supervisor closes the link.
+        end();
+        // A wire that threw has ended its peer actor too, and the links actor closes the link.
         if (self.getSnapshot().status === 'active') tell({ type: 'wire.closed', ...how, at: now() });
       },
     });
@@ -158,7 +139,7 @@ export function wireActor(needs: WireNeeds) {
       if (isClosing) return;
       // g[impl removal.sent-nothing-else]
       // The peer's hello may have let a waiting leader publish its removal, after the answer to it was made.
-      if (event.type === 'peers' && isRemoved(system.get(supervisorName), link)) return;
+      if (event.type === 'peers' && isRemoved(system, link)) return;
       if (event.type === 'wire.close') {
         isClosing = true;
         // The held payload is sent before the close, because it may be the one that removes the peer.
@@ -180,19 +161,15 @@ export function wireActor(needs: WireNeeds) {
     // g[impl gossip.close]
     return () => {
       if (over) return;
-      end(null);
+      end();
       link.close(closeCodes.ok, 'nobody uses this link any more');
     };
   });
 }
 
-function isRemoved(supervisor: AnyActorRef | undefined, { fingerprint }: Link): boolean {
-  const context: SupervisorContext | undefined = supervisor?.getSnapshot().context;
-  return (
-    context?.revoked === false &&
-    context.standing !== null &&
-    !isListed(context.standing.members, fingerprint)
-  );
+function isRemoved(system: AnyActorRef['system'], { fingerprint }: Link): boolean {
+  const { standing, revoked } = noticesOf(system).supervisor;
+  return !revoked && standing !== null && !isListed(standing.members, fingerprint);
 }
 
 // g[impl payload.key-of-link]
@@ -201,13 +178,6 @@ function withLeaderKey(event: VersionEvent, { fingerprint, publicKey }: Link): V
   if (event.leader_key !== undefined || publicKey === undefined) return event;
   const { type, payload, signature } = event;
   return payload.leader_fp === fingerprint ? { type, payload, signature, leader_key: publicKey } : event;
-}
-
-/** The peer is gone: the network lost it, it stops, or it leaves the grove. Null for other ends. */
-function lossOf({ by, code, reason }: LinkClosed, sinceMs: number): Omit<LostLink, 'fp'> | null {
-  const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
-  const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
-  return hasLeft || isLost ? { sinceMs, hasLeft } : null;
 }
 
 /** Turns a line into an event; null for lines that need no action. */

@@ -2,12 +2,12 @@
  * Carries word of replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so that no single
  * member can hold it up; a wanted payload follows the path on which the claim came first.
  */
+
 import { type AnyActorRef, fromCallback } from 'xstate';
 import type { Standing } from '../../machines/events.ts';
-import type { GroveEvent } from '../../machines/grove-events.ts';
-import { replacedNews, sendFrom, supervisorName, wireOfLink } from '../../machines/index.ts';
-import type { ReplacedNews, ToReplaced } from '../../machines/replaced-events.ts';
-import type { LinkRecord, SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+import { sendFrom, wireOfLink } from '../../machines/index.ts';
+import type { ToReplaced } from '../../machines/replaced-events.ts';
+import type { LinkRecord } from '../../machines/supervisor/supervisor-context.ts';
 import type { GroveStore, ReplacedRow } from '../../src/ports/index.ts';
 import { isListed, isVerdictOf, payloadView, signVerdict } from '../../src/protocol/index.ts';
 import type {
@@ -18,14 +18,10 @@ import type {
   SetAsideMessage,
 } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { noticesOf } from '../notice-board.ts';
 import { storedWithHash } from '../payloads/last-listing.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { judgeClaim, type OwnRun, reviewRows, takeHanded, verdictOnRow } from './judge-replaced.ts';
-
-/** Whether the actor has to hear of this event for operators. */
-export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
-  return replacedNews.some((type) => type === event.type);
-}
 
 type Message = ReplacedMessage | SetAsideMessage;
 type ReplacedNeeds = Needs<'shelf' | 'links' | 'work' | 'log', 'store' | 'clock' | 'signer'>;
@@ -99,7 +95,7 @@ class ClaimRelay {
       this.#sender = event.peer_fp;
       return;
     }
-    const { standing, revoked } = this.#context;
+    const { standing, revoked } = noticesOf(this.#self.system).supervisor;
     // A removed node keeps its rows, and tells them when it is listed again.
     if (standing === null || revoked || event.type === 'grove.left') {
       this.#claims.clear();
@@ -186,7 +182,7 @@ class ClaimRelay {
   }
 
   #hear(standing: Standing, linkId: string, message: Message): void {
-    const peer = this.#context.links[linkId]?.fingerprint;
+    const peer = this.#links[linkId]?.fingerprint;
     if (peer === undefined || !isListed(standing.members, peer)) return;
     if (message.type === 'set-aside') {
       this.#hearPayload(standing, message);
@@ -334,7 +330,7 @@ class ClaimRelay {
 
   /** Greeted links with members. */
   #peers({ members }: Standing): readonly LinkRecord[] {
-    return Object.values(this.#context.links).filter(
+    return Object.values(this.#links).filter(
       ({ greetedAt, retiring, fingerprint }) =>
         greetedAt !== null && !retiring && isListed(members, fingerprint),
     );
@@ -346,8 +342,8 @@ class ClaimRelay {
     return shelved.payload;
   }
 
-  get #context(): SupervisorContext {
-    return this.#self.system.get(supervisorName).getSnapshot().context;
+  get #links() {
+    return noticesOf(this.#self.system).links.links;
   }
 
   get #nowMs(): number {

@@ -1,11 +1,13 @@
 /** On the leader: judges the members of the running trial, and tells its machine when they stand otherwise. */
+
 import { fromCallback } from 'xstate';
 import { supervisorName, watchOfTrial } from '../../machines/index.ts';
 import type { ReportsChanged, TrialJudged } from '../../machines/trial/trial-events.ts';
 import type { Clock } from '../../src/ports/index.ts';
 import { judgeTrial, type TrialJudgement } from '../../src/protocol/index.ts';
-import { type JudgingNode, verdictsOf } from '../gossip/member-verdicts.ts';
+import { type JudgingNode, postedVerdicts } from '../gossip/member-verdicts.ts';
 import type { Needs } from '../node-resources.ts';
+import { noticesOf } from '../notice-board.ts';
 
 /** Reports that arrive within this time are judged together. */
 const settleMs = 100;
@@ -47,8 +49,8 @@ export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'sh
 
 /** How the members of the trial stand now; null without a trial. */
 export function judgementOf(node: JudgingNode, clock: Clock): TrialJudgement | null {
-  const { standing } = node.supervisor.getSnapshot().context;
+  const { standing } = noticesOf(node.supervisor.system).supervisor;
   const trial = standing === null ? undefined : node.shelf.get(standing.version)?.payload.trial;
-  const verdicts = trial === undefined ? null : verdictsOf(node, clock);
+  const verdicts = trial === undefined ? null : postedVerdicts(node, clock);
   return trial === undefined || verdicts === null ? null : judgeTrial(trial, verdicts, clock.monotonicMs());
 }

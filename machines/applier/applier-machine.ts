@@ -10,7 +10,7 @@ import {
   type PayloadVerified,
   parkedPayloadsMax,
 } from '../../src/protocol/index.ts';
-import { sendFrom, toSupervisor, treeName } from '../actor-of-node.ts';
+import { sendFrom, toLinksActor, toSupervisor, treeName } from '../actor-of-node.ts';
 import { applierDelays } from '../delays.ts';
 import type { ApplierToSupervisor, SupervisorToApplier } from '../events.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
@@ -141,16 +141,17 @@ export const applierMachine = setup({
     answerScreening: enqueueActions(({ context, enqueue }) => {
       const { screened } = context;
       if (screened === null || screened.kind === 'verify') return;
-      for (const event of answers(context, screenedOutcome(screened))) enqueue.sendTo(toSupervisor, event);
+      for (const event of answers(context, screenedOutcome(screened)))
+        enqueue.sendTo(receiverOf(event), event);
     }),
     judge: assign(({ context, event }) => (event.type === 'candidate.verified' ? judge(context, event) : {})),
     answerVerdict: enqueueActions(({ context, enqueue }) => {
       if (context.verdict === null) return;
       for (const event of answers(context, verdictOutcome(context.verdict)))
-        enqueue.sendTo(toSupervisor, event);
+        enqueue.sendTo(receiverOf(event), event);
     }),
     answerIgnored: enqueueActions(({ context, enqueue }) => {
-      for (const event of answers(context, { kind: 'ignored' })) enqueue.sendTo(toSupervisor, event);
+      for (const event of answers(context, { kind: 'ignored' })) enqueue.sendTo(receiverOf(event), event);
     }),
     forwardPayload,
     takeStored: assign(({ context, event }) =>
@@ -376,4 +377,9 @@ function afterStored(
 ): Partial<ApplierContext> {
   const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(standing.version.hash));
   return { standing, pin: null, parked: left };
+}
+
+/** The outcome of a candidate concerns the link that brought it. */
+function receiverOf({ type }: ApplierToSupervisor) {
+  return type === 'candidate.judged' ? toLinksActor : toSupervisor;
 }

@@ -15,7 +15,7 @@ export interface AddressFailure {
   readonly detail: string;
 }
 
-// Supervisor → dial loop.
+// Supervisor and links → dial loop.
 /**
  * Whom the newest payload lists. `leads`: it makes this node the leader; may be omitted otherwise. `rows`: what is
  * already known about reaching newcomers.
@@ -95,7 +95,7 @@ export type LeaderHeard = { readonly type: 'leader.heard' };
 /** Whether a new connection from a new source port reached the member at this address. */
 export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & DialTarget;
 
-// Dial loop → supervisor.
+// Dial loop → links; `book.save` goes to the supervisor.
 /** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */
 export type LinkDialled = {
   readonly type: 'link.dialled';

@@ -4,7 +4,7 @@
  */
 import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
 import type { DialTarget } from '../../src/protocol/index.ts';
-import { toSupervisor } from '../actor-of-node.ts';
+import { toLinksActor, toSupervisor } from '../actor-of-node.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
@@ -75,7 +75,8 @@ const base = setup({
 });
 
 const { take, on } = interpreter(base).withEffects<DialEffect>({
-  send: { to: toSupervisor },
+  send: (enqueue, { event }) =>
+    enqueue.sendTo(event.type === 'book.save' ? toSupervisor : toLinksActor, event),
   dial: (enqueue, { fingerprint, targets }) => {
     const id = `dial.${fingerprint}` as const;
     enqueue.spawnChild('dialAttempt', { id, input: { attempt: id, targets } });

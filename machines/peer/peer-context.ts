@@ -1,6 +1,7 @@
 /** The context of a peer actor, and the type of its steps. */
 
 import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+import type { ToReports } from '../gossip-events.ts';
 import type { LinkEnd, PeerToApplier, PeerToSupervisor, PeerToTree, PeerToWire } from './peer-events.ts';
 
 export interface PeerInput {
@@ -32,6 +33,7 @@ export type PeerEffect =
   | { readonly do: 'say'; readonly event: PeerToWire }
   | { readonly do: 'tell'; readonly event: PeerToSupervisor }
   | { readonly do: 'tree'; readonly event: PeerToTree }
+  | { readonly do: 'reports'; readonly event: ToReports }
   | { readonly do: 'applier'; readonly event: PeerToApplier }
   | { readonly do: 'retire'; readonly code: number; readonly reason: string };
 

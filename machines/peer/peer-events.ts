@@ -1,4 +1,4 @@
-/** The events around a link: between its wire, its peer actor, the tree, the applier and the supervisor. */
+/** The events around a link: between its wire, its peer actor, the tree, the applier and the links actor. */
 import type { TreeEvent } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type { EnrolmentMessage } from '../../src/protocol/joining/passed-enrolment.ts';
 import type {
@@ -26,7 +26,7 @@ export type CandidateOutcome =
   | { readonly kind: 'unfit'; readonly why: 'not-listed' | 'below-floor'; readonly detail: string }
   | { readonly kind: 'refused'; readonly reason: AbortReason; readonly detail: string };
 
-/** How a link closed, for the supervisor and the dial loop. */
+/** How a link closed, for the links actor and the dial loop. */
 export interface LinkEnd {
   readonly by: 'us' | 'peer' | 'transport';
   readonly code: number | null;
@@ -93,7 +93,7 @@ export type ProbeHeard = {
   readonly message: ProbeMessage;
 };
 
-// Peer → supervisor.
+// Peer → links.
 /** Both nodes have sent their hello, and the link was accepted. */
 export type PeerGreeted = {
   readonly type: 'peer.greeted';
@@ -157,7 +157,7 @@ export type PeerToTree = LinkHeard | Extract<TreeEvent, { type: 'patch.unreadabl
 // Tree → peer.
 export type TreeToPeer = PeerClose;
 
-// Supervisor → peer.
+// Links → peer.
 /** Send this over the link. */
 export type PeerSay = { readonly type: 'peer.say'; readonly message: TreeToWire | PeersMessage };
 /** How the payload this link brought was judged. */
@@ -168,8 +168,8 @@ export type CandidateJudged = { readonly type: 'candidate.judged'; readonly link
 export type PeerRetire = { readonly type: 'peer.retire'; readonly code: number; readonly reason: string };
 /** The peer is no member any more: close with the number that removes it. */
 export type PeerRevoke = { readonly type: 'peer.revoke'; readonly version: Version };
-/** The tree was restarted: send it the peer's last hello. */
-export type PeerIntroduce = { readonly type: 'peer.introduce' };
+/** Tell a subscriber of the links what the peer's last hello says. Default: the tree. */
+export type PeerIntroduce = { readonly type: 'peer.introduce'; readonly to?: 'reports' };
 /** Close the link now. */
 export type PeerClose = { readonly type: 'peer.close'; readonly code: number; readonly reason: string };
 export type SupervisorToPeer =
@@ -179,3 +179,11 @@ export type SupervisorToPeer =
   | PeerRevoke
   | PeerIntroduce
   | PeerClose;
+
+// Links → enrolments.
+/** Both nodes have greeted on this link. */
+export type LinkReady = { readonly type: 'link.ready'; readonly linkId: string };
+
+// Links → reports, enrolments.
+/** A greeted link has closed. */
+export type LinkEnded = { readonly type: 'link.ended'; readonly linkId: string } & LinkEnd;

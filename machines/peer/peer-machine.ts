@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate';
 import { closeCodes } from '../../src/protocol/index.ts';
-import { actorOfNode, applierName, toSupervisor, treeName } from '../actor-of-node.ts';
+import { actorOfNode, applierName, reportsName, toLinksActor, treeName } from '../actor-of-node.ts';
 import { peerDelays } from '../delays.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
@@ -55,8 +55,9 @@ const base = setup({
 
 const { take, on } = interpreter(base).withEffects<PeerEffect>({
   say: { to: 'wire' },
-  tell: { to: toSupervisor },
+  tell: { to: toLinksActor },
   tree: { to: actorOfNode(treeName) },
+  reports: { to: actorOfNode(reportsName) },
   applier: { to: actorOfNode(applierName) },
   retire: (enqueue, { code, reason }) =>
     enqueue.raise({ type: 'retire.due', code, reason }, { id: 'retire', delay: 'retireGrace' }),
@@ -69,7 +70,7 @@ export const peerMachine = base
       hearAnnouncement: on('hello', hearAnnouncement),
       refuseHello: on('hello', refuseHello),
       submitCandidate: on('version', submitCandidate),
-      introduce: take(introduce),
+      introduce: on('peer.introduce', introduce),
       hearVerdict: on('candidate.judged', hearVerdict),
       refuseCandidate: on('candidate.judged', refuseCandidate),
       askForWhole: on('patch.unreadable', ({ linkId }) => ({

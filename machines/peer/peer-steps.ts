@@ -18,6 +18,7 @@ import type {
   CandidateJudged,
   HelloEvent,
   PeerClosed,
+  PeerIntroduce,
   PeerRevoke,
   PeerSay,
   VersionEvent,
@@ -77,9 +78,18 @@ export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): 
   return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
 }
 
-/** A restarted tree does not know the open links, so the peer's last hello is sent to it. */
-export function introduce({ linkId, hello }: PeerContext): PeerStep {
+/** Tells the reports, or a restarted tree, of this link and of the peer's last hello. */
+export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: PeerIntroduce): PeerStep {
   if (hello === null) return nothing;
+  if (asked?.to === 'reports') {
+    const event = {
+      type: 'link.greeted' as const,
+      linkId,
+      fingerprint,
+      readsReports: hello.reports === true,
+    };
+    return { changes: {}, effects: [{ do: 'reports', event }] };
+  }
   return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.greeted', linkId, hello } }] };
 }
 

@@ -3,8 +3,8 @@ import { abortReasonText, closeCodeName, natWaysOut } from '../../src/protocol/i
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressFailure } from '../dial/dial-events.ts';
 import type { JoinRequest } from '../events.ts';
+import { endText } from '../links/link-steps.ts';
 import type { CandidateJudged, PeerClosed } from '../peer/peer-events.ts';
-import { endText } from './supervisor-links.ts';
 
 export interface JoinFailure {
   readonly address: string;

@@ -5,7 +5,7 @@
 import { assign, enqueueActions, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
-import { toSupervisor } from '../actor-of-node.ts';
+import { toLinksActor } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
@@ -74,7 +74,7 @@ export const joinMachine = setup({
       if (output.outcome !== 'connected') return;
       const { linkId, fingerprint, address, reached = address } = output;
       enqueue.assign({ link: { linkId, address } });
-      enqueue.sendTo(toSupervisor, {
+      enqueue.sendTo(toLinksActor, {
         type: 'join.reached',
         linkId,
         fingerprint,
@@ -94,14 +94,14 @@ export const joinMachine = setup({
     noteSilence: assign(({ context }) =>
       failLink(context, { kind: 'silent', detail: 'it took the link and sent no version in time' }),
     ),
-    dropSilent: sendTo(toSupervisor, ({ context }) => dropped(context, 'no version in time')),
+    dropSilent: sendTo(toLinksActor, ({ context }) => dropped(context, 'no version in time')),
     dropUnfit: enqueueActions(({ context, event, enqueue }) => {
       const { outcome } = expectType(event, 'candidate.judged');
       const failure = failureOfVerdict(outcome);
       if (failure !== null) enqueue.assign(failLink(context, failure));
       // The peer actor closes the link of a refused payload itself, with the reason.
       if (outcome.kind === 'refused') return;
-      enqueue.sendTo(toSupervisor, dropped(context, 'this version does not list this node'));
+      enqueue.sendTo(toLinksActor, dropped(context, 'this version does not list this node'));
     }),
     noteEnd: assign(({ context, event }) =>
       failLink(context, failureOfEnd(expectType(event, 'peer.closed'))),

@@ -1,12 +1,8 @@
-/**
- * The supervisor's part of a join: it greets and closes links for the join machine, and answers the operator. In a grove
- * it learns from an invite where members are now.
- */
+/** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import { closeCodes, isListed } from '../../src/protocol/index.ts';
+import { isListed } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
-import type { AddressesLearn, JoinRequest, LinkAccepted, PayloadApplied } from '../events.ts';
-import type { JoinDropped, JoinReached, SupervisorToJoin } from './join-events.ts';
+import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
 import type { JoinInput } from './join-machine.ts';
 import {
   nothing,
@@ -14,31 +10,17 @@ import {
   type SupervisorEffect,
   type SupervisorStep,
   settle,
-  toLinks,
 } from './supervisor-context.ts';
-import { greetPeer, membershipOf, trustNobody, turnAway } from './supervisor-links.ts';
+import { membershipOf } from './supervisor-links.ts';
+import { subscribe } from './supervisor-services.ts';
 
 export function beginJoin(_context: SupervisorContext, event: JoinRequest): SupervisorStep {
   const { requestId, actor, pin, targets, leaderDials } = event;
   const join = { requestId, actor, pin, targets, linkId: null };
   const began: SupervisorEffect = { do: 'applier', event: { type: 'join.began', pin } };
-  if (leaderDials !== true) return { changes: { join }, effects: [began] };
-  const farewell = { code: closeCodes.ok, reason: 'this node takes no links now' };
-  const trust = { type: 'trust.set' as const, members: [pin.leaderFingerprint], seq: 0, farewell };
-  return { changes: { join: { ...join, leaderDials } }, effects: [began, { do: 'endpoint', event: trust }] };
-}
-
-// g[impl membership.join-dialled]
-/** Greets the invite's leader on a link that it dialled, unless the join has a link. */
-export function admitLeader(context: SupervisorContext, event: LinkAccepted): SupervisorStep {
-  const { join } = context;
-  const { linkId, fingerprint, address } = event;
-  if (join?.leaderDials !== true || join.linkId !== null || fingerprint !== join.pin.leaderFingerprint)
-    return turnAway(context, event);
-  const { changes, effects } = greetPeer(context, event);
   return {
-    changes: { ...changes, join: { ...join, linkId } },
-    effects: [...effects, { do: 'join', event: { type: 'join.dialled', linkId, address } }],
+    changes: { join: leaderDials ? { ...join, leaderDials } : join },
+    effects: [began, { do: 'tell-links' }],
   };
 }
 
@@ -48,46 +30,22 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
   return join.leaderDials === true ? { ...input, leaderDials: true } : input;
 }
 
-export function greetInviter(context: SupervisorContext, event: JoinReached): SupervisorStep {
-  if (context.join === null) return nothing;
-  const { changes, effects } = greetPeer(context, { ...event, type: 'link.dialled' });
-  return { changes: { ...changes, join: { ...context.join, linkId: event.linkId } }, effects };
-}
-
-export function dropInviter(_context: SupervisorContext, { linkId, reason }: JoinDropped): SupervisorStep {
-  return {
-    changes: {},
-    effects: [{ do: 'peer', linkId, event: { type: 'peer.close', code: closeCodes.ok, reason } }],
-  };
-}
-
-// g[impl membership.rejoin]
-/** The join hears of its own link only. Links of the grove that the node just left may close at the same time. */
-export function tellJoin({ join }: SupervisorContext, event: SupervisorToJoin): SupervisorStep {
-  if (join === null || join.linkId !== event.linkId) return nothing;
-  const changes = event.type === 'peer.closed' ? { join: { ...join, linkId: null } } : {};
-  return { changes, effects: [{ do: 'join', event }] };
-}
-
 // g[impl membership.join]
 export function settleJoined(context: SupervisorContext, { standing }: PayloadApplied): SupervisorStep {
   const { join } = context;
   if (join === null) return nothing;
   const { groveId, version, leaderFingerprint } = standing;
   const value = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
-  // The dial loop now knows the members, so it has to learn that the link used for the join is up.
-  const up = Object.values(context.links).flatMap(
-    ({ linkId, fingerprint, address, direction, greetedAt }): SupervisorEffect[] =>
-      greetedAt === null || linkId !== join.linkId
-        ? []
-        : [
-            { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
-            {
-              do: 'dialLoop',
-              event: { type: 'link.up', linkId, fingerprint, address, direction, at: greetedAt },
-            },
-          ],
-  );
+  const connected = Object.values(context.links)
+    .filter(({ linkId, greetedAt }) => linkId === join.linkId && greetedAt !== null)
+    .map(
+      ({ fingerprint: fp, direction, address }): SupervisorEffect => ({
+        do: 'emit',
+        event: { type: 'grove.peer-connected', fp, direction, address },
+      }),
+    );
+  // The dial loop knows the members only now, so it has not heard of the link of the join.
+  const up: SupervisorEffect[] = [{ do: 'tell-links' }, ...connected, subscribe('dialLoop')];
   // What the invite names stays worth dialling.
   const rows = configuredRows(join.targets);
   const known: SupervisorEffect = {
@@ -114,7 +72,7 @@ export function withdrawJoin(context: SupervisorContext): SupervisorStep {
   return giveUpJoin(context, { code: 'requirements_invalid', message, details: { withdrawn: true } });
 }
 
-/** The join machine threw an error. */
+/** The join machine threw an error, or the node cannot go on. */
 export function abandonJoin(context: SupervisorContext): SupervisorStep {
   return giveUpJoin(context, { code: 'internal', message: 'joining failed inside the node: try again' });
 }
@@ -122,12 +80,10 @@ export function abandonJoin(context: SupervisorContext): SupervisorStep {
 function giveUpJoin(context: SupervisorContext, reason: Refusal): SupervisorStep {
   const { join } = context;
   if (join === null) return nothing;
-  const leave = { type: 'peer.close' as const, code: closeCodes.ok, reason: 'the join was given up' };
   return {
     changes: { join: null, degraded: null },
     effects: [
-      ...toLinks(context, leave),
-      ...(join.leaderDials === true ? trustNobody(context).effects : []),
+      { do: 'tell-links' },
       { do: 'applier', event: { type: 'standing.lost' } },
       { do: 'tree', event: { type: 'grove.left' } },
       settle(join.requestId, { ok: false, reason }),

@@ -18,12 +18,9 @@ import type {
   PayloadRejected,
   PublishRefused,
   PublishUnchanged,
-  Standing,
   StoreDegraded,
-  TrustSet,
 } from '../events.ts';
-import type { SupervisorToTree } from '../gossip-events.ts';
-import type { CandidateJudged } from '../peer/peer-events.ts';
+import { isCatchingUp } from '../links/links-context.ts';
 import {
   nothing,
   type SupervisorContext,
@@ -31,28 +28,9 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { boundedBook, isCatchingUp, membershipOf } from './supervisor-links.ts';
+import { boundedBook, membershipOf } from './supervisor-links.ts';
 
-/** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
-export function passVerdict(context: SupervisorContext, event: CandidateJudged): SupervisorStep {
-  const { linkId, outcome } = event;
-  if (context.links[linkId] === undefined) return nothing;
-  switch (outcome.kind) {
-    case 'duplicate':
-      return toTree({ type: 'payload.copied', linkId, seq: outcome.seq });
-    case 'forked':
-      return toTree({ type: 'payload.forked', linkId, version: outcome.version });
-    case 'refused':
-    case 'parked':
-      return { changes: {}, effects: [{ do: 'peer', linkId, event }] };
-    default:
-      return nothing;
-  }
-}
-
-function toTree(event: SupervisorToTree): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'tree', event }] };
-}
+const tellLinks: SupervisorEffect = { do: 'tell-links' };
 
 /** The payload waits for a disk that takes it. */
 export function reportReceived(
@@ -80,11 +58,11 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
       do: 'tree',
       event: { type: 'payload.stored', claim: standing, lineBytes },
     };
-    return { changes: taken, effects: companions.length > 0 ? [...reports, stored] : reports };
+    return { changes: taken, effects: [...reports, ...(companions.length > 0 ? [stored] : []), tellLinks] };
   }
   // A leader that took its payload back from a member publishes on top of it.
   const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
-  // Earlier reports of our removal were about an older payload.
+  // The links actor forgets the voices too, but the next state depends on them now.
   return {
     changes: { revocationVoices: [], ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -154,18 +132,18 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
   };
   const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
   const ledBefore = context.standing?.role === 'leader';
-  if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context)) return [stored];
+  if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context))
+    return [stored, tellLinks];
   const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
-  if (hasSameMembers) return [stored, toDialLoop];
+  if (hasSameMembers) return [stored, tellLinks, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
-  const isRemoval = followsDirectly(context, event);
+  const proven = followsDirectly(context, event) ? out : [];
   return [
     // g[impl gossip.revocation]
-    ...out.flatMap(({ linkId }): SupervisorEffect[] => [
-      ...(isRemoval ? [{ do: 'tree', event: { type: 'link.revoked', linkId, version } } as const] : []),
-      { do: 'peer', linkId, event: { type: 'peer.revoke', version } },
-    ]),
-    { do: 'endpoint', event: trustOf(standing) },
+    ...proven.map(
+      ({ linkId }): SupervisorEffect => ({ do: 'tree', event: { type: 'link.revoked', linkId, version } }),
+    ),
+    { do: 'tell-links', membersRemoved },
     stored,
     toDialLoop,
   ];
@@ -187,12 +165,6 @@ function fetchBack({ book }: SupervisorContext, event: PayloadPublished): Superv
     { do: 'dialLoop', event: { ...membershipOf(standing), rows } },
     { do: 'dialLoop', event: { type: 'addresses.told', rows } },
   ];
-}
-
-/** Who may open links. Where leaders change, whoever was removed may have been removed by a thief. */
-export function trustOf({ members, version, succession }: Standing): TrustSet {
-  const trust = { type: 'trust.set' as const, members, seq: version.seq };
-  return succession === undefined ? trust : { ...trust, admitsFormer: true };
 }
 
 export function reportApplied(
@@ -226,16 +198,11 @@ function reportReplaced(
   return [{ do: 'emit', event: { type: 'grove.leader-replaced', ...replaced, set_aside } }];
 }
 
-/** What a node that starts as a member tells its actors. */
-export function beginMembership({ standing }: SupervisorContext): SupervisorStep {
-  if (standing === null) return nothing;
-  return { changes: {}, effects: [{ do: 'endpoint', event: trustOf(standing) }] };
-}
-
 // g[impl leader.recovery]
 /** A leader that takes a payload from a member was restored from a backup. */
 export function reportRecovered(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
-  if (context.standing?.role !== 'leader' || event.standing.role !== 'leader') return nothing;
+  if (context.standing?.role !== 'leader' || event.standing.role !== 'leader' || event.revokesUs)
+    return nothing;
   const { seq } = event.standing.version;
   return { changes: {}, effects: [{ do: 'emit', event: { type: 'grove.leader-state-recovered', seq } }] };
 }

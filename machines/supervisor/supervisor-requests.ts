@@ -76,11 +76,12 @@ export function reportFounded(
 
 export function noteLeaving(
   _context: SupervisorContext,
-  { requestId, actor, keepsRows }: LeaveRequest,
+  { requestId, actor, keepsRows, next }: LeaveRequest,
 ): SupervisorStep {
   // The node may return to this grove, and then reads the addresses from the store.
   const effects: SupervisorEffect[] = keepsRows ? [{ do: 'dialLoop', event: { type: 'book.flush' } }] : [];
-  return { changes: { leaving: { requestId, actor } }, effects };
+  const changing = next === undefined ? null : { next, refusal: null };
+  return { changes: { leaving: { requestId, actor }, changing }, effects };
 }
 
 // g[impl membership.leave]
@@ -88,6 +89,7 @@ export function noteLeaving(
 export function settleLeft(context: SupervisorContext): SupervisorStep {
   const { leaving, standing } = context;
   const effects: SupervisorEffect[] = [
+    { do: 'tell-links' },
     { do: 'applier', event: { type: 'standing.lost' } },
     { do: 'tree', event: { type: 'grove.left' } },
     { do: 'dialLoop', event: { type: 'membership.changed', members: [] } },
@@ -95,7 +97,7 @@ export function settleLeft(context: SupervisorContext): SupervisorStep {
   if (leaving !== null) {
     const { actor, requestId } = leaving;
     effects.push({ do: 'emit', event: { type: 'grove.left', grove_id: standing?.groveId ?? '', actor } });
-    effects.push(settle(requestId, { ok: true, value: {} }));
+    if (context.changing == null) effects.push(settle(requestId, { ok: true, value: {} }));
   }
   return {
     changes: {
@@ -104,11 +106,7 @@ export function settleLeft(context: SupervisorContext): SupervisorStep {
       revoked: false,
       companions: [],
       degraded: null,
-      revocationVoices: [],
       book: [],
-      peerEntries: [],
-      boots: {},
-      conflicts: {},
     },
     effects,
   };
@@ -119,7 +117,7 @@ export function settleLeaveFailed({ leaving }: SupervisorContext, detail: string
   if (leaving === null) return nothing;
   const reason: Refusal = { code: 'internal', message: `leaving could not be stored: ${detail}` };
   return {
-    changes: { leaving: null },
+    changes: { leaving: null, changing: null },
     effects: [settle(leaving.requestId, { ok: false, reason })],
   };
 }
@@ -138,6 +136,21 @@ export function refuseRequest(
 }
 
 export type Unfitting = keyof typeof refusals;
+
+/** Why each state refuses the requests that its chart does not take: `found` and `join`, and all others. */
+export const unfitting = [
+  { state: 'outside', toEnter: 'busy', others: 'outside' },
+  { state: 'founding', toEnter: 'busy', others: 'outside' },
+  { state: 'joining', toEnter: 'busy', others: 'outside' },
+  { state: 'member', toEnter: 'member', others: 'follower' },
+  { state: 'revoked', toEnter: 'member', others: 'revoked' },
+  { state: 'removed', toEnter: 'member', others: 'revoked' },
+  { state: 'leaving', toEnter: 'member', others: 'busy' },
+  { state: 'changingGroves', toEnter: 'busy', others: 'busy' },
+  { state: 'returning', toEnter: 'busy', others: 'busy' },
+  { state: 'stopping', toEnter: 'stopping', others: 'stopping' },
+  { state: 'failed', toEnter: 'failed', others: 'failed' },
+] as const;
 
 const refusals = {
   outside: (): Refusal => ({

@@ -1,30 +1,23 @@
 /** The supervisor and its children: their input, and what happens when one fails. */
-import {
-  closeCodes,
-  isListed,
-  linkFailuresMax,
-  parseTimestamp,
-  restartsMax,
-} from '../../src/protocol/index.ts';
+import { isListed, parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
-import { peerName } from '../actor-of-node.ts';
 import type { DialInput } from '../dial/dial-context.ts';
-import type { LinkDialled } from '../dial/dial-events.ts';
-import type { GroveResume, LinkAccepted, PayloadApplied } from '../events.ts';
+import type { GroveResume, PayloadApplied } from '../events.ts';
 import type { ReportsInput, TreeInput } from '../gossip-events.ts';
+import { type LinksInput, membersToDial } from '../links/links-context.ts';
+import { type Subscriber, subscribers } from '../links/links-events.ts';
 import {
-  type LinkRecord,
   type ServiceName,
   type SupervisorContext,
   type SupervisorEffect,
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { doubtOf, isSuspected, membersToDial, suspect, trustCompanions } from './supervisor-links.ts';
-import { trustOf } from './supervisor-payloads.ts';
+import { isSuspected, suspect } from './supervisor-links.ts';
 
-/** Children of every node. Only a leader also has a publisher and a trial. */
+/** Children of every node. Only a leader also has a publisher and a trial. The links actor is first, so that the others find it. */
 const services: readonly ServiceName[] = [
+  'links',
   'endpoint',
   'bookkeeper',
   'applier',
@@ -39,7 +32,7 @@ const services: readonly ServiceName[] = [
 
 export function startServices(context: SupervisorContext): SupervisorStep {
   const spawned = services.map((name): SupervisorEffect => ({ do: 'spawn-service', name }));
-  return { changes: {}, effects: [...spawned, ...refusals(context)] };
+  return { changes: {}, effects: [{ do: 'post' }, ...spawned, ...refusals(context), { do: 'tell-links' }] };
 }
 
 // g[impl membership.instead]
@@ -57,7 +50,7 @@ export function resumeGrove(context: SupervisorContext, event: GroveResume): Sup
   const joined = { type: 'grove.joined' as const, grove_id, leader_fp, seq: version.seq, actor };
   return {
     changes: { standing, revoked, companions, book, input: { ...context.input, reports } },
-    effects: [...restarts, ...refusals(context), { do: 'emit', event: joined }],
+    effects: [...restarts, ...refusals(context), { do: 'tell-links' }, { do: 'emit', event: joined }],
   };
 }
 
@@ -67,6 +60,21 @@ function refusals({ input }: SupervisorContext): SupervisorEffect[] {
   return input.refused.map(({ hash, untilMs }) => {
     return { do: 'tree', event: { type: 'payload.refused', hash, forMs: untilMs - startedMs } };
   });
+}
+
+export function linksInput(context: SupervisorContext): LinksInput {
+  const { links, linksMade, boots, conflicts, revocationVoices, peerEntries, linkFailures } = context;
+  const { ownFingerprint, boot, metered = false } = context.input;
+  return {
+    input: { ownFingerprint, boot, metered },
+    links,
+    linksMade,
+    boots,
+    conflicts,
+    revocationVoices,
+    peerEntries,
+    linkFailures,
+  };
 }
 
 export function applierInput({ input, standing }: SupervisorContext) {
@@ -98,21 +106,30 @@ export function dialInput(context: SupervisorContext): DialInput {
   return { fingerprint, members, leads, rows, ownAddresses, listensOnLoopback, seed, at, ...line };
 }
 
-/** A leader whose departure failed has links already: who is there has greeted it. */
-export function startPublisher(context: SupervisorContext): SupervisorStep {
+// g[impl leader.lost-disk]
+/** A node that begins to lead may have links already, and the publisher need not wait for those members. */
+export function startPublisher({ publishes }: SupervisorContext): SupervisorStep {
+  if (publishes) return { changes: {}, effects: [] };
   return {
     changes: { publishes: true },
-    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heardSoFar(context)],
+    effects: [{ do: 'spawn-service', name: 'publisher' }, subscribe('publisher')],
   };
 }
 
-// g[impl leader.lost-disk]
-/** A leader that lost its disk received its newest payload from a member, so that member counts as heard. */
+/** @deprecated The state `leading` starts its publisher with `startPublisher`. */
 export function startLeading(context: SupervisorContext, { standing }: PayloadApplied): SupervisorStep {
-  return {
-    changes: { standing, publishes: true },
-    effects: [{ do: 'spawn-service', name: 'publisher' }, ...heardSoFar({ ...context, standing })],
-  };
+  const { changes, effects } = startPublisher(context);
+  return { changes: { standing, ...changes }, effects };
+}
+
+export function subscribe(subscriber: Subscriber): SupervisorEffect {
+  return { do: 'links', event: { type: 'links.subscribe', subscriber } };
+}
+
+/** Stops the publisher of a founding or a takeover that has not made this node the leader. */
+export function dismissPublisher(context: SupervisorContext): SupervisorStep {
+  const leads = context.standing?.role === 'leader' && !context.revoked;
+  return context.publishes && !leads ? stopPublisher(context) : { changes: {}, effects: [] };
 }
 
 /** Nothing is published any more; changes that wait are answered. */
@@ -131,25 +148,13 @@ export function dropPublisher({ restarts, publishing }: SupervisorContext): Supe
   };
 }
 
-// g[impl membership.link-failures]
-/** Failures of links have their own limit, because a peer's messages must not be able to stop the node. */
-export function failsTooOften(context: SupervisorContext, actorId: string): boolean {
-  return context.restarts >= restartsMax && linkOf(context, actorId) === undefined;
-}
-
-export function linksFailTooOften({ linkFailures }: SupervisorContext, fingerprint: string): boolean {
-  return linkFailures.filter((failed) => failed === fingerprint).length >= linkFailuresMax;
-}
-
-function linkOf({ links }: SupervisorContext, actorId: string): LinkRecord | undefined {
-  return Object.values(links).find(({ linkId }) => actorId === peerName(linkId));
+export function failsTooOften({ restarts }: SupervisorContext, _actorId?: string): boolean {
+  return restarts >= restartsMax;
 }
 
 // g[impl membership.supervision]
-/** Replaces a failed child and leaves the others running. A failed link is closed, and its peer dials again. */
+/** Replaces a failed child and leaves the others running. */
 export function replaceChild(context: SupervisorContext, actorId: string): SupervisorStep {
-  const link = linkOf(context, actorId);
-  if (link !== undefined) return closeFailed(context, link);
   const counted = { changes: { restarts: context.restarts + 1 }, forgive: { do: 'forgive-later' } as const };
   const name = ([...services, 'publisher', 'trial'] as const).find((service) => service === actorId);
   if (name === undefined)
@@ -161,52 +166,9 @@ export function replaceChild(context: SupervisorContext, actorId: string): Super
       { do: 'stop', id: actorId },
       { do: 'spawn-service', name },
       ...primed(context, name),
+      ...subscribers.filter((subscriber) => subscriber === name).map(subscribe),
     ],
   };
-}
-
-function closeFailed(
-  context: SupervisorContext,
-  { linkId, fingerprint, greetedAt }: LinkRecord,
-): SupervisorStep {
-  const { [linkId]: _failed, ...links } = context.links;
-  const reason = 'internal mistake on this link';
-  const greeted = greetedAt !== null;
-  const told: SupervisorEffect[] = greeted
-    ? [{ do: 'emit', event: { type: 'grove.peer-disconnected', fp: fingerprint, reason } }]
-    : [];
-  return {
-    changes: { links, linkFailures: [...context.linkFailures, fingerprint] },
-    effects: [
-      { do: 'forgive-later', fingerprint },
-      { do: 'stop', id: peerName(linkId) },
-      { do: 'endpoint', event: { type: 'link.reject', linkId, code: closeCodes.protocolError, reason } },
-      { do: 'tree', event: { type: 'link.gone', linkId } },
-      ...told,
-      { do: 'dialLoop', event: { type: 'link.down', linkId, fingerprint, greeted, error: true, reason } },
-    ],
-  };
-}
-
-// g[impl membership.link-failures]
-/** A link to a peer whose links failed again and again. */
-export function turnAwayFailing(
-  _context: SupervisorContext,
-  { type, linkId, fingerprint }: LinkAccepted | LinkDialled,
-): SupervisorStep {
-  const reason = 'links to this peer failed too often within a minute';
-  const reject: SupervisorEffect = {
-    do: 'endpoint',
-    event: { type: 'link.reject', linkId, code: closeCodes.busy, reason },
-  };
-  if (type === 'link.accepted') return { changes: {}, effects: [reject] };
-  const down = { type: 'link.down' as const, linkId, fingerprint, greeted: false, error: true, reason };
-  return { changes: {}, effects: [reject, { do: 'dialLoop', event: down }] };
-}
-
-export function forgiveLink({ linkFailures }: SupervisorContext, fingerprint: string): SupervisorStep {
-  const index = linkFailures.indexOf(fingerprint);
-  return { changes: { linkFailures: linkFailures.filter((_failed, at) => at !== index) }, effects: [] };
 }
 
 /** Requests that went down with a child are answered by `primed`. */
@@ -218,12 +180,11 @@ function forgotten(name: ServiceName): Partial<SupervisorContext> {
 
 /** Sends a restarted child the events that it missed. */
 function primed(context: SupervisorContext, name: ServiceName): SupervisorEffect[] {
-  const { standing } = context;
   switch (name) {
-    case 'endpoint':
-      return standing === null || context.revoked
-        ? [...trustCompanions(context).effects]
-        : [{ do: 'endpoint', event: trustOf(standing) }];
+    case 'links':
+      return [{ do: 'links', event: { type: 'links.inherit' } }, { do: 'tell-links' }];
+    case 'reports':
+      return context.degraded === null ? [] : [{ do: 'reports', event: { type: 'store.degraded' } }];
     case 'applier':
       return [
         ...(context.accepting === null
@@ -234,11 +195,11 @@ function primed(context: SupervisorContext, name: ServiceName): SupervisorEffect
           : [{ do: 'applier' as const, event: { type: 'join.began' as const, pin: context.join.pin } }]),
       ];
     case 'tree':
-      return [...refusals(context), ...linksAgain(context)];
+      return refusals(context);
     case 'dialLoop':
-      return [...linksUp(context), ...(isSuspected(context) ? suspect(context, true).effects : [])];
+      return isSuspected(context) || context.companions.length > 0 ? [...suspect(context, true).effects] : [];
     case 'publisher':
-      return [...unanswered(context.publishing, lost), ...heardSoFar(context)];
+      return unanswered(context.publishing, lost);
     case 'paramActuator':
       return unanswered(context.appRequests, lostApp);
     default:
@@ -246,35 +207,8 @@ function primed(context: SupervisorContext, name: ServiceName): SupervisorEffect
   }
 }
 
-/** Each link is greeted anew, and its peer actor tells what the peer said last. */
-function linksAgain({ links }: SupervisorContext): SupervisorEffect[] {
-  return Object.values(links).flatMap(({ linkId, fingerprint }): SupervisorEffect[] => [
-    { do: 'tree', event: { type: 'link.opened', linkId, fingerprint, isKnown: false } },
-    { do: 'peer', linkId, event: { type: 'peer.introduce' } },
-  ]);
-}
-
-function linksUp({ links }: SupervisorContext): SupervisorEffect[] {
-  return Object.values(links).flatMap(
-    ({ linkId, fingerprint, address, direction, greetedAt: at }): SupervisorEffect[] =>
-      at === null
-        ? []
-        : [{ do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at } }],
-  );
-}
-
 function unanswered(requestIds: readonly string[], reason: Refusal): SupervisorEffect[] {
   return requestIds.map((requestId) => settle(requestId, { ok: false, reason }));
-}
-
-/** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
-export function heardSoFar({ links, standing }: SupervisorContext): SupervisorEffect[] {
-  const seq = standing?.version.seq ?? 0;
-  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
-  return greeted.map((link) => ({
-    do: 'publisher',
-    event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...link.ahead, ...doubtOf(link) },
-  }));
 }
 
 const stoppedLeading: Refusal = {
@@ -307,7 +241,10 @@ export function forgiveRestart({ restarts }: SupervisorContext): SupervisorStep 
 
 export function noteFailure(_context: SupervisorContext, actorId: string, error: unknown): SupervisorStep {
   const failure = `${actorId} failed again after ${restartsMax} restarts: ${errorText(error)}`;
-  return { changes: { failure }, effects: [{ do: 'emit', event: { type: 'node.failed', detail: failure } }] };
+  return {
+    changes: { failure, changing: null },
+    effects: [{ do: 'emit', event: { type: 'node.failed', detail: failure } }],
+  };
 }
 
 export function errorText(error: unknown): string {

@@ -1,6 +1,5 @@
 /** The supervisor and a takeover by this node: when it is refused, and whom it listens to before it publishes. */
 import type { Refusal } from '../../src/protocol/types.ts';
-import type { MembersSought } from '../dial/dial-events.ts';
 import type { Publish, Standing } from '../events.ts';
 import {
   inSequence,
@@ -10,7 +9,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { heardSoFar } from './supervisor-services.ts';
+import { subscribe } from './supervisor-services.ts';
 
 export function isTakeOver(event: SupervisorEvent): event is Publish {
   return event.type === 'publish' && event.change.kind === 'take-over';
@@ -37,32 +36,24 @@ export const removedRefusal: Refusal = {
 // g[impl terms.take-over] g[impl terms.listen-first]
 /** The node publishes its first payload as leader: from there on it leads. */
 export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
-  if (overridesMembers(event)) return begin(context, event, 'at-once');
+  if (overridesMembers(event)) return begin(event, 'at-once');
   const replacing = context.standing?.leaderFingerprint ?? null;
   const seek: SupervisorEffect[] = [
     { do: 'dialLoop', event: { type: 'wake' } },
     { do: 'dialLoop', event: { type: 'members.seek', replacing } },
   ];
-  return inSequence(begin(context, event, 'after-listening'), { changes: {}, effects: seek });
+  return inSequence(begin(event, 'after-listening'), { changes: {}, effects: seek });
 }
 
-function begin(
-  context: SupervisorContext,
-  event: Publish,
-  term: 'at-once' | 'after-listening',
-): SupervisorStep {
+function begin(event: Publish, term: 'at-once' | 'after-listening'): SupervisorStep {
   return {
     changes: { publishes: true, publishing: [event.requestId] },
     effects: [
       { do: 'spawn-service', name: 'publisher' },
-      ...heardSoFar(context),
+      subscribe('publisher'),
       { do: 'publisher', event: { ...event, term } },
     ],
   };
-}
-
-export function passSought(_context: SupervisorContext, event: MembersSought): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'publisher', event }] };
 }
 
 export function endSeeking(): SupervisorStep {
@@ -81,6 +72,12 @@ export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorSt
   return { changes: { publishing: [] }, effects };
 }
 
+/** Another member has just said that this node was removed. */
+export function hearsOfRemoval({ revocationVoices }: SupervisorContext, event: SupervisorEvent): boolean {
+  const voices = event.type === 'links.changed' ? event.changes.revocationVoices : undefined;
+  return voices?.some((voice) => !revocationVoices.includes(voice)) ?? false;
+}
+
 /** The leader hands the grove over to this node. */
 export function isNext(standing: Standing | null, ownFingerprint: string): boolean {
   return standing?.succession?.next === ownFingerprint;
@@ -97,5 +94,5 @@ export function takeHandedOver(context: SupervisorContext): SupervisorStep {
     force: false,
     actor: { kind: 'node', id: context.input.ownFingerprint, display: 'hand-over' },
   };
-  return begin(context, event, 'after-listening');
+  return begin(event, 'after-listening');
 }

@@ -14,6 +14,7 @@ function held(node: TestNode) {
   const { children, context } = node.system.supervisor.getSnapshot();
   return {
     children: Object.keys(children).length,
+    peers: Object.keys(node.system.supervisor.system.get('links').getSnapshot().children).length,
     links: Object.keys(context.links).length,
     open: node.system.linkCount(),
     transport: node.transport.links.size,

@@ -1,5 +1,6 @@
 /** Actors that fail: each is replaced and the node goes on, until it happens too often. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
@@ -55,7 +56,55 @@ async function expectGoesOn(nodes: readonly TestNode[], more: { restarts: number
   expect(Math.max(...nodes.map((node) => node.context.restarts))).toBe(more.restarts);
 }
 
+/** Makes a child of the supervisor throw while it handles an event. */
+function failActor({ system: { supervisor } }: TestNode, name: string): void {
+  const get = () => {
+    throw new Error('a mistake of ours');
+  };
+  const before = supervisor.system.get(name);
+  // The endpoint has to fail in its own code, where it stops listening.
+  before.send(
+    Object.defineProperty({ type: 'link.reject' }, name === 'endpoint' ? 'linkId' : 'type', { get }),
+  );
+  expect(supervisor.system.get(name), name).not.toBe(before);
+}
+
 describe('an actor that fails is replaced', () => {
+  // g[verify membership.subscribers]
+  it.each([
+    ['the leader', 0],
+    ['a hub', 1],
+    ['a member behind the hub', 2],
+  ])('every member confirms a publish after each actor of %s has failed', async (_who, index) => {
+    const nodes = await grove.formed(3);
+    const [leader, , far] = nodes as [TestNode, TestNode, TestNode];
+    const node = nodes[index] as TestNode;
+    grove.advance(60_000);
+    grove.network.cut(leader.transport, far.transport);
+    const names = Object.keys(node.system.supervisor.getSnapshot().children);
+    expect(names).toEqual(expect.arrayContaining(['links', 'reports', 'tree']));
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    for (const name of names) {
+      grove.advance(60_000);
+      const links = Object.keys(node.context.links);
+      expect(links).toHaveLength(index === 1 ? 2 : 1);
+      failActor(node, name);
+      expect(await leader.set('greeting', name)).toMatchObject({ ok: true });
+      grove.advance(15_000);
+      const states = verdictsOf(leader.system, leader.clock)?.members.map(({ verdict }) => verdict.state);
+      expect(states, name).toEqual(['up-to-date', 'up-to-date', 'up-to-date']);
+      expect(node.system.enrolments.peers(), name).toHaveLength(links.length);
+      expect(node.system.linkCount(), name).toBe(links.length);
+      // A new dial loop begins its first round before it hears of the links, and the newer of two links stays.
+      if (name !== 'links' && name !== 'dialLoop')
+        expect(Object.keys(node.context.links), name).toEqual(links);
+    }
+    // The peer actors of the failed links actor end after their parent, and XState warns of nothing else.
+    for (const [warning] of warn.mock.calls)
+      expect(warning).toMatch(/done\.actor\.peer.*stopped actor "links/);
+  });
+
   // g[verify membership.supervision]
   it('a failed applier is replaced and stores the next payload', async () => {
     const nodes = await grove.formed(2, (number) => (number === 2 ? { wrapStore: mistakenCommit } : {}));

@@ -5,13 +5,15 @@ const markType = 'model.mark';
 
 /** The names of all state nodes and transitions: `peer.greeting`, `peer.greeting hello[0]`. */
 export function partsOf(machine: AnyStateMachine): readonly string[] {
-  return nodesOf(machine.root).flatMap((node) => [node.id, ...transitionsOf(node).map(([name]) => name)]);
+  return rootsOf(machine)
+    .flatMap(nodesOf)
+    .flatMap((node) => [node.id, ...transitionsOf(node).map(([name]) => name)]);
 }
 
 /** A copy of the machine that records every used transition and otherwise behaves like the original. */
 export function marked<Machine extends AnyStateMachine>(machine: Machine): Machine {
   const copy = machine.provide({}) as Machine;
-  for (const node of nodesOf(copy.root)) {
+  for (const node of rootsOf(copy).flatMap(nodesOf)) {
     (node as { entry: unknown }).entry = [mark(node.id), ...node.entry];
     for (const [name, definition] of transitionsOf(node)) {
       (definition as { actions: unknown }).actions = [mark(name), ...definition.actions];
@@ -33,6 +35,13 @@ export function isMark({ type }: { readonly type: string }): boolean {
 
 function mark(part: string) {
   return { type: markType, params: { part } };
+}
+
+/** A model may walk two machines as one (`withLinks`). */
+function rootsOf(
+  machine: AnyStateMachine & { readonly roots?: readonly AnyStateNode[] },
+): readonly AnyStateNode[] {
+  return machine.roots ?? [machine.root];
 }
 
 function nodesOf(node: AnyStateNode): readonly AnyStateNode[] {

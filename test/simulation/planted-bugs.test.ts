@@ -16,7 +16,7 @@ import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import type { Mistakes, SimulatedNode } from '../../src/simulation/world/simulated-node.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 import { openStore } from '../../src/store/index.ts';
-import { linkWith, withLinks } from './planted-links.ts';
+import { linkWith, withLinks, withLinksActor } from './planted-links.ts';
 
 const publishes: Plan = [1, 2, 3].map((count) => ({ do: 'publish', value: `${count}`, at: count * 2_000 }));
 const noPorts: Mistakes['ports'] = (_node, ports) => ports;
@@ -278,9 +278,9 @@ describe('the check for failed nodes reports', () => {
 });
 
 describe('what leaks is found', () => {
-  it('a supervisor that keeps closed links in its context', () => {
+  it('a links actor that keeps closed links in its context', () => {
     const plan: Plan = [...publishes, { do: 'break-links', share: 1, at: 8_000 }];
-    const supervisor = providedSupervisor.provide({ actions: { forgetLink: () => {} } });
+    const supervisor = withLinksActor({ actions: { forgetLink: () => {} } });
     expect(found({ plan, mistakes: { supervisor } })).toContain('nothing-leaks');
   });
 

@@ -1,4 +1,6 @@
 /** Plants mistakes in the links of a simulated node. */
+import { providedSupervisor } from '../../actors/provide.ts';
+import type { linksMachine } from '../../machines/index.ts';
 import type { Link, LinkTransport } from '../../src/ports/index.ts';
 
 /** Links go through `change` on their way to whoever dialled or listens. */
@@ -20,4 +22,12 @@ export function linkWith(link: Link, changes: Partial<Link>): Link {
       return typeof value === 'function' ? (value as (...given: unknown[]) => unknown).bind(target) : value;
     },
   });
+}
+
+/** A supervisor whose links actor has other actions. */
+export function withLinksActor(
+  mistakes: Parameters<typeof linksMachine.provide>[0],
+): typeof providedSupervisor {
+  const links = providedSupervisor.implementations.actors.links as typeof linksMachine;
+  return providedSupervisor.provide({ actors: { links: links.provide(mistakes) } });
 }

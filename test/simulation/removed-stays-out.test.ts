@@ -1,9 +1,8 @@
 /** The check `removed-stays-out` finds planted mistakes. The library of scenarios plays the same grove without one. */
 import { expect, it } from 'vitest';
-import { providedSupervisor } from '../../actors/provide.ts';
-import { expectType } from '../../machines/changes.ts';
-import { welcomePeer } from '../../machines/supervisor/supervisor-links.ts';
-import { take } from '../../machines/supervisor/supervisor-machine.ts';
+import { noteGreeted, welcomePeer } from '../../machines/links/link-steps.ts';
+import { chain } from '../../machines/links/links-context.ts';
+import { on } from '../../machines/links/links-machine.ts';
 import type { Link } from '../../src/ports/index.ts';
 import { closeCodes, encodeMessage } from '../../src/protocol/index.ts';
 import { play } from '../../src/simulation/plan/index.ts';
@@ -12,11 +11,13 @@ import { patientThief, removedAsksOn } from '../../src/simulation/scenarios/remo
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
 import { variations } from '../long-run.ts';
-import { linkWith, withLinks } from './planted-links.ts';
+import { linkWith, withLinks, withLinksActor } from './planted-links.ts';
 
-/** What the check says of a grove whose supervisors do this when a peer greets. */
-function found(welcome: Parameters<typeof take>[0]): string {
-  const supervisor = providedSupervisor.provide({ actions: { welcomePeer: take(welcome) } });
+/** What the check says of a grove whose links actors do this when a peer greets. */
+function found(welcome: typeof welcomePeer): string {
+  const supervisor = withLinksActor({
+    actions: { welcomePeer: on('peer.greeted', chain(noteGreeted, welcome)) },
+  });
   return foundWith({ ports: (_node, ports) => ports, supervisor });
 }
 
@@ -37,8 +38,8 @@ function foundWith(mistakes: Mistakes): string {
 // g[verify removal.sent-nothing-else]
 it('finds a member that sends the payload in force to a removed node that lies', () => {
   const details = found((context, event) => {
-    const step = welcomePeer(context, expectType(event, 'peer.greeted'));
-    const { linkId } = expectType(event, 'peer.greeted');
+    const step = welcomePeer(context, event);
+    const { linkId } = event;
     const { version } = context.standing ?? {};
     if (
       version === undefined ||

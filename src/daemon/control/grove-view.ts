@@ -1,7 +1,8 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
 
+import type { ActorRefFrom } from 'xstate';
 import { bookOf, relayStateOf, treeStateOf } from '../../../actors/index.ts';
-import { peerName } from '../../../machines/index.ts';
+import { type peerMachine, peerName } from '../../../machines/index.ts';
 import type { GroveState } from '../../operator/index.ts';
 import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
@@ -55,9 +56,6 @@ export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost
 
 /** The protocol version in the peer's last hello. */
 export function spokenOver({ system }: View, linkId: string): number | null {
-  const { children } = system.supervisor.getSnapshot();
-  const peer = children[peerName(linkId)]?.getSnapshot();
-  return peer !== undefined && 'context' in peer && 'hello' in peer.context
-    ? (peer.context.hello?.protocol_version ?? null)
-    : null;
+  const peer: ActorRefFrom<typeof peerMachine> | undefined = system.supervisor.system.get(peerName(linkId));
+  return peer?.getSnapshot().context.hello?.protocol_version ?? null;
 }

@@ -128,45 +128,53 @@ const treeLink = fields({
   told: version,
 });
 
+const nextGrove = fields(plain('type', 'requestId'));
+/** The fields that the links actor and the supervisor both have. */
+const linkFacts: Fields = {
+  ...plain('revoked', 'linksMade', 'publishes'),
+  input: 'hidden',
+  standing,
+  links: each(
+    fields(
+      plain(
+        'linkId',
+        'fingerprint',
+        'direction',
+        'address',
+        'order',
+        'boot',
+        'greetedAt',
+        'recovering',
+        'retiring',
+      ),
+    ),
+  ),
+  boots: each(each('plain')),
+  revocationVoices: each('plain'),
+  companions: each('plain'),
+  peerEntries: 'hidden',
+  join: fields({
+    ...plain('requestId', 'linkId', 'leaderDials'),
+    actor: requestActor,
+    pin,
+    targets: each(target),
+  }),
+  conflicts: each('plain'),
+  linkFailures: each('plain'),
+};
+
 /** Shapes by the machine's id. Machines without a shape show no context. */
 export const contextShapes: { readonly [machine: string]: Fields } = {
   supervisor: {
-    ...plain('revoked', 'linksMade', 'publishes', 'degraded', 'restarts', 'failure'),
-    input: 'hidden',
-    standing,
-    links: each(
-      fields(
-        plain(
-          'linkId',
-          'fingerprint',
-          'direction',
-          'address',
-          'order',
-          'boot',
-          'greetedAt',
-          'recovering',
-          'retiring',
-        ),
-      ),
-    ),
-    boots: each(each('plain')),
-    revocationVoices: each('plain'),
-    companions: each('plain'),
+    ...linkFacts,
+    ...plain('degraded', 'restarts', 'failure', 'accepting'),
     book: 'hidden',
-    peerEntries: 'hidden',
-    join: fields({
-      ...plain('requestId', 'linkId', 'leaderDials'),
-      actor: requestActor,
-      pin,
-      targets: each(target),
-    }),
     leaving: fields({ ...plain('requestId'), actor: requestActor }),
+    changing: fields({ next: nextGrove, refusal: reason }),
     publishing: each('plain'),
-    accepting: 'plain',
     appRequests: each('plain'),
-    conflicts: each('plain'),
-    linkFailures: each('plain'),
   },
+  links: { ...linkFacts, gate: fields({ ...plain('seq', 'admitsFormer'), members: each('plain') }) },
   peer: {
     ...plain('linkId', 'direction', 'fingerprint', 'address', 'ownFingerprint', 'boot'),
     ...plain('groveId', 'leaderFingerprint', 'joins', 'isRetiring'),
@@ -365,6 +373,11 @@ export const eventShape: Fields = {
   judgement,
   ending: fields(plain('step')),
   event: fields(plain('type', 'trial', 'seq')),
+  ...plain('subscriber', 'to'),
+  node: fields(linkFacts),
+  next: nextGrove,
+  changes: 'hidden',
+  events: each(fields(plain('type'))),
   farewell: fields(plain('code', 'reason')),
   signature: 'hidden',
 };

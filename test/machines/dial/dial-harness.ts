@@ -1,5 +1,5 @@
 /** Runs a dial loop with a recording parent, a scripted network and a manual clock. */
-import { type AnyEventObject, createActor, fromCallback, sendTo, setup } from 'xstate';
+import { type ActorRefFrom, type AnyEventObject, createActor, fromCallback, sendTo, setup } from 'xstate';
 import { dialAttemptMachine } from '../../../machines/dial/dial-attempt-machine.ts';
 import type { DialContext, DialInput } from '../../../machines/dial/dial-context.ts';
 import type {
@@ -126,6 +126,7 @@ export function startLoop(
   const parent = setup({
     types: { events: {} as AnyEventObject },
     actors: {
+      links: fromCallback(({ receive, sendBack }) => receive(sendBack)),
       dialLoop: dialMachine.provide({
         actors: { dialAttempt, probeAddress: fakeProbeAddress(network, clock) },
       }),
@@ -136,7 +137,10 @@ export function startLoop(
       },
     },
   }).createMachine({
-    invoke: { src: 'dialLoop', id: 'dialLoop', input },
+    invoke: [
+      { src: 'links', systemId: 'links' },
+      { src: 'dialLoop', id: 'dialLoop', input },
+    ],
     on: {
       'to.loop': { actions: sendTo('dialLoop', ({ event }) => event.event) },
       '*': { actions: 'note' },
@@ -145,7 +149,7 @@ export function startLoop(
   const actor = createActor(parent, { systemId: 'supervisor', clock });
   actor.start();
   const loop = () => {
-    const child = actor.getSnapshot().children.dialLoop;
+    const child = actor.getSnapshot().children.dialLoop as ActorRefFrom<typeof dialMachine> | undefined;
     if (child === undefined) throw new Error('the dial loop is gone');
     return child;
   };

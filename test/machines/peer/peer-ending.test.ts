@@ -1,4 +1,4 @@
-/** A closing link, event by event; and a running peer actor with clock, wire, supervisor, tree and applier. */
+/** A closing link, event by event; and a running peer actor with clock, wire, links actor, tree and applier. */
 import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { applierName, treeName } from '../../../machines/actor-of-node.ts';
@@ -45,7 +45,7 @@ const cases: readonly Case[] = [
 
 checkCases('closing', cases);
 
-/** A link of a node whose supervisor, tree and applier note what they hear, with a manual clock. */
+/** A link of a node whose links actor, tree and applier note what they hear, with a manual clock. */
 function startLink() {
   const clock = new ManualClock();
   const heard: { readonly by: string; readonly event: AnyEventObject }[] = [];
@@ -67,7 +67,7 @@ function startLink() {
       tree: listener('tree'),
       applier: listener('applier'),
     },
-    actions: { note: ({ event }) => void heard.push({ by: 'supervisor', event }) },
+    actions: { note: ({ event }) => void heard.push({ by: 'links', event }) },
     guards: { isTold: ({ event }) => !event.type.startsWith('xstate.') },
   }).createMachine({
     invoke: [
@@ -77,7 +77,7 @@ function startLink() {
     ],
     on: { '*': { guard: 'isTold', actions: 'note' } },
   });
-  const actor = createActor(node, { systemId: 'supervisor', clock });
+  const actor = createActor(node, { systemId: 'links', clock });
   actor.start();
   return {
     clock,
@@ -89,12 +89,12 @@ function startLink() {
 }
 
 describe('a running link', () => {
-  it('tells supervisor, tree and applier what concerns each of them', () => {
+  it('tells links actor, tree and applier what concerns each of them', () => {
     const { heard, send } = startLink();
     for (const event of [hello(5), payload, hello(6), { type: 'patch.unreadable' } as const]) send(event);
     expect(heard.map(({ by, event }) => `${by} ${event.type}`)).toEqual([
       'tree link.greeted',
-      'supervisor peer.greeted',
+      'links peer.greeted',
       'applier candidate',
       'tree link.heard',
       'tree patch.unreadable',
@@ -114,7 +114,7 @@ describe('a running link', () => {
     expect([heard, wires()]).toEqual([[], 1]);
     clock.advance(1);
     const event = closed({ greeted: false, aborted: null, by: 'us', at: null, ...why });
-    expect([heard[0], wires(), clock.pending]).toEqual([{ by: 'supervisor', event }, 0, 0]);
+    expect([heard[0], wires(), clock.pending]).toEqual([{ by: 'links', event }, 0, 0]);
   });
 
   // g[verify gossip.duplicate-links]
@@ -140,7 +140,7 @@ describe('a running link', () => {
     expect(wires()).toBe(1);
     clock.advance(1);
     const event = closed({ greeted: true, aborted: null, by: 'us', at: null, ...why });
-    expect([heard.at(-1), wires()]).toEqual([{ by: 'supervisor', event }, 0]);
+    expect([heard.at(-1), wires()]).toEqual([{ by: 'links', event }, 0]);
   });
 
   it('leaves no timer behind when its wire is closed, also after two orders to retire', () => {

@@ -76,7 +76,7 @@ export interface Case {
 }
 
 // g[verify gossip.revocation]
-/** The supervisor closes the link. */
+/** The links actor closes the link. */
 export function closingCases(from: PeerSnapshot): readonly Case[] {
   const kept = { code: closeCodes.duplicate, reason: 'the other link is kept' };
   return [
@@ -115,7 +115,7 @@ export function sends(event: object): Row {
   return { to: 'wire', event };
 }
 
-/** What the supervisor, the tree or the applier hears. Without a running system, XState addresses all three as the parent. */
+/** What the links actor, the tree or the applier hears. Without a running system, XState addresses all three as the parent. */
 export function tells(event: object): Row {
   return { to: 'parent', event };
 }

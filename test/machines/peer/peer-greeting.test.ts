@@ -40,7 +40,7 @@ function greets(seq: number, boot = '41') {
 // g[verify gossip.hello]
 const hellos: readonly Case[] = [
   {
-    title: 'tells the tree of the hello, which answers with the payload, and then the supervisor',
+    title: 'tells the tree of the hello, which answers with the payload, and then the links actor',
     from: greeting,
     event: hello(5),
     says: [passesOn(hello(5)), greets(5)],

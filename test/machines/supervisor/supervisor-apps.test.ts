@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { AppRequest } from '../../../machines/apps/app-events.ts';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { standingOf } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
@@ -21,6 +20,7 @@ import {
   refusedRow,
   revoked,
 } from './supervisor-cases.ts';
+import { pair } from './with-links.ts';
 
 const request: AppRequest = { type: 'app.request', requestId: 'r', app: 'web', what: 'set' };
 const asked = { to: 'paramActuator', event: request };
@@ -35,13 +35,13 @@ describe('a request about an app', () => {
     ['leaving', leaving],
     ['revoked', revoked],
   ] as const)('goes to the actuator, whatever the node is in its grove: %s', (_title, from) => {
-    const { value, rows, changes } = step(supervisorMachine, from, request);
+    const { value, rows, changes } = step(pair, from, request);
     expect([value, rows, changes]).toEqual([from.value, [asked], { appRequests: ['r'] }]);
   });
 
   it("is answered once, with the actuator's verdict", () => {
     const verdict = { ok: true as const, value: { generation: 2 } };
-    const { rows, changes } = step(supervisorMachine, walk(supervisorMachine, following, request), {
+    const { rows, changes } = step(pair, walk(pair, following, request), {
       type: 'app.settled',
       requestId: 'r',
       verdict,
@@ -52,11 +52,7 @@ describe('a request about an app', () => {
 
   // g[verify membership.supervision]
   it('is answered as failed when the actuator fails, and the actuator is replaced', () => {
-    const { rows, changes } = step(
-      supervisorMachine,
-      walk(supervisorMachine, linked, request),
-      broken('paramActuator'),
-    );
+    const { rows, changes } = step(pair, walk(pair, linked, request), broken('paramActuator'));
     expect(changes).toEqual({ restarts: 1, appRequests: [] });
     expect(rows).toEqual([
       { raise: { type: 'restart.forgiven' }, delay: 60_000 },
@@ -73,7 +69,7 @@ describe('what the actuator tells operators', () => {
       { type: 'AppRegistered', app: 'web', generation: 1 },
       { type: 'AppDeregistered', app: 'web' },
     ] as const;
-    const { rows } = step(supervisorMachine, following, { type: 'app.happened', events });
+    const { rows } = step(pair, following, { type: 'app.happened', events });
     expect(rows).toEqual(events.map((emit) => ({ emit })));
   });
 });
@@ -85,18 +81,18 @@ describe('a payload', () => {
   // g[verify actuation.last]
   it('a payload with changed params reaches the actuator after all other actors', () => {
     const paramsChanged = ['greeting'];
-    expect(step(supervisorMachine, linked, applied(next, { paramsChanged })).rows.at(-1)).toEqual(actuates);
+    expect(step(pair, linked, applied(next, { paramsChanged })).rows.at(-1)).toEqual(actuates);
     const led = { ...next, role: 'leader' as const };
-    expect(step(supervisorMachine, leading, published(led, { paramsChanged })).rows.at(-1)).toEqual(actuates);
-    const joined = step(supervisorMachine, joining, applied(next, { paramsChanged }));
+    expect(step(pair, leading, published(led, { paramsChanged })).rows.at(-1)).toEqual(actuates);
+    const joined = step(pair, joining, applied(next, { paramsChanged }));
     expect(joined.rows.at(-1)).toEqual(actuates);
     const out = applied(next, { paramsChanged, revokesUs: true });
-    expect(step(supervisorMachine, linked, out).rows).toContainEqual(actuates);
-    expect(step(supervisorMachine, leaving, applied(next, { paramsChanged })).rows.at(-1)).toEqual(actuates);
+    expect(step(pair, linked, out).rows).toContainEqual(actuates);
+    expect(step(pair, leaving, applied(next, { paramsChanged })).rows.at(-1)).toEqual(actuates);
   });
 
   it('that changed none is not', () => {
-    expect(step(supervisorMachine, linked, applied(next)).rows).not.toContainEqual(
+    expect(step(pair, linked, applied(next)).rows).not.toContainEqual(
       expect.objectContaining({ to: 'paramActuator' }),
     );
   });

@@ -12,11 +12,11 @@ import type {
 } from '../../../machines/events.ts';
 import type { CandidateOutcome, PeerClosed } from '../../../machines/peer/peer-events.ts';
 import type { SupervisorInput } from '../../../machines/supervisor/supervisor-context.ts';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { ByFingerprint } from '../../../src/protocol/index.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, own, pinOf, second, standingOf, third } from '../grove-fixtures.ts';
 import { begin, type Row, walk } from '../transition-rows.ts';
+import { pair } from './with-links.ts';
 
 export const at = '2026-05-07T12:00:00Z';
 export const address = '10.0.0.2:7891';
@@ -128,20 +128,20 @@ export const joinReached = { type: 'join.reached', linkId: '9', fingerprint: sec
 export const broken = (actorId: string) =>
   ({ type: `xstate.error.actor.${actorId}`, actorId, error: new Error('a mistake') }) as never;
 
-const start = (change: Partial<SupervisorInput>) => begin(supervisorMachine, inputOf(change)).snapshot;
+const start = (change: Partial<SupervisorInput>) => begin(pair, inputOf(change)).snapshot;
 
 export const outside = start({ standing: null });
 export const following = start({});
 export const leading = start({ standing: ledHere, ownFingerprint: leader.fingerprint });
 export const revoked = start({ revoked: true });
-export const founding = walk(supervisorMachine, outside, found);
-export const joining = walk(supervisorMachine, outside, join);
-export const leaving = walk(supervisorMachine, following, leave);
+export const founding = walk(pair, outside, found);
+export const joining = walk(pair, outside, join);
+export const leaving = walk(pair, following, leave);
 /** Joining, with a link to the first target that said hello. */
-export const reached = walk(supervisorMachine, joining, joinReached, greeted('9', second));
+export const reached = walk(pair, joining, joinReached, greeted('9', second));
 /** A member with a greeted link to `second` and one to `third`. */
 export const linked = walk(
-  supervisorMachine,
+  pair,
   following,
   accepted('1', second),
   greeted('1', second),
@@ -149,15 +149,15 @@ export const linked = walk(
   greeted('2', third),
 );
 export const leadingLinked = walk(
-  supervisorMachine,
+  pair,
   leading,
   accepted('1', second),
   greeted('1', second),
   accepted('2', third),
   greeted('2', third),
 );
-export const stopping = walk(supervisorMachine, linked, { type: 'shutdown' });
-export const failed = walk(supervisorMachine, linked, ...Array.from({ length: 6 }, () => broken('tree')));
+export const stopping = walk(pair, linked, { type: 'shutdown' });
+export const failed = walk(pair, linked, ...Array.from({ length: 6 }, () => broken('tree')));
 
 /** How requests were answered. */
 export function settled(rows: readonly Row[]): readonly object[] {

@@ -1,7 +1,7 @@
 /** The supervisor and its children that fail, members that seem to be revoked, and the end. */
 import { describe, expect, it } from 'vitest';
 import { initialContext } from '../../../machines/supervisor/supervisor-context.ts';
-import { base, supervisorMachine, take } from '../../../machines/supervisor/supervisor-machine.ts';
+import { base, take } from '../../../machines/supervisor/supervisor-setup.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { outsider, second, standingOf, third } from '../grove-fixtures.ts';
 import { begin, step, walk } from '../transition-rows.ts';
@@ -32,13 +32,14 @@ import {
   trust,
   trustNobodyForGood,
 } from './supervisor-cases.ts';
+import { pair } from './with-links.ts';
 
 const { members } = held;
 
 describe('stopping', () => {
   // g[verify membership.stop]
   it('saves, says goodbye on every link, and waits for them', () => {
-    const { value, rows } = step(supervisorMachine, linked, { type: 'shutdown' });
+    const { value, rows } = step(pair, linked, { type: 'shutdown' });
     expect([value, rows]).toEqual([
       { stopping: 'flushing' },
       [
@@ -51,12 +52,12 @@ describe('stopping', () => {
         { after: 'shutdownTimeout', delay: 2_000 },
       ],
     ]);
-    const closing = walk(supervisorMachine, stopping, { type: 'book.flushed' });
+    const closing = walk(pair, stopping, { type: 'book.flushed' });
     expect(closing.value).toEqual({ stopping: 'closing' });
-    const one = walk(supervisorMachine, closing, closed('1', second));
+    const one = walk(pair, closing, closed('1', second));
     expect(one.status).toBe('active');
     expect(
-      walk(supervisorMachine, one, closed('2', third), {
+      walk(pair, one, closed('2', third), {
         type: 'xstate.done.actor.peer.2',
         actorId: 'peer.2',
         output: undefined,
@@ -66,18 +67,16 @@ describe('stopping', () => {
       status: 'done',
     });
     const late = { type: 'xstate.after.shutdownTimeout.supervisor.stopping' } as never;
-    expect(walk(supervisorMachine, closing, late)).toMatchObject({ value: 'stopped', status: 'done' });
+    expect(walk(pair, closing, late)).toMatchObject({ value: 'stopped', status: 'done' });
   });
 
   // g[verify membership.stop]
   it('saves what the dial loop hands over on the way out, even without a link', () => {
-    const stoppingAlone = walk(supervisorMachine, following, { type: 'shutdown' });
+    const stoppingAlone = walk(pair, following, { type: 'shutdown' });
     const save = { type: 'book.save' as const, rows: [] };
-    const { rows, snapshot } = step(supervisorMachine, stoppingAlone, save);
+    const { rows, snapshot } = step(pair, stoppingAlone, save);
     expect(rows).toEqual([{ to: 'bookkeeper', event: save }]);
-    expect(walk(supervisorMachine, snapshot, { type: 'shutdown' }, { type: 'book.flushed' }).status).toBe(
-      'done',
-    );
+    expect(walk(pair, snapshot, { type: 'shutdown' }, { type: 'book.flushed' }).status).toBe('done');
   });
 });
 
@@ -113,15 +112,15 @@ describe('a child that fails', () => {
       })),
     ],
   ])('is replaced and told what it has to know: %s', (name, primed) => {
-    const { value, rows, changes } = step(supervisorMachine, linked, broken(name));
+    const { value, rows, changes } = step(pair, linked, broken(name));
     expect([value, changes]).toEqual([linked.value, { restarts: 1 }]);
     expect(rows).toEqual([forgiven, { stop: name }, { spawn: name, input: expect.anything() }, ...primed]);
   });
 
   // g[verify membership.supervision] g[verify leader.failed-publish]
   it('is replaced when it is the publisher: its changes are answered, members need not greet again', () => {
-    const waiting = walk(supervisorMachine, leadingLinked, publish, { ...publish, requestId: 'q' });
-    const { rows, changes } = step(supervisorMachine, waiting, broken('publisher'));
+    const waiting = walk(pair, leadingLinked, publish, { ...publish, requestId: 'q' });
+    const { rows, changes } = step(pair, waiting, broken('publisher'));
     expect(changes).toEqual({ restarts: 1, publishing: [] });
     expect(rows).toEqual([
       forgiven,
@@ -136,13 +135,13 @@ describe('a child that fails', () => {
 
   // g[verify membership.supervision]
   it('while joining, a failed applier restarts with the awaited invitation', () => {
-    const applier = step(supervisorMachine, joining, broken('applier'));
+    const applier = step(pair, joining, broken('applier'));
     expect(applier.rows.at(-1)).toEqual({ to: 'applier', event: { type: 'join.began', pin: join.pin } });
   });
 
   // g[verify membership.supervision]
   it('a failed peer actor closes its link, and the dial loop is told', () => {
-    const { rows, snapshot } = step(supervisorMachine, linked, broken('peer.1'));
+    const { rows, snapshot } = step(pair, linked, broken('peer.1'));
     const reason = 'internal mistake on this link';
     expect(Object.keys(snapshot.context.links)).toEqual(['2']);
     expect(rows).toMatchObject([
@@ -150,11 +149,11 @@ describe('a child that fails', () => {
       { stop: 'peer.1' },
       { to: 'endpoint', event: { type: 'link.reject', linkId: '1', code: 2, reason } },
       { to: 'tree', event: { type: 'link.gone', linkId: '1' } },
-      { emit: { type: 'grove.peer-disconnected', fp: second, reason } },
       {
         to: 'dialLoop',
         event: { type: 'link.down', fingerprint: second, greeted: true, error: true, reason },
       },
+      { emit: { type: 'grove.peer-disconnected', fp: second, reason } },
     ]);
   });
 
@@ -164,42 +163,31 @@ describe('a child that fails', () => {
       accepted(`f${index}`, second),
       broken(`peer.f${index}`),
     ]).flat();
-    const tired = walk(
-      supervisorMachine,
-      following,
-      ...failing,
-      ...Array.from({ length: 5 }, () => broken('tree')),
-    );
+    const tired = walk(pair, following, ...failing, ...Array.from({ length: 5 }, () => broken('tree')));
     expect([tired.value, tired.context.restarts]).toEqual([following.value, 5]);
-    const turnedAway = step(supervisorMachine, tired, accepted('9', second));
+    const turnedAway = step(pair, tired, accepted('9', second));
     const reason = 'links to this peer failed too often within a minute';
     const reject = { to: 'endpoint', event: { type: 'link.reject', linkId: '9', code: 6, reason } };
     expect([turnedAway.rows, turnedAway.changes]).toEqual([[reject], {}]);
-    const dialled = step(supervisorMachine, tired, { ...accepted('9', second), type: 'link.dialled' });
+    const dialled = step(pair, tired, { ...accepted('9', second), type: 'link.dialled' });
     expect(dialled.rows).toMatchObject([
       reject,
       { to: 'dialLoop', event: { type: 'link.down', greeted: false } },
     ]);
-    expect(step(supervisorMachine, tired, accepted('9', third)).rows).toMatchObject([
-      { spawn: 'peer.9' },
-      {},
-    ]);
-    const sixth = walk(supervisorMachine, tired, accepted('8', third), broken('peer.8'));
+    expect(step(pair, tired, accepted('9', third)).rows).toMatchObject([{ spawn: 'peer.9' }, {}]);
+    const sixth = walk(pair, tired, accepted('8', third), broken('peer.8'));
     expect(sixth.value).toEqual(following.value);
-    const forgiven = walk(supervisorMachine, tired, { type: 'link.forgiven', fingerprint: second });
-    expect(step(supervisorMachine, forgiven, accepted('9', second)).rows).toMatchObject([
-      { spawn: 'peer.9' },
-      {},
-    ]);
+    const forgiven = walk(pair, tired, { type: 'link.forgiven', fingerprint: second });
+    expect(step(pair, forgiven, accepted('9', second)).rows).toMatchObject([{ spawn: 'peer.9' }, {}]);
   });
 
   // g[verify membership.supervision]
   it('is too much when it happens a sixth time within a minute', () => {
-    const five = walk(supervisorMachine, linked, ...Array.from({ length: 5 }, () => broken('tree')));
+    const five = walk(pair, linked, ...Array.from({ length: 5 }, () => broken('tree')));
     expect([five.value, five.context.restarts]).toEqual([linked.value, 5]);
-    const patient = walk(supervisorMachine, five, { type: 'restart.forgiven' }, broken('tree'));
+    const patient = walk(pair, five, { type: 'restart.forgiven' }, broken('tree'));
     expect(patient.value).toEqual(linked.value);
-    const { value, rows, changes } = step(supervisorMachine, five, broken('tree'));
+    const { value, rows, changes } = step(pair, five, broken('tree'));
     const failure = 'tree failed again after 5 restarts: a mistake';
     expect([value, changes]).toEqual(['failed', { failure }]);
     expect(rows).toEqual([
@@ -209,8 +197,8 @@ describe('a child that fails', () => {
       trustNobodyForGood,
       dialNobody,
     ]);
-    expect(step(supervisorMachine, failed, broken('applier'))).toMatchObject({ value: 'failed', rows: [] });
-    expect(step(supervisorMachine, failed, { type: 'shutdown' }).value).toEqual({ stopping: 'flushing' });
+    expect(step(pair, failed, broken('applier'))).toMatchObject({ value: 'failed', rows: [] });
+    expect(step(pair, failed, { type: 'shutdown' }).value).toEqual({ stopping: 'flushing' });
   });
 });
 
@@ -235,14 +223,14 @@ describe('a dial loop that is replaced', () => {
   });
   const save = (...rows: ReturnType<typeof row>[]) => ({ type: 'book.save' as const, rows });
   const replaced = (from: typeof linked) => {
-    const { rows } = step(supervisorMachine, from, broken('dialLoop'));
+    const { rows } = step(pair, from, broken('dialLoop'));
     return rows.flatMap((each) => ('spawn' in each ? [each.input] : []));
   };
 
   // g[verify membership.supervision]
   it('has the latest row of each member, and those of members only', () => {
     const saved = walk(
-      supervisorMachine,
+      pair,
       linked,
       save(row(second, '10.0.0.8:1'), row(third, '10.0.0.3:1')),
       save(row(second, '10.0.0.9:1'), row(outsider, '10.0.0.7:1')),
@@ -250,7 +238,7 @@ describe('a dial loop that is replaced', () => {
     const kept = [row(third, '10.0.0.3:1'), row(second, '10.0.0.9:1')];
     expect(replaced(saved)).toMatchObject([{ members, rows: kept }]);
     const without = standingOf({ seq: 43 }, { members: members.filter((member) => member !== third) });
-    const fewer = walk(supervisorMachine, saved, applied(without, { membersRemoved: [third] }));
+    const fewer = walk(pair, saved, applied(without, { membersRemoved: [third] }));
     expect(replaced(fewer)).toMatchObject([{ rows: kept.slice(1) }]);
   });
 
@@ -267,17 +255,17 @@ describe('a member whose peers say that it was revoked', () => {
 
   // g[verify membership.suspected]
   it('believes two members, and no less', () => {
-    const one = walk(supervisorMachine, linked, voice('1', second));
+    const one = walk(pair, linked, voice('1', second));
     expect(one.value).toEqual({ member: { following: 'trusted' } });
-    const again = walk(supervisorMachine, one, accepted('3', second), voice('3', second));
+    const again = walk(pair, one, accepted('3', second), voice('3', second));
     expect(again.value).toEqual({ member: { following: 'trusted' } });
-    const two = step(supervisorMachine, one, voice('2', third));
+    const two = step(pair, one, voice('2', third));
     expect([two.value, two.rows.at(-1)]).toEqual([
       { member: { following: 'suspectedRevoked' } },
       suspect(true),
     ]);
-    const link = walk(supervisorMachine, two.snapshot, accepted('4', third));
-    const back = step(supervisorMachine, link, greeted('4', third));
+    const link = walk(pair, two.snapshot, accepted('4', third));
+    const back = step(pair, link, greeted('4', third));
     expect([back.value, back.rows.at(-1)]).toEqual([{ member: { following: 'trusted' } }, suspect(false)]);
   });
 });

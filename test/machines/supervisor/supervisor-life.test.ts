@@ -1,7 +1,6 @@
 /** The supervisor's states over the life of a node, with the outputs of each step. */
 import { describe, expect, it } from 'vitest';
 import type { SupervisorToDialLoop } from '../../../machines/dial/dial-events.ts';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, own, second, standingOf, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
@@ -41,13 +40,14 @@ import {
   trust,
   trustLeader,
 } from './supervisor-cases.ts';
+import { pair } from './with-links.ts';
 
 const { members } = held;
 
 describe('founding', () => {
   // g[verify membership.founding]
   it('is the publisher’s first change', () => {
-    const { value, rows } = step(supervisorMachine, outside, found);
+    const { value, rows } = step(pair, outside, found);
     expect([value, rows]).toEqual([
       'founding',
       [
@@ -61,7 +61,7 @@ describe('founding', () => {
   it('ends in leading, with the new grove told and the request answered', () => {
     const standing = standingOf({ seq: 1 }, { role: 'leader', members: [own] });
     const { value, rows } = step(
-      supervisorMachine,
+      pair,
       founding,
       published(standing, { requestId: 'f', membersAdded: [own] }),
     );
@@ -96,7 +96,7 @@ describe('founding', () => {
 
   it('that is refused or fails leaves the node outside, without a publisher, and is answered once', () => {
     const refusal = { code: 'requirements_invalid', message: 'the label is empty' } as const;
-    const refused = step(supervisorMachine, founding, {
+    const refused = step(pair, founding, {
       type: 'publish.refused',
       requestId: 'f',
       actor: operator,
@@ -110,7 +110,7 @@ describe('founding', () => {
         { stop: 'publisher' },
       ],
     ]);
-    const crashed = step(supervisorMachine, founding, broken('publisher'));
+    const crashed = step(pair, founding, broken('publisher'));
     expect([crashed.value, settled(crashed.rows), crashed.rows.at(-1)]).toEqual([
       'outside',
       [refusedWith('f', 'internal', expect.stringContaining('publishing failed inside the node'))],
@@ -122,7 +122,7 @@ describe('founding', () => {
 describe('joining', () => {
   // g[verify membership.join]
   it('dials every target, and greets the first to connect with what the invite pins', () => {
-    const began = step(supervisorMachine, outside, join);
+    const began = step(pair, outside, join);
     expect([began.value, began.rows]).toEqual([
       'joining',
       [
@@ -130,7 +130,7 @@ describe('joining', () => {
         { spawn: 'join', input: { leaderFingerprint: leader.fingerprint, targets: join.targets } },
       ],
     ]);
-    const connected = step(supervisorMachine, joining, joinReached);
+    const connected = step(pair, joining, joinReached);
     expect([connected.value, connected.rows]).toEqual([
       'joining',
       [
@@ -155,11 +155,7 @@ describe('joining', () => {
 
   // g[verify membership.join]
   it('ends in following: links, trust and dialling follow the payload, and the invite’s addresses stay', () => {
-    const { value, rows, snapshot } = step(
-      supervisorMachine,
-      reached,
-      applied(held, { membersAdded: members }),
-    );
+    const { value, rows, snapshot } = step(pair, reached, applied(held, { membersAdded: members }));
     const { groveId: grove_id, leaderFingerprint: leader_fp } = held;
     const saved = join.targets.map((target) => ({
       fingerprint: target.fingerprint,
@@ -201,8 +197,8 @@ describe('joining', () => {
   it('keeps every address the invite names for one node', () => {
     const [first, third] = join.targets;
     const more = { ...join, targets: [first, { ...first, address: '192.0.2.7:7891' }, third] } as typeof join;
-    const arrived = walk(supervisorMachine, outside, more, joinReached, greeted('9', second));
-    const { rows } = step(supervisorMachine, arrived, applied(held, { membersAdded: members }));
+    const arrived = walk(pair, outside, more, joinReached, greeted('9', second));
+    const { rows } = step(pair, arrived, applied(held, { membersAdded: members }));
     const events = rows.flatMap((row) => ('to' in row ? [row.event as SupervisorToDialLoop] : []));
     const told = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
     expect(told.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
@@ -213,7 +209,7 @@ describe('joining', () => {
 
   // g[verify leader.lost-disk]
   it('a leader that joins its own grove leads again, and counts the helping member as heard', () => {
-    const { value, rows } = step(supervisorMachine, reached, applied(ledHere));
+    const { value, rows } = step(pair, reached, applied(ledHere));
     expect(value).toEqual({ member: 'leading' });
     expect(rows).toContainEqual({ spawn: 'publisher', input: { ownFingerprint: own, standing: ledHere } });
     const heard = { type: 'member.heard', fingerprint: second, seq: 42 };
@@ -225,9 +221,9 @@ describe('joining', () => {
 describe('leaving', () => {
   // g[verify membership.leave]
   it('closes every link, trusts nobody, and forgets the grove once that is stored', () => {
-    const began = step(supervisorMachine, linked, leave);
+    const began = step(pair, linked, leave);
     expect([began.value, began.rows]).toEqual(['leaving', [{ spawn: 'departGrove', input: {} }]]);
-    const departed = step(supervisorMachine, began.snapshot, {
+    const departed = step(pair, began.snapshot, {
       type: 'grove.departed',
     });
     expect([departed.value, departed.rows.filter((row) => !('stop' in row))]).toEqual([
@@ -256,10 +252,10 @@ describe('leaving', () => {
 
   // g[verify membership.leave-failed]
   it('that fails leaves a leader with a publisher that knows who is there, and greets go on meanwhile', () => {
-    const forced = walk(supervisorMachine, leadingLinked, { ...leave, force: true }, accepted('3', third));
-    const met = step(supervisorMachine, forced, greeted('3', third));
+    const forced = walk(pair, leadingLinked, { ...leave, force: true }, accepted('3', third));
+    const met = step(pair, forced, greeted('3', third));
     expect(met.rows.filter((row) => 'to' in row && row.to === 'publisher')).toEqual([]);
-    const { value, rows } = step(supervisorMachine, met.snapshot, { type: 'depart.failed', detail: '' });
+    const { value, rows } = step(pair, met.snapshot, { type: 'depart.failed', detail: '' });
     const heard = { to: 'publisher', event: { type: 'member.heard', fingerprint: third, seq: 42 } };
     expect([value, rows.filter((row) => 'spawn' in row).length]).toEqual([{ member: 'leading' }, 2]);
     expect(rows).toContainEqual(heard);
@@ -267,9 +263,9 @@ describe('leaving', () => {
 
   // g[verify membership.leave]
   it('a leader leaves only with --force, and its waiting changes are answered', () => {
-    const waiting = walk(supervisorMachine, leadingLinked, publish);
-    expect(step(supervisorMachine, waiting, leave).value).toEqual({ member: 'leading' });
-    const { value, rows, snapshot } = step(supervisorMachine, waiting, { ...leave, force: true });
+    const waiting = walk(pair, leadingLinked, publish);
+    expect(step(pair, waiting, leave).value).toEqual({ member: 'leading' });
+    const { value, rows, snapshot } = step(pair, waiting, { ...leave, force: true });
     expect([value, settled(rows), snapshot.context.publishing]).toEqual([
       'leaving',
       [refusedWith('p', 'operation_in_progress', expect.stringContaining('stopped leading'))],
@@ -284,7 +280,7 @@ describe('a payload that removes us', () => {
   it('closes every link and stops gossip; params and payload stay', () => {
     const standing = standingOf({ seq: 43 });
     const { value, rows, snapshot } = step(
-      supervisorMachine,
+      pair,
       linked,
       applied(standing, { revokesUs: true, membersRemoved: [own] }),
     );
@@ -302,6 +298,6 @@ describe('a payload that removes us', () => {
       ],
     ]);
     expect(snapshot.context).toMatchObject({ standing, revoked: true });
-    expect(step(supervisorMachine, revoked, leave).value).toBe('leaving');
+    expect(step(pair, revoked, leave).value).toBe('leaving');
   });
 });

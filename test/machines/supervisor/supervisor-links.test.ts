@@ -1,6 +1,5 @@
 /** The supervisor, its links and the payloads that pass between them. */
 import { describe, expect, it } from 'vitest';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { outsider, own, second, standingOf, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
@@ -21,6 +20,7 @@ import {
   revoked,
   trust,
 } from './supervisor-cases.ts';
+import { linksIn, pair } from './with-links.ts';
 
 const ownAddresses = ['192.0.2.9:7891'];
 const { listensOnLoopback } = linked.context.input;
@@ -28,14 +28,8 @@ const { listensOnLoopback } = linked.context.input;
 describe('a link', () => {
   // g[verify gossip.fresh]
   it('is reported to the tree with whether its peer was linked before', () => {
-    const before = walk(
-      supervisorMachine,
-      following,
-      accepted('1', second),
-      greeted('1', second),
-      closed('1', second),
-    );
-    const told = (fingerprint: string) => step(supervisorMachine, before, accepted('2', fingerprint)).rows;
+    const before = walk(pair, following, accepted('1', second), greeted('1', second), closed('1', second));
+    const told = (fingerprint: string) => step(pair, before, accepted('2', fingerprint)).rows;
     expect(told(second)).toContainEqual(opened('2', second, true));
     expect(told(third)).toContainEqual(opened('2', third, false));
   });
@@ -44,7 +38,7 @@ describe('a link', () => {
     ['that comes in', 'link.accepted', 'inbound'],
     ['that was dialled', 'link.dialled', 'outbound'],
   ] as const)('%s has a peer actor, and the tree greets its peer', (_title, type, direction) => {
-    const { rows, snapshot } = step(supervisorMachine, following, {
+    const { rows, snapshot } = step(pair, following, {
       type,
       linkId: '1',
       fingerprint: second,
@@ -72,7 +66,7 @@ describe('a link', () => {
 
   it('is turned away outside a grove', () => {
     const event = { type: 'link.dialled', linkId: '1', fingerprint: second, address } as const;
-    const { rows, changes } = step(supervisorMachine, outside, event);
+    const { rows, changes } = step(pair, outside, event);
     expect([rows, changes]).toEqual([
       [
         {
@@ -87,17 +81,17 @@ describe('a link', () => {
   // g[verify membership.return]
   it('of a revoked node is greeted, and a payload that lists the node again makes it a member', () => {
     const event = { type: 'link.dialled', linkId: '1', fingerprint: leader.fingerprint, address } as const;
-    const met = step(supervisorMachine, revoked, event);
+    const met = step(pair, revoked, event);
     expect(met.rows.flatMap((row) => ('spawn' in row ? [row.spawn] : []))).toEqual(['peer.1']);
     const standing = standingOf({ seq: 43 });
-    const back = step(supervisorMachine, met.snapshot, applied(standing, { membersAdded: [own] }));
+    const back = step(pair, met.snapshot, applied(standing, { membersAdded: [own] }));
     expect(back.value).toEqual({ member: { following: 'trusted' } });
     expect(back.rows).toContainEqual(trust(standing.members, 43));
     expect(back.rows).toContainEqual({
       to: 'dialLoop',
       event: { type: 'membership.changed', members: standing.members },
     });
-    const still = step(supervisorMachine, met.snapshot, applied(standing, { revokesUs: true }));
+    const still = step(pair, met.snapshot, applied(standing, { revokesUs: true }));
     expect(still.value).toBe('revoked');
   });
 
@@ -107,7 +101,7 @@ describe('a link', () => {
     ['joining', joining],
     ['revoked', revoked],
   ])('that is made later is told the addresses found while %s', (_title, from) => {
-    const { rows, snapshot } = step(supervisorMachine, from, {
+    const { rows, snapshot } = step(pair, from, {
       type: 'world.changed',
       what: 'network',
       ownAddresses,
@@ -121,15 +115,9 @@ describe('a link', () => {
 
   it('that said hello is known to the dial loop, told to operators and told our addresses', () => {
     const entries = [{ fingerprint: third, addresses: ['10.0.0.3:7891'], last_seen: '2026-05-07T11:00:00Z' }];
-    const before = walk(
-      supervisorMachine,
-      following,
-      { type: 'peers.changed', entries, news: [] },
-      accepted('1', second),
-    );
-    const { rows } = step(supervisorMachine, before, greeted('1', second));
+    const before = walk(pair, following, { type: 'peers.changed', entries, news: [] }, accepted('1', second));
+    const { rows } = step(pair, before, greeted('1', second));
     expect(rows).toEqual([
-      { emit: { type: 'grove.peer-connected', fp: second, direction: 'inbound', address: `${address}1` } },
       {
         to: 'dialLoop',
         event: {
@@ -142,6 +130,7 @@ describe('a link', () => {
         },
       },
       { to: 'peer.1', event: { type: 'peer.say', message: { type: 'peers', entries } } },
+      { emit: { type: 'grove.peer-connected', fp: second, direction: 'inbound', address: `${address}1` } },
     ]);
   });
 
@@ -153,21 +142,21 @@ describe('a link', () => {
       last_seen: '2026-05-07T11:00:00Z',
     });
     const entries = [entry(second, 2), entry(third, 3)];
-    const before = walk(supervisorMachine, linked, accepted('3', own));
+    const before = walk(pair, linked, accepted('3', own));
     const news = [entry(third, 3)];
-    const { rows, snapshot } = step(supervisorMachine, before, { type: 'peers.changed', entries, news });
+    const { rows, snapshot } = step(pair, before, { type: 'peers.changed', entries, news });
     expect(rows).toEqual([
       { to: 'peer.1', event: { type: 'peer.say', message: { type: 'peers', entries: news } } },
     ]);
     expect(snapshot.context.peerEntries).toEqual(entries);
-    const quiet = step(supervisorMachine, before, { type: 'peers.changed', entries, news: [] });
+    const quiet = step(pair, before, { type: 'peers.changed', entries, news: [] });
     expect(quiet.rows).toEqual([]);
     expect(quiet.snapshot.context.peerEntries).toEqual(entries);
   });
 
   it('to a leader that holds is a member heard, with the number it holds', () => {
-    const before = walk(supervisorMachine, leadingLinked, accepted('3', own));
-    const { rows } = step(supervisorMachine, before, greeted('3', own, '5', 50));
+    const before = walk(pair, leadingLinked, accepted('3', own));
+    const { rows } = step(pair, before, greeted('3', own, '5', 50));
     expect(rows.at(-1)).toEqual({
       to: 'publisher',
       event: { type: 'member.heard', fingerprint: own, seq: 50 },
@@ -180,13 +169,13 @@ describe('a link', () => {
       greeted(`b${index}`, second, boot),
     ]);
     const [first = [], other = [], back = []] = boots;
-    const restarted = walk(supervisorMachine, following, ...first, ...other);
-    const before = walk(supervisorMachine, restarted, ...back.slice(0, 1));
-    const { rows } = step(supervisorMachine, before, greeted('b2', second, '5'));
+    const restarted = walk(pair, following, ...first, ...other);
+    const before = walk(pair, restarted, ...back.slice(0, 1));
+    const { rows } = step(pair, before, greeted('b2', second, '5'));
     expect(rows).toContainEqual({ emit: { type: 'grove.identity-conflict', fp: second } });
     const calm = step(
-      supervisorMachine,
-      walk(supervisorMachine, following, ...first, other[0] ?? (first[0] as never)),
+      pair,
+      walk(pair, following, ...first, other[0] ?? (first[0] as never)),
       greeted('b1', second, '6'),
     );
     expect(calm.rows).not.toContainEqual({ emit: { type: 'grove.identity-conflict', fp: second } });
@@ -195,9 +184,13 @@ describe('a link', () => {
   it('remembers boot numbers of members only, once it knows more fingerprints than members', () => {
     const strangers = Array.from({ length: 50 }, (_, index) => [index.toString(16).padStart(64, '0'), ['1']]);
     const before = accepted('9', second);
-    const crowded = walk(supervisorMachine, following, before);
-    const context = { ...crowded.context, boots: Object.fromEntries(strangers) };
-    const { snapshot } = step(supervisorMachine, { ...crowded, context }, greeted('9', second, '5'));
+    const crowded = walk(pair, following, before);
+    const context = { ...linksIn(crowded).context, boots: Object.fromEntries(strangers) };
+    const { snapshot } = step(
+      pair,
+      Object.assign({}, crowded, { ofLinks: { ...linksIn(crowded), context } }),
+      greeted('9', second, '5'),
+    );
     expect(snapshot.context.boots).toEqual({ [second]: ['5'] });
   });
 
@@ -214,11 +207,10 @@ describe('a link', () => {
       'transport 10: reset',
     ],
   ])('that ends %s is forgotten everywhere', (_title, end, error, reason) => {
-    const { rows, snapshot } = step(supervisorMachine, linked, closed('1', second, end));
+    const { rows, snapshot } = step(pair, linked, closed('1', second, end));
     expect(rows).toEqual([
       { stop: 'peer.1' },
       { to: 'tree', event: { type: 'link.gone', linkId: '1' } },
-      { emit: { type: 'grove.peer-disconnected', fp: second, reason } },
       {
         to: 'dialLoop',
         event: {
@@ -231,18 +223,19 @@ describe('a link', () => {
           at: expect.any(String),
         },
       },
+      { emit: { type: 'grove.peer-disconnected', fp: second, reason } },
     ]);
     expect(Object.keys(snapshot.context.links)).toEqual(['2']);
   });
 
   it('a link that ends before the hello is not reported to operators, and to the dial loop only if it was dialled', () => {
-    const inbound = walk(supervisorMachine, following, accepted('1', second));
-    const quiet = step(supervisorMachine, inbound, closed('1', second, { greeted: false }));
+    const inbound = walk(pair, following, accepted('1', second));
+    const quiet = step(pair, inbound, closed('1', second, { greeted: false }));
     expect(quiet.rows).toEqual([
       { stop: 'peer.1' },
       { to: 'tree', event: { type: 'link.gone', linkId: '1' } },
     ]);
-    const stranger = step(supervisorMachine, inbound, closed('8', outsider));
+    const stranger = step(pair, inbound, closed('8', outsider));
     expect([stranger.rows, stranger.changes]).toEqual([[], {}]);
   });
 });
@@ -275,6 +268,6 @@ describe('what is passed between actors', () => {
     ['a refusal', judged('1', refusal), [{ to: 'peer.1', event: judged('1', refusal) }]],
     ['a refusal for a link that is gone', judged('8', refusal), []],
   ] as const)('goes where it belongs: %s', (_title, event, rows) => {
-    expect(step(supervisorMachine, linked, event as never).rows).toEqual(rows);
+    expect(step(pair, linked, event as never).rows).toEqual(rows);
   });
 });

@@ -1,10 +1,10 @@
 /** The supervisor and payloads: forwarding, the consequences of a new payload, and events. */
 import { describe, expect, it } from 'vitest';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, second, standingOf } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
 import { applied, held, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
+import { pair } from './with-links.ts';
 
 const { members } = held;
 const next = standingOf({ seq: 43 });
@@ -14,7 +14,7 @@ const rejection = { type: 'payload.rejected', fingerprint: second, detail: 'x' }
 describe('a payload', () => {
   it('reports an applied payload to the tree, to apps and to operators', () => {
     const applies = (isReceipt: boolean) =>
-      step(supervisorMachine, linked, applied(next, { isReceipt, paramsChanged: ['greeting'] })).rows;
+      step(pair, linked, applied(next, { isReceipt, paramsChanged: ['greeting'] })).rows;
     const received = { emit: { type: 'grove.payload-received', peer_fp: second, seq: 43 } };
     const others = [
       {
@@ -38,27 +38,27 @@ describe('a payload', () => {
       rows.filter((row) => 'to' in row && row.to === 'dialLoop');
     const changed = { type: 'membership.changed', members };
     const leading = { ...next, role: 'leader' } as const;
-    expect(toDialLoop(step(supervisorMachine, linked, applied(leading)))).toEqual([
+    expect(toDialLoop(step(pair, linked, applied(leading)))).toEqual([
       { to: 'dialLoop', event: { ...changed, leads: true } },
     ]);
-    expect(toDialLoop(step(supervisorMachine, leadingLinked, applied(next)))).toEqual([
+    expect(toDialLoop(step(pair, leadingLinked, applied(next)))).toEqual([
       { to: 'dialLoop', event: changed },
     ]);
-    expect(toDialLoop(step(supervisorMachine, linked, applied(next)))).toEqual([]);
-    expect(toDialLoop(step(supervisorMachine, leadingLinked, published(leading)))).toEqual([]);
+    expect(toDialLoop(step(pair, linked, applied(next)))).toEqual([]);
+    expect(toDialLoop(step(pair, leadingLinked, published(leading)))).toEqual([]);
   });
 
   // g[verify membership.degraded]
   it('that waits for the disk is told to operators as received', () => {
     const waiting = { type: 'payload.received', fingerprint: second, seq: 43 } as const;
-    expect(step(supervisorMachine, linked, waiting).rows).toEqual([
+    expect(step(pair, linked, waiting).rows).toEqual([
       { emit: { type: 'grove.payload-received', peer_fp: second, seq: 43 } },
     ]);
   });
 
   it('that the leader published goes to the tree, and is answered', () => {
     const led = { ...next, role: 'leader' as const };
-    const { rows } = step(supervisorMachine, leadingLinked, published(led, { paramsChanged: ['greeting'] }));
+    const { rows } = step(pair, leadingLinked, published(led, { paramsChanged: ['greeting'] }));
     expect(rows).toEqual([
       sentOn(led, leader.fingerprint),
       stored(led),
@@ -93,7 +93,7 @@ describe('a payload', () => {
 
   // g[verify leader.recovery]
   it("reports a leader's recovery when the leader takes its own payload back from a member", () => {
-    const { rows } = step(supervisorMachine, leadingLinked, applied({ ...next, role: 'leader' }));
+    const { rows } = step(pair, leadingLinked, applied({ ...next, role: 'leader' }));
     expect(rows).toContainEqual({ emit: { type: 'grove.leader-state-recovered', seq: 43 } });
     expect(rows).toContainEqual({
       to: 'publisher',
@@ -111,7 +111,7 @@ describe('a payload', () => {
     (_title, reason, hash, text, known) => {
       const setAside = text === 'created_in_future';
       const event = { ...rejection, hash, reason, setAside };
-      expect(step(supervisorMachine, linked, event).rows).toEqual([
+      expect(step(pair, linked, event).rows).toEqual([
         { emit: { type: 'grove.payload-rejected', peer_fp: second, reason: text } },
         ...(known
           ? [{ to: 'tree', event: { type: 'payload.refused', hash, forMs: setAside ? null : 3_600_000 } }]
@@ -121,12 +121,12 @@ describe('a payload', () => {
   );
 
   it('marks the node as degraded while payloads cannot be stored', () => {
-    const degraded = step(supervisorMachine, linked, { type: 'store.degraded', detail: 'full' });
+    const degraded = step(pair, linked, { type: 'store.degraded', detail: 'full' });
     expect([degraded.rows, degraded.changes]).toEqual([
       [{ emit: { type: 'grove.store-degraded', detail: 'full' } }],
       { degraded: 'full' },
     ]);
-    const recovered = step(supervisorMachine, degraded.snapshot, { type: 'store.recovered' });
+    const recovered = step(pair, degraded.snapshot, { type: 'store.recovered' });
     expect([recovered.rows, recovered.changes]).toEqual([
       [{ emit: { type: 'grove.store-recovered' } }],
       { degraded: null },
@@ -140,8 +140,8 @@ describe('a fork', () => {
 
   // g[verify leader.fork]
   it('reports a fork on every node, and makes the leader publish again at once', () => {
-    expect(step(supervisorMachine, linked, fork).rows).toEqual([told]);
-    expect(step(supervisorMachine, leadingLinked, fork).rows).toEqual([
+    expect(step(pair, linked, fork).rows).toEqual([told]);
+    expect(step(pair, leadingLinked, fork).rows).toEqual([
       told,
       {
         to: 'publisher',

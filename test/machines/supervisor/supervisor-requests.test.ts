@@ -1,6 +1,5 @@
 /** The words and details of answers to requests. The model proves which state refuses which request. */
 import { describe, expect, it } from 'vitest';
-import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
 import { operator, own, pinOf } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
@@ -23,6 +22,7 @@ import {
   settled,
   stopping,
 } from './supervisor-cases.ts';
+import { pair } from './with-links.ts';
 
 const inNoGrove = ['not_found', 'this node is in no grove: run `grove init` or `grove join` first'] as const;
 const inAGrove = [
@@ -68,7 +68,7 @@ describe('a request the state does not allow', () => {
   ] as const)(
     'is refused in its own words and changes nothing: %s while %s',
     (_what, _state, from, event, why, details) => {
-      const { value, rows, changes } = step(supervisorMachine, from, event);
+      const { value, rows, changes } = step(pair, from, event);
       const [code, message] = why;
       const refused = { emit: refusedWith(event.requestId, code, message, details) };
       const reported = { emit: { type: 'grove.publish-rejected', reason: message, actor: operator } };
@@ -97,7 +97,7 @@ describe('where members are now', () => {
     ['an invite of the grove that the node is in', join],
   ] as const)('are learnt from %s, saved, and dialled at once', (_who, event) => {
     const { requestId } = event;
-    const learnt = step(supervisorMachine, following, event);
+    const learnt = step(pair, following, event);
     expect([learnt.value, learnt.changes, learnt.rows]).toEqual([
       following.value,
       {},
@@ -111,7 +111,7 @@ describe('where members are now', () => {
       address: '10.0.0.9:7891',
       fingerprint,
     }));
-    const { rows: said } = step(supervisorMachine, following, { ...learn, targets: strangers });
+    const { rows: said } = step(pair, following, { ...learn, targets: strangers });
     expect(said).toEqual([
       { emit: expect.objectContaining({ verdict: expect.objectContaining({ ok: false }) }) },
     ]);
@@ -120,12 +120,12 @@ describe('where members are now', () => {
 
 describe('a change', () => {
   it('passes a publish to the publisher and answers with its result', () => {
-    const passed = step(supervisorMachine, leading, publish);
+    const passed = step(pair, leading, publish);
     expect([passed.rows, passed.changes]).toEqual([
       [{ to: 'publisher', event: publish }],
       { publishing: ['p'] },
     ]);
-    const unchanged = step(supervisorMachine, passed.snapshot, { type: 'publish.unchanged', requestId: 'p' });
+    const unchanged = step(pair, passed.snapshot, { type: 'publish.unchanged', requestId: 'p' });
     const value = { grove_id, seq: 42, leader_fp, members_count: held.members.length, unchanged: true };
     expect([unchanged.rows, unchanged.changes]).toEqual([
       [{ emit: { type: 'request.settled', requestId: 'p', verdict: { ok: true, value } } }],
@@ -133,7 +133,7 @@ describe('a change', () => {
     ]);
     const details = { current_bytes: 250_000, cap_bytes: 245_760 };
     const refusal = { code: 'requirements_invalid', message: 'too large', details } as const;
-    const refused = step(supervisorMachine, passed.snapshot, {
+    const refused = step(pair, passed.snapshot, {
       type: 'publish.refused',
       requestId: 'p',
       actor: operator,
@@ -153,15 +153,15 @@ describe('a request that its operator withdraws', () => {
   // g[verify leader.withdraw]
   it('is passed to the publisher if it asked for a change', () => {
     const withdraw = { type: 'request.withdraw', requestId: 'p' } as const;
-    const { rows, changes } = step(supervisorMachine, walk(supervisorMachine, leading, publish), withdraw);
+    const { rows, changes } = step(pair, walk(pair, leading, publish), withdraw);
     expect([rows, changes]).toEqual([[{ to: 'publisher', event: withdraw }], {}]);
   });
 
   // g[verify membership.withdraw-join]
   it('stops the running join only if the request id matches', () => {
-    const other = step(supervisorMachine, joining, { type: 'request.withdraw', requestId: 'another' });
+    const other = step(pair, joining, { type: 'request.withdraw', requestId: 'another' });
     expect(other.value).toBe(joining.value);
-    const { rows, value } = step(supervisorMachine, joining, { type: 'request.withdraw', requestId: 'j' });
+    const { rows, value } = step(pair, joining, { type: 'request.withdraw', requestId: 'j' });
     expect(value).toBe('outside');
     const message = 'the join was withdrawn before it was done';
     expect(rows).toContainEqual({
@@ -176,7 +176,7 @@ describe('a join that fails', () => {
 
   // g[verify membership.join-failures]
   it('closes its links and is answered with the reason', () => {
-    const { rows } = step(supervisorMachine, reached, ended);
+    const { rows } = step(pair, reached, ended);
     expect(rows.filter((row) => 'to' in row || 'emit' in row)).toEqual([
       { to: 'peer.9', event: { type: 'peer.close', code: 0, reason: 'the join was given up' } },
       { to: 'applier', event: { type: 'standing.lost' } },
@@ -187,8 +187,8 @@ describe('a join that fails', () => {
 
   // g[verify membership.join-failures]
   it('names the disk error when a full disk prevents the join', () => {
-    const degraded = walk(supervisorMachine, reached, { type: 'store.degraded', detail: 'the disk is full' });
-    expect(settled(step(supervisorMachine, degraded, ended).rows)).toEqual([
+    const degraded = walk(pair, reached, { type: 'store.degraded', detail: 'the disk is full' });
+    expect(settled(step(pair, degraded, ended).rows)).toEqual([
       refusedWith('j', 'internal', 'the grove could not be stored: the disk is full'),
     ]);
   });

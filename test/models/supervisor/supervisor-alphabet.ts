@@ -199,7 +199,10 @@ function wishes(open: readonly string[]): readonly SupervisorPossible[] {
 }
 
 /** Payloads with this number over link 1: with the same members, and with fewer. */
-function payloads({ standing: held, life }: SupervisorMemory, seq: number): readonly SupervisorPossible[] {
+function payloads(
+  { standing: held, life, revoked }: SupervisorMemory,
+  seq: number,
+): readonly SupervisorPossible[] {
   const role = held?.role ?? 'follower';
   const before = held?.members ?? [];
   const applied = (what: string, next: Standing, revokesUs = false) =>
@@ -214,7 +217,7 @@ function payloads({ standing: held, life }: SupervisorMemory, seq: number): read
       revokesUs,
     });
   // A revoked node hears of a payload that lists it again.
-  const another = standing(seq, role, life === 'revoked' ? everybody : (held?.members ?? everybody));
+  const another = standing(seq, role, revoked ? everybody : (held?.members ?? everybody));
   const withoutA = standing(seq, role, without('a'));
   const withoutUs = standing(seq, role, without('us'));
   const may = [applied('another', another), applied('one without a', withoutA)];

@@ -1,10 +1,10 @@
 /** What the supervisor's oracle remembers between two events, and the types that the files of this model share. */
 import type { EventFrom } from 'xstate';
 import type { Standing } from '../../../machines/events.ts';
-import type { supervisorMachine } from '../../../machines/index.ts';
+import type { Pair } from '../../machines/supervisor/with-links.ts';
 import type { Happening } from '../model.ts';
 
-export type SupervisorMachine = typeof supervisorMachine;
+export type SupervisorMachine = Pair;
 export type SupervisorEvent = EventFrom<SupervisorMachine>;
 export type Step = Happening<SupervisorEvent>;
 

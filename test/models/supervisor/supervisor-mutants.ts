@@ -1,7 +1,11 @@
 /** Supervisors with one planted mistake each, and the oracle's complaint about it. */
 
 import { fromCallback } from 'xstate';
-import { supervisorMachine } from '../../../machines/index.ts';
+import { linksMachine, supervisorMachine } from '../../../machines/index.ts';
+import { noteGreeted, welcomePeer } from '../../../machines/links/link-steps.ts';
+import { chain } from '../../../machines/links/links-context.ts';
+import { on } from '../../../machines/links/links-machine.ts';
+import { withLinks } from '../../machines/supervisor/with-links.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';
 import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts';
@@ -10,10 +14,11 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 const silent = fromCallback(() => undefined);
 const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
 const others = ['reports', 'replaced', 'probes', 'enrolments', 'endpoint', 'bookkeeper', 'departGrove'];
-/** The supervisor with children that do nothing. */
-export const machine = supervisorMachine.provide({
-  actors: Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never,
-});
+const actors = Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never;
+const supervisor = supervisorMachine.provide({ actors });
+const links = linksMachine.provide({ actors });
+/** The supervisor and the links actor, with children that do nothing. */
+export const machine = withLinks(supervisor, links);
 
 export const mutants: Model<SupervisorMachine, SupervisorMemory>['mutants'] = [
   {
@@ -33,12 +38,15 @@ export const mutants: Model<SupervisorMachine, SupervisorMemory>['mutants'] = [
   },
   {
     mistake: 'the surplus one of two links to a peer stays',
-    machine: machine.provide({ actions: { settleDuplicates: () => undefined } }),
+    machine: withLinks(
+      supervisor,
+      links.provide({ actions: { welcomePeer: on('peer.greeted', chain(noteGreeted, welcomePeer)) } }),
+    ),
     complaint: /the surplus ones go/,
   },
   {
     mistake: 'a refused change is not answered',
-    machine: machine.provide({ actions: { refuse: () => undefined } }),
+    machine: machine.provide({ actions: { refuseUnfitting: () => undefined } }),
     complaint: /is refused/,
   },
   {
@@ -63,9 +71,12 @@ export const mutants: Model<SupervisorMachine, SupervisorMemory>['mutants'] = [
   },
   {
     mistake: 'a join that failed is forgotten',
-    machine: redefined(machine, (root) => {
-      state(root, 'joining').on['xstate.done.actor.join'] = { target: 'outside' };
-    }),
+    machine: withLinks(
+      redefined(supervisor, (root) => {
+        state(root, 'joining').on['xstate.done.actor.join'] = { target: 'outside' };
+      }),
+      links,
+    ),
     complaint: /wait while outside|should know|should hear/,
   },
   {

@@ -32,7 +32,8 @@ export function judgeMessages(before: SupervisorMemory, next: SupervisorMemory, 
     ended === (next.life === 'failed' && before.life !== 'failed'),
     'the node says once that it cannot go on',
   );
-  const closes = ['revoked', 'stopping', 'failed'].includes(next.life) && next.life !== before.life;
+  const ends = ['stopping', 'failed'].includes(next.life) && next.life !== before.life;
+  const closes = ends || (next.revoked && !before.revoked);
   const leaves = before.life === 'leaving' && next.life === 'outside';
   if (closes || leaves) {
     const told = peers.filter(({ event: said }) =>
@@ -85,7 +86,7 @@ function dueToTree(
   const opened = Object.keys(next.links).filter((id) => isReplaced || !(id in before.links));
   const gone = Object.keys(before.links).filter((id) => !(id in next.links));
   const isLeft =
-    (next.life === 'outside' || event.type === 'xstate.error.actor.join') &&
+    (next.life === 'outside' || next.life === 'failed') &&
     ['joining', 'leaving'].includes(before.life) &&
     next.standing === null;
   return [

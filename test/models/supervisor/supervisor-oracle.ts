@@ -56,7 +56,7 @@ export function judgeSupervisor(before: SupervisorMemory, step: Step): Superviso
   const known = hear({ ...before, open: answered }, step);
   const life = lifeAfter(before, known, step);
   // Ending a join also ends its disk error.
-  const isGivenUp = life === 'outside' || step.event.type === 'xstate.error.actor.join';
+  const isGivenUp = life === 'outside' || life === 'failed';
   const degraded = known.degraded && !(before.life === 'joining' && isGivenUp);
   const trusted = trustIn(step.rows) ?? before.trusted;
   const isJoinOver =
@@ -165,7 +165,6 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
   if (!event.type.startsWith('xstate.error.actor.')) return memory;
   const { life, restarts, links } = memory;
   const id = event.type.replace('xstate.error.actor.', '');
-  if (['stopping', 'failed'].includes(life) || (life === 'leaving' && id === 'departGrove')) return memory;
   const failed = id.startsWith('peer.') ? links[id.replace('peer.', '')] : undefined;
   if (failed !== undefined) {
     // Links have a budget of their own, each peer's.
@@ -176,6 +175,7 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
     };
     return { ...without(memory, id.replace('peer.', '')), linkFailures };
   }
+  if (['stopping', 'failed'].includes(life) || (life === 'leaving' && id === 'departGrove')) return memory;
   if (restarts >= restartsMax) return { ...memory, life: 'failed' };
   demand(
     !services.includes(id) || after.children.some((child) => child.id === id),
@@ -201,7 +201,7 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
 /** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
 function voicesAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
   const { life, standing, voices } = memory;
-  if (!['following', 'leading'].includes(life) || event.by !== 'peer' || event.code !== 4) return voices;
+  if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4) return voices;
   const seq = /^seq=(\d+)$/.exec(event.reason)?.[1];
   const counts =
     seq === undefined

@@ -1,8 +1,8 @@
 /** Translates events of the grove into events for the reports machine, so that the node's own report stays current. */
 
-import type { ToReports } from '../../machines/gossip-events.ts';
-import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+import type { ToReports } from '../gossip-events.ts';
+import type { GroveEvent } from '../grove-events.ts';
+import type { SupervisorContext } from './supervisor-context.ts';
 
 /**
  * `context` is the supervisor's state after the event. `mayFillUp`: the node has a bound on inbound links. Null for events

@@ -1,0 +1,48 @@
+/**
+ * The facts that the actors of one node share.
+ *
+ * An actor that has to react to a change gets an event. But some actors only need a fact at the moment of their own work: the
+ * trial's watch judges the members by their reports, and a probe picks a linked peer. An event for each change of such a fact
+ * would cost every publish many steps, and reading the owner's context would tie the reader to all of it. So the owner posts
+ * the fields that it shares. Each notice has one writer, is immutable, and is posted before the messages of the same step leave.
+ */
+import type { AnyActorRef } from 'xstate';
+import type { LifeNotice, LinksNotice } from '../machines/notices.ts';
+import type { RelayState, TreeState } from '../src/protocol/index.ts';
+
+type System = AnyActorRef['system'];
+
+/** By the name of the writer. The tree and the reports have no notice before their first step. */
+export interface Notices {
+  supervisor: LifeNotice;
+  links: LinksNotice;
+  tree: Pick<TreeState, 'links'> | undefined;
+  reports: Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links' | 'known' | 'lost'> | undefined;
+}
+
+const boards = new WeakMap<System, Notices>();
+
+export function noticesOf(system: System): Readonly<Notices> {
+  return boardOf(system);
+}
+
+export function post<Writer extends keyof Notices>(
+  system: System,
+  writer: Writer,
+  notice: Notices[Writer],
+): void {
+  boardOf(system)[writer] = notice;
+}
+
+function boardOf(system: System): Notices {
+  const known = boards.get(system);
+  if (known !== undefined) return known;
+  const empty: Notices = {
+    supervisor: { ownFingerprint: '', standing: null, revoked: false, degraded: null, book: [] },
+    links: { links: {}, conflicts: {} },
+    tree: undefined,
+    reports: undefined,
+  };
+  boards.set(system, empty);
+  return empty;
+}

@@ -1,0 +1,44 @@
+/** Reads the grove in the store: at the start, and when the node returns to it after a failed change of groves. */
+import { type EventObject, fromCallback } from 'xstate';
+import type { GroveResume } from '../../machines/events.ts';
+import type { PeerRow } from '../../src/ports/index.ts';
+import { storedReports } from '../gossip/signed-reports.ts';
+import type { Needs } from '../node-resources.ts';
+import { standingOf } from './commit.ts';
+import { lastListing } from './last-listing.ts';
+
+type StoredNeeds = Needs<'shelf' | 'work' | 'reporter', 'store' | 'signer'>;
+
+export function storedGrove({
+  ports,
+  shelf,
+  work,
+  reporter,
+}: StoredNeeds): Omit<GroveResume, 'type' | 'actor'> {
+  const { store, signer } = ports;
+  const membership = store.membership();
+  const shelved =
+    membership === null ? null : shelf.put(membership.signed, work.digestPayload(membership.signed.payload));
+  const standing = shelved === null ? null : standingOf(shelved, signer.fingerprint);
+  const isRevoked = membership !== null && membership.revokedAtSeq !== null;
+  const listing =
+    isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
+  return {
+    standing,
+    revoked: isRevoked,
+    companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
+    book: store.peers().flatMap(knownRow),
+    reports: storedReports(ports, reporter),
+  };
+}
+
+export function readKeptGroveActor(needs: StoredNeeds) {
+  return fromCallback<EventObject, Pick<GroveResume, 'actor'>>(({ input: { actor }, sendBack }) =>
+    sendBack({ type: 'grove.resume', actor, ...storedGrove(needs) } satisfies GroveResume),
+  );
+}
+
+/** A row with a label alone has no address, so the dial loop does not need it. */
+function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
+  return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];
+}

@@ -1,0 +1,87 @@
+/** Two links to one peer, and two processes with one key. */
+
+import {
+  closeCodes,
+  identityConflictMs,
+  isListed,
+  judgeBoot,
+  judgeDuplicateLinks,
+  parseTimestamp,
+} from '../../src/protocol/index.ts';
+import { inTurn } from '../changes.ts';
+import type { PeerCloned, PeerGreeted } from '../peer/peer-events.ts';
+import { type LinkEffect, type LinkFacts, type LinkRecord, type LinkStep, nothing } from './links-context.ts';
+
+// g[impl gossip.duplicate-links]
+export function settleDuplicates(context: LinkFacts, { fingerprint, at }: PeerGreeted): LinkStep {
+  // A retiring link does not compete: the peer may have closed it already.
+  const isOfPeer = (link: LinkRecord) => link.fingerprint === fingerprint && !link.retiring;
+  const links = Object.values(context.links).filter(isOfPeer);
+  if (links.length < 2) return nothing;
+  const judged = links.map(({ linkId, direction, order, boot, greetedAt }) => {
+    return { id: linkId, direction, order, boot, greeted: greetedAt !== null };
+  });
+  const cloned = isCloned(context, fingerprint, at);
+  const { keep, close } = judgeDuplicateLinks(judged, context.input.ownFingerprint, fingerprint, { cloned });
+  const kept = context.links[keep ?? ''];
+  if (kept === undefined) return nothing;
+  const code = closeCodes.duplicate;
+  const reason = 'the other link to this peer is kept';
+  const surplus = links.filter(({ linkId }) => close.includes(linkId));
+  return {
+    changes: {
+      links: {
+        ...context.links,
+        ...Object.fromEntries(surplus.map((link) => [link.linkId, { ...link, retiring: true }])),
+      },
+    },
+    effects: surplus.flatMap(({ linkId, boot }): LinkEffect[] => [
+      {
+        do: 'tree',
+        event: { type: 'link.replaced', linkId, keptId: kept.linkId, isSameProcess: boot === kept.boot },
+      },
+      { do: 'peer', linkId, event: { type: 'peer.retire', code, reason } },
+    ]),
+  };
+}
+
+// g[impl gossip.clone]
+export function judgeBoots(context: LinkFacts, { fingerprint, boot, at }: PeerGreeted): LinkStep {
+  const { history, conflict } = judgeBoot(context.boots[fingerprint] ?? [], boot);
+  const changes = { boots: { ...ofMembers(context, context.boots), [fingerprint]: history } };
+  if (!conflict) return { changes, effects: [] };
+  const noted = noteConflict(context, { fingerprint, at });
+  return { changes: inTurn(changes, noted.changes), effects: noted.effects };
+}
+
+// g[impl gossip.clone]
+/** Two processes use one key: told once, and again when they meet anew after a while. */
+export function noteConflict(
+  context: LinkFacts,
+  { fingerprint, at }: Pick<PeerCloned, 'fingerprint' | 'at'>,
+): LinkStep {
+  const conflicts = { ...ofMembers(context, context.conflicts), [fingerprint]: at };
+  return {
+    changes: { conflicts },
+    effects: isCloned(context, fingerprint, at)
+      ? []
+      : [{ do: 'emit', event: { type: 'grove.identity-conflict', fp: fingerprint } }],
+  };
+}
+
+/** Whether two processes with this key met lately. */
+function isCloned({ conflicts }: LinkFacts, fingerprint: string, at: string): boolean {
+  const met = parseTimestamp(conflicts[fingerprint] ?? '');
+  return met !== null && (parseTimestamp(at) ?? 0) - met < identityConflictMs;
+}
+
+/** Drops entries of former members once there are more entries than members, which bounds the size. */
+function ofMembers<Known>(
+  { standing }: LinkFacts,
+  byFingerprint: { readonly [fingerprint: string]: Known },
+): { readonly [fingerprint: string]: Known } {
+  const members = standing?.members ?? [];
+  if (Object.keys(byFingerprint).length <= members.length) return byFingerprint;
+  const known = Object.entries(byFingerprint);
+  return Object.fromEntries(known.filter(([fingerprint]) => isListed(members, fingerprint)));
+}

@@ -1,0 +1,42 @@
+/** The one link of a running join. */
+
+import { closeCodes } from '../../src/protocol/index.ts';
+import type { LinkAccepted } from '../events.ts';
+import type { JoinDropped, JoinReached, SupervisorToJoin } from '../supervisor/join-events.ts';
+import { greetPeer, turnAway } from './link-steps.ts';
+import { type LinkFacts, type LinkStep, nothing } from './links-context.ts';
+
+export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
+  if (context.join === null) return nothing;
+  const { changes, effects } = greetPeer(context, { ...event, type: 'link.dialled' });
+  return { changes: { ...changes, join: { ...context.join, linkId: event.linkId } }, effects };
+}
+
+// g[impl membership.join-dialled]
+/** Greets the invite's leader on a link that it dialled, unless the join has a link. */
+export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
+  const { join } = context;
+  const { linkId, fingerprint, address } = event;
+  if (join?.leaderDials !== true || join.linkId !== null || fingerprint !== join.pin.leaderFingerprint)
+    return turnAway(context, event);
+  const { changes, effects } = greetPeer(context, event);
+  return {
+    changes: { ...changes, join: { ...join, linkId } },
+    effects: [...effects, { do: 'join', event: { type: 'join.dialled', linkId, address } }],
+  };
+}
+
+export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped): LinkStep {
+  return {
+    changes: {},
+    effects: [{ do: 'peer', linkId, event: { type: 'peer.close', code: closeCodes.ok, reason } }],
+  };
+}
+
+// g[impl membership.rejoin]
+/** The join hears of its own link only. Links of the grove that the node just left may close at the same time. */
+export function tellJoin({ join }: LinkFacts, event: SupervisorToJoin): LinkStep {
+  if (join === null || join.linkId !== event.linkId) return nothing;
+  const changes = event.type === 'peer.closed' ? { join: { ...join, linkId: null } } : {};
+  return { changes, effects: [{ do: 'join', event }] };
+}

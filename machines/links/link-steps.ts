@@ -1,0 +1,337 @@
+/** The steps in the life of one link: it opens, its peer greets, addresses pass over it, and it closes. */
+
+import {
+  abortReasonText,
+  closeCodeName,
+  closeCodes,
+  isLater,
+  isListed,
+  parseRevokedReason,
+  parseTimestamp,
+  revocationVoicesMin,
+  revokedReason,
+  seqJumpMax,
+} from '../../src/protocol/index.ts';
+import type { PeerEntry, Version } from '../../src/protocol/types.ts';
+import { peerName } from '../actor-of-node.ts';
+import type { LinkDialled, LinkRetire, MembersSought, PeersChanged } from '../dial/dial-events.ts';
+import type { LinkAccepted, Publish, Standing } from '../events.ts';
+import type { SupervisorToTree } from '../gossip-events.ts';
+import type {
+  CandidateJudged,
+  PeerClosed,
+  PeerGreeted,
+  PeerHints,
+  SupervisorToPeer,
+} from '../peer/peer-events.ts';
+import {
+  doubtOf,
+  isAhead,
+  type LinkEffect,
+  type LinkFacts,
+  type LinkRecord,
+  type LinkStep,
+  membersToDial,
+  nothing,
+} from './links-context.ts';
+import type { NodeChanged } from './links-events.ts';
+import { endOf } from './subscribers.ts';
+
+/** Another link: greet the peer on it. While joining, with what the invite says instead of a standing. */
+export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled): LinkStep {
+  const { linkId, fingerprint, address } = event;
+  const direction = event.type === 'link.accepted' ? ('inbound' as const) : ('outbound' as const);
+  const order = context.linksMade + 1;
+  const record: LinkRecord = {
+    linkId,
+    fingerprint,
+    direction,
+    address,
+    order,
+    boot: null,
+    greetedAt: null,
+    retiring: false,
+    ...(event.type === 'link.accepted' && event.removal !== undefined ? { removal: event.removal } : {}),
+  };
+  const { ownFingerprint, boot } = context.input;
+  const { groveId = null, leaderFingerprint = '' } = context.standing ?? context.join?.pin ?? {};
+  const joins = context.standing === null;
+  const input = {
+    linkId,
+    fingerprint,
+    direction,
+    address,
+    ownFingerprint,
+    boot,
+    groveId,
+    leaderFingerprint,
+    joins,
+  };
+  return {
+    changes: { links: { ...context.links, [linkId]: record }, linksMade: order },
+    effects: [
+      { do: 'spawn-peer', input },
+      {
+        do: 'tree',
+        event: { type: 'link.opened', linkId, fingerprint, isKnown: isKnownPeer(context, fingerprint) },
+      },
+    ],
+  };
+}
+
+/** The peer is linked, or was since this process started. */
+function isKnownPeer({ links, boots }: LinkFacts, fingerprint: string): boolean {
+  return (
+    boots[fingerprint] !== undefined || Object.values(links).some((link) => link.fingerprint === fingerprint)
+  );
+}
+
+/** Closes a link that the node cannot use in its current state. */
+export function turnAway(_context: LinkFacts, { linkId }: { readonly linkId: string }): LinkStep {
+  const reason = 'this node is in no grove';
+  return {
+    changes: {},
+    effects: [
+      { do: 'endpoint', event: { type: 'link.reject', linkId, code: closeCodes.unauthorised, reason } },
+    ],
+  };
+}
+
+export function noteGreeted(context: LinkFacts, event: PeerGreeted): LinkStep {
+  const { linkId, boot, at } = event;
+  const record = context.links[linkId];
+  if (record === undefined) return nothing;
+  const claimed = claimOf(event);
+  const ahead = isAhead(context, claimed) ? { ahead: claimed } : {};
+  const greeted = { ...record, boot, greetedAt: at, ...ahead, ...doubtOf(event) };
+  return { changes: { links: { ...context.links, [linkId]: greeted } }, effects: [] };
+}
+
+function claimOf({ seq, line }: PeerGreeted): Pick<Version, 'seq' | 'line'> {
+  return line === undefined ? { seq } : { seq, line };
+}
+
+/** A member of the grove or, on a removed node, a peer that the node goes on asking. Other peers are former members. */
+function isFellow(context: LinkFacts, fingerprint: string): boolean {
+  return isListed(membersToDial(context), fingerprint);
+}
+
+/** What follows a greeting between members: others hear of it, the peer hears our addresses. */
+export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
+  const { linkId, fingerprint, at } = event;
+  const record = context.links[linkId];
+  if (record === undefined) return nothing;
+  const { standing } = context;
+  if (standing !== null && !isFellow(context, fingerprint)) return answerFormer(record, standing);
+  const { direction, address } = record;
+  const ahead = record.ahead === undefined ? {} : { isAhead: true };
+  const effects: LinkEffect[] = [
+    { do: 'emit', event: { type: 'grove.peer-connected', fp: fingerprint, direction, address } },
+    { do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at, ...ahead } },
+  ];
+  const claimed = claimOf(event);
+  const leads = context.standing?.role === 'leader';
+  // A node that takes over waits for reports before it leads.
+  if (leads || context.publishes)
+    effects.push({
+      do: 'publisher',
+      event: { type: 'member.heard', fingerprint, ...claimed, ...doubtOf(event) },
+    });
+  if (leads) effects.push(...goOnAbove(context, claimed, at));
+  if (context.peerEntries.length > 0 && !isCrossing(context, event)) {
+    effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
+  }
+  // g[impl gossip.suspicion]
+  // Members greet a removed node too. If this one lists the node again, its payload comes next and withdraws every voice.
+  if (record.ahead !== undefined) return { changes: {}, effects };
+  const revocationVoices = context.revocationVoices.filter((voice) => voice !== fingerprint);
+  return { changes: { revocationVoices }, effects };
+}
+
+// g[impl removal.sent-nothing-else] g[impl removal.still-heard]
+/** A former member is sent the payload that removed it. Its link stays for a moment, in which it can send a newer one. */
+function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): LinkStep {
+  const reason = revokedReason(version.seq);
+  const proof: LinkEffect[] =
+    removal === undefined
+      ? []
+      : [{ do: 'tree', event: { type: 'link.revoked', linkId, version: removal, isFormer: true } }];
+  return {
+    changes: {},
+    effects: [
+      ...proof,
+      { do: 'peer', linkId, event: { type: 'peer.retire', code: closeCodes.revoked, reason } },
+    ],
+  };
+}
+
+const goOnAboveMs = 10_000;
+
+// g[impl terms.numbers]
+/**
+ * Members that followed other terms may be at a higher number than the leader, whose next payload is to be above it.
+ */
+function goOnAbove(
+  { input, standing }: LinkFacts,
+  claimed: Pick<Version, 'seq' | 'line'>,
+  at: string,
+): LinkEffect[] {
+  const { seq } = claimed;
+  if (standing === null || seq <= standing.version.seq || seq - standing.version.seq > seqJumpMax) return [];
+  if (isLater({ hash: '', ...claimed }, standing.version)) return [];
+  // A member that makes numbers up must not have the leader publish each time it greets.
+  const ageMs = (parseTimestamp(at) ?? 0) - (parseTimestamp(standing.createdAt) ?? 0);
+  if (ageMs < goOnAboveMs) return [];
+  const event: Publish = {
+    type: 'publish',
+    requestId: `above.${seq}`,
+    change: { kind: 'republish', above: seq },
+    expectSeq: null,
+    force: false,
+    actor: { kind: 'node', id: input.ownFingerprint, display: 'change of leaders' },
+  };
+  return [{ do: 'publisher', event }];
+}
+
+function tellOf(entries: readonly PeerEntry[]): SupervisorToPeer {
+  return { type: 'peer.say', message: { type: 'peers', entries } };
+}
+
+/**
+ * Whether both nodes dialled each other. Then the same process received our addresses over the other link already.
+ */
+function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGreeted): boolean {
+  const direction = links[linkId]?.direction;
+  return Object.values(links).some(
+    (other) => other.fingerprint === fingerprint && other.boot === boot && other.direction !== direction,
+  );
+}
+
+// g[impl hint.when]
+/** Sends changed addresses to the linked peers, and keeps the full list for peers that link later. */
+export function tellPeers(context: LinkFacts, { entries, news }: PeersChanged): LinkStep {
+  const effects = Object.values(context.links).flatMap(({ linkId, fingerprint, greetedAt }) => {
+    // A peer is not sent changes about itself.
+    const isNews = news.some((entry) => entry.fingerprint !== fingerprint);
+    // g[impl removal.sent-nothing-else]
+    if (greetedAt === null || !isNews || !isFellow(context, fingerprint)) return [];
+    return { do: 'peer', linkId, event: tellOf(news) } satisfies LinkEffect;
+  });
+  return { changes: { peerEntries: entries }, effects };
+}
+
+export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHints): LinkStep {
+  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'hints', from: fingerprint, entries } }] };
+}
+
+// g[impl dial.metered]
+/** The tree keeps a link that carries payloads. A metered node closes it all the same. */
+export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkRetire): LinkStep {
+  if (input.metered) {
+    const event = { type: 'peer.close' as const, code: closeCodes.ok, reason: 'this node keeps one link' };
+    const ofPeer = Object.values(links).filter((link) => link.fingerprint === fingerprint);
+    return { changes: {}, effects: ofPeer.map(({ linkId }) => ({ do: 'peer', linkId, event })) };
+  }
+  return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.surplus', fingerprint } }] };
+}
+
+/** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
+export function passVerdict(context: LinkFacts, event: CandidateJudged): LinkStep {
+  const { linkId, outcome } = event;
+  if (context.links[linkId] === undefined) return nothing;
+  switch (outcome.kind) {
+    case 'duplicate':
+      return toTree({ type: 'payload.copied', linkId, seq: outcome.seq });
+    case 'forked':
+      return toTree({ type: 'payload.forked', linkId, version: outcome.version });
+    case 'refused':
+    case 'parked':
+      return { changes: {}, effects: [{ do: 'peer', linkId, event }] };
+    default:
+      return nothing;
+  }
+}
+
+function toTree(event: SupervisorToTree): LinkStep {
+  return { changes: {}, effects: [{ do: 'tree', event }] };
+}
+
+export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
+  const { linkId, fingerprint } = event;
+  const record = context.links[linkId];
+  if (record === undefined) return nothing;
+  const { [linkId]: _gone, ...links } = context.links;
+  const reason = endText(event);
+  const effects: LinkEffect[] = [{ do: 'stop', id: peerName(linkId) }, ...endOf(record, event)];
+  if (event.greeted)
+    effects.push({ do: 'emit', event: { type: 'grove.peer-disconnected', fp: fingerprint, reason } });
+  if (event.greeted || record.direction === 'outbound') {
+    const { greeted } = event;
+    const down = {
+      type: 'link.down' as const,
+      linkId,
+      fingerprint,
+      greeted,
+      error: !isOrderly(event, links),
+      reason,
+    };
+    effects.push({ do: 'dialLoop', event: event.at === null ? down : { at: event.at, ...down } });
+  }
+  return { changes: { links }, effects };
+}
+
+/**
+ * Ends that call for no redial at once: both sides agreed, or there is another link. Without one the link that was kept
+ * leads to another process with our key, and the peer learns that when we come back.
+ */
+function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['links']): boolean {
+  if (by === 'transport') return false;
+  if (code !== closeCodes.duplicate) return code === closeCodes.ok;
+  return by === 'us' || Object.values(others).some((link) => link.fingerprint === fingerprint);
+}
+
+/** How a link ended, in words for events and for an operator. */
+export function endText({ by, code, reason, aborted }: PeerClosed): string {
+  const word = code === null ? 'time-out' : by === 'transport' ? `transport ${code}` : closeCodeName(code);
+  const why = aborted === null ? reason : abortReasonText(aborted);
+  return why === '' || why === word ? word : `${word}: ${why}`;
+}
+
+// g[impl gossip.suspicion]
+/**
+ * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are needed.
+ */
+export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
+  const { publishes, standing, input } = context;
+  // A node that takes a grove that was handed to it goes on: its grant has the best rank, or was taken back and so loses.
+  const takesHandedOver = publishes && standing?.succession?.next === input.ownFingerprint;
+  if (takesHandedOver || !saysRemoved(context, event)) return nothing;
+  const voices = context.revocationVoices.filter((voice) => voice !== event.fingerprint);
+  return {
+    changes: { revocationVoices: [...voices, event.fingerprint].slice(-revocationVoicesMin) },
+    effects: [],
+  };
+}
+
+/**
+ * A report with a payload number that this node already has is outdated, because that payload lists the node or was
+ * replaced. Numbers of other terms say nothing, so a peer that greeted with later terms is always believed.
+ */
+export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
+  if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
+  const { standing, links } = context;
+  const removedAt = parseRevokedReason(event.reason);
+  if (removedAt === null) return event.fingerprint === standing?.leaderFingerprint;
+  return removedAt > (standing?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
+}
+
+/** A new payload lists this node, so earlier reports of its removal were about an older one. */
+export function forgetVoices({ revocationVoices, standing }: LinkFacts, { node }: NodeChanged): LinkStep {
+  if (revocationVoices.length === 0 || node.revoked || node.standing === standing) return nothing;
+  return { changes: { revocationVoices: [] }, effects: [] };
+}
+
+/** The dial loop's word passes through this actor, so that it reaches the publisher after the greeting of the last member. */
+export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
+  return { changes: {}, effects: [{ do: 'publisher', event }] };
+}

@@ -1,0 +1,156 @@
+/** The context of the links actor, and the type of its steps. The context is plain JSON. */
+import { isLater } from '../../src/protocol/index.ts';
+import type { PeerEntry, RequestActor, Version } from '../../src/protocol/types.ts';
+import type { SupervisorToDialLoop } from '../dial/dial-events.ts';
+import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
+import type { SupervisorToTree } from '../gossip-events.ts';
+import type { GroveEvent } from '../grove-events.ts';
+import type { PeerInput } from '../peer/peer-context.ts';
+import type { LinkEnded, LinkReady, SupervisorToPeer } from '../peer/peer-events.ts';
+import type { ToPublisher } from '../publisher-machine.ts';
+import type { SupervisorToJoin } from '../supervisor/join-events.ts';
+
+export interface LinkRecord {
+  readonly linkId: string;
+  readonly fingerprint: string;
+  readonly direction: 'inbound' | 'outbound';
+  readonly address: string;
+  /** Ascends in the order links came up. */
+  readonly order: number;
+  /** The peer's boot number, once it said hello. */
+  readonly boot: string | null;
+  /** When it said hello, RFC 3339 UTC. */
+  readonly greetedAt: string | null;
+  /** The payload that its greeting claimed, if that was later than this node's. */
+  readonly ahead?: Pick<Version, 'seq' | 'line'>;
+  /** Of a former member: the payload that removed it, if this node has that payload. */
+  readonly removal?: Version;
+  /** Its greeting said that it may have lost a payload in a crash. */
+  readonly recovering?: boolean;
+  /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */
+  readonly retiring: boolean;
+}
+
+/** The request that a running join answers. */
+export interface JoinInProgress {
+  readonly requestId: string;
+  readonly actor: RequestActor;
+  readonly pin: JoinPin;
+  readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
+  /** The invite's leader dials this node, and is let in. */
+  readonly leaderDials?: boolean;
+  /** The open link of the current attempt; null without one. Links of the previous grove may still be closing. */
+  readonly linkId: string | null;
+}
+
+/** The facts that only the links actor changes. */
+export interface LinkMemory {
+  readonly links: { readonly [linkId: string]: LinkRecord };
+  readonly linksMade: number;
+  /** The last boot numbers of each fingerprint, oldest first. */
+  readonly boots: { readonly [fingerprint: string]: readonly string[] };
+  /** Fingerprints that two processes use, and when they last met, RFC 3339 UTC. */
+  readonly conflicts: { readonly [fingerprint: string]: string };
+  /** Fingerprints that closed a link saying that we are no member any more. */
+  readonly revocationVoices: readonly string[];
+  /** What peers are told about addresses. */
+  readonly peerEntries: readonly PeerEntry[];
+  /** The peers of links that failed within the window, once for each failure. */
+  readonly linkFailures: readonly string[];
+}
+
+/** The node's place in its grove, which the supervisor decides. */
+export interface NodeFacts {
+  readonly standing: Standing | null;
+  readonly revoked: boolean;
+  /** Of a removed node: the members of the last payload that listed it. Empty while the node is a member. */
+  readonly companions: readonly string[];
+  readonly join: JoinInProgress | null;
+  /** Whether there is a publisher. */
+  readonly publishes: boolean;
+}
+
+/** Everything that a step about links reads. */
+export interface LinkFacts extends LinkMemory, NodeFacts {
+  readonly input: { readonly ownFingerprint: string; readonly boot: string; readonly metered?: boolean };
+}
+
+export interface LinksContext extends LinkFacts {
+  /** The trust gate as it was last set; null while the transport still refuses everybody. */
+  readonly gate: TrustSet | null;
+}
+
+export type LinksInput = LinkMemory & Pick<LinkFacts, 'input'>;
+
+export type LinkEffect =
+  | { readonly do: 'tree'; readonly event: SupervisorToTree }
+  | { readonly do: 'dialLoop'; readonly event: SupervisorToDialLoop }
+  | { readonly do: 'publisher'; readonly event: ToPublisher }
+  | { readonly do: 'join'; readonly event: SupervisorToJoin }
+  | { readonly do: 'endpoint'; readonly event: TrustSet | LinkReject }
+  | { readonly do: 'reports'; readonly event: LinkEnded }
+  | { readonly do: 'enrolments'; readonly event: LinkReady | LinkEnded }
+  | { readonly do: 'peer'; readonly linkId: string; readonly event: SupervisorToPeer }
+  | { readonly do: 'spawn-peer'; readonly input: PeerInput }
+  | { readonly do: 'stop'; readonly id: string }
+  | { readonly do: 'forgive-later'; readonly fingerprint: string }
+  | { readonly do: 'emit'; readonly event: GroveEvent };
+
+export interface LinkStep {
+  readonly changes: Partial<LinkMemory & Pick<NodeFacts, 'join'>>;
+  readonly effects: readonly LinkEffect[];
+}
+
+export const nothing: LinkStep = { changes: {}, effects: [] };
+
+export function initialLinksContext(input: LinksInput): LinksContext {
+  return {
+    standing: null,
+    revoked: false,
+    companions: [],
+    join: null,
+    publishes: false,
+    gate: null,
+    ...input,
+  };
+}
+
+/** One step of several, each of which sees the changes of those before it. */
+export function chain<Event>(...steps: readonly ((context: LinkFacts, event: Event) => LinkStep)[]) {
+  return (context: LinkFacts, event: Event): LinkStep =>
+    steps.reduce((before, step) => {
+      const { changes, effects } = step({ ...context, ...before.changes }, event);
+      return { changes: { ...before.changes, ...changes }, effects: [...before.effects, ...effects] };
+    }, nothing);
+}
+
+/** Sends the event to every link except the given ones. */
+export function toLinks(
+  context: LinkFacts,
+  event: SupervisorToPeer,
+  except: readonly string[] = [],
+): LinkEffect[] {
+  return Object.keys(context.links)
+    .filter((linkId) => !except.includes(linkId))
+    .map((linkId) => ({ do: 'peer', linkId, event }));
+}
+
+export function membersToDial({ standing, revoked, companions }: LinkFacts): readonly string[] {
+  if (standing === null) return [];
+  if (!revoked) return standing.members;
+  return companions.length > 0 ? companions : [standing.leaderFingerprint];
+}
+
+export function isAhead({ standing }: LinkFacts, claimed: LinkRecord['ahead']): boolean {
+  return standing !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, standing.version);
+}
+
+/** A peer greeted with a payload that this node does not have yet. */
+export function isCatchingUp(context: LinkFacts): boolean {
+  return Object.values(context.links).some(({ ahead }) => isAhead(context, ahead));
+}
+
+/** The field that marks a greeting after a crash; no field for other greetings. */
+export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<LinkRecord, 'recovering'> {
+  return recovering ? { recovering } : {};
+}

@@ -1,0 +1,33 @@
+/** The events between the links actor, the supervisor and the subscribers. */
+import type { GroveEvent } from '../grove-events.ts';
+import type { LinkStep, NodeFacts } from './links-context.ts';
+
+/** The actors that keep something for each link, and the endpoint, which enforces the trust gate. */
+export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLoop', 'publisher'] as const;
+export type Subscriber = (typeof subscribers)[number];
+
+// Supervisor → links.
+/** The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of members. */
+export type NodeChanged = {
+  readonly type: 'node.changed';
+  readonly node: NodeFacts;
+  readonly membersRemoved?: readonly string[] | undefined;
+};
+/** This actor has just started: tell it of the open links. */
+export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
+/** The links in the table were those of a links actor that failed: close them. */
+export type LinksInherit = { readonly type: 'links.inherit' };
+/** The node stops: close every link, and accept no more. */
+export type LinksClose = { readonly type: 'links.close' };
+export type SupervisorToLinks = NodeChanged | LinksSubscribe | LinksInherit | LinksClose;
+
+// Links → supervisor.
+/** The fields that a step changed, and its events for operators. */
+export type LinksChanged = {
+  readonly type: 'links.changed';
+  readonly changes: LinkStep['changes'];
+  readonly events: readonly GroveEvent[];
+};
+/** The last link has closed after `links.close`. */
+export type LinksClosed = { readonly type: 'links.closed' };
+export type LinksToSupervisor = LinksChanged | LinksClosed;

@@ -1,0 +1,271 @@
+/**
+ * The links of a node: who may open one, which are open, and which of two links to one peer stays.
+ *
+ * Several actors keep something for each link: the tree knows whether it is eager, the reports how far it is from the leader,
+ * the dial loop whom it need not dial. Each of them can fail and be replaced while the links stay open, and an actor that
+ * misses a link is silent on it for ever. So one actor owns the table of links and the peer actor of each, and the others
+ * subscribe to it: they hear of every link that opens or closes, and a new subscriber is first told of the open ones.
+ *
+ * The states are the trust gate. The supervisor says what the node is in its grove (`node.changed`), and the state that follows
+ * from it says whose links are accepted. Three things must always hold: every link that is handed to this actor gets a peer
+ * actor or is closed; a subscriber that heard of a link hears of its end; and at most one greeted link to a peer stays.
+ */
+import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
+import { peerName, toSupervisor } from '../actor-of-node.ts';
+import { expectType, hasChanges } from '../changes.ts';
+import { supervisorDelays } from '../delays.ts';
+import type { BookSave, DialLoopToSupervisor } from '../dial/dial-events.ts';
+import type { LinkAccepted } from '../events.ts';
+import { interpreter, type Step, toNamesake } from '../interpreter.ts';
+import type { LinksNotice } from '../notices.ts';
+import type { CandidateJudged, PeerToSupervisor } from '../peer/peer-events.ts';
+import { peerMachine } from '../peer/peer-machine.ts';
+import type { JoinToSupervisor } from '../supervisor/join-events.ts';
+import { unprovidedAction } from '../unprovided.ts';
+import * as duplicates from './duplicates.ts';
+import * as joins from './join-link.ts';
+import * as failures from './link-failures.ts';
+import * as steps from './link-steps.ts';
+import {
+  chain,
+  initialLinksContext,
+  type LinkEffect,
+  type LinksContext,
+  type LinksInput,
+  nothing,
+} from './links-context.ts';
+import type { LinksChanged, LinksClosed, SupervisorToLinks } from './links-events.ts';
+import * as subscribers from './subscribers.ts';
+import * as gate from './trust-gate.ts';
+
+export type LinksEvent =
+  | SupervisorToLinks
+  | LinkAccepted
+  | Exclude<DialLoopToSupervisor, BookSave>
+  | JoinToSupervisor
+  | PeerToSupervisor
+  | CandidateJudged
+  | DoneActorEvent<unknown, `peer.${string}`>
+  | ErrorActorEvent<unknown, `peer.${string}`>
+  | { readonly type: 'link.forgiven'; readonly fingerprint: string };
+
+const base = setup({
+  types: {
+    input: {} as LinksInput,
+    context: {} as LinksContext,
+    events: {} as LinksEvent,
+  },
+  actors: { peer: peerMachine },
+  actions: { postLinks: unprovidedAction<LinksNotice>('postLinks') },
+  guards: {
+    joins: ({ event }) => nodeIn(event).join !== null,
+    hasGrove: ({ event }) => nodeIn(event).standing !== null,
+    isOutside: ({ event }) => nodeIn(event).standing === null && nodeIn(event).join === null,
+    changesListing: ({ context, event }) => nodeIn(event).revoked !== context.revoked,
+    changesMembers: ({ context, event }) =>
+      !context.revoked && expectType(event, 'node.changed').membersRemoved !== undefined,
+    hasCompanions: ({ context }) => context.companions.length > 0,
+    isRevoked: ({ context }) => context.revoked,
+    failsTooOften: ({ context, event }) =>
+      'fingerprint' in event && failures.linksFailTooOften(context, event.fingerprint),
+    hasNoLinks: ({ context }) => Object.keys(context.links).length === 0,
+  },
+  delays: { restartForgiven: supervisorDelays.restartForgiven },
+});
+
+type Effect =
+  | LinkEffect
+  | { readonly do: 'supervisor'; readonly event: LinksChanged }
+  | { readonly do: 'post' };
+
+export const { take, on } = interpreter(base).withEffects<Effect>(
+  {
+    endpoint: toNamesake,
+    tree: toNamesake,
+    reports: toNamesake,
+    enrolments: toNamesake,
+    dialLoop: toNamesake,
+    publisher: toNamesake,
+    join: toNamesake,
+    supervisor: toNamesake,
+    peer: (_enqueue, { linkId, event }, { tell }) => tell(peerName(linkId), event),
+    'spawn-peer': (enqueue, { input }) => {
+      const id = peerName(input.linkId);
+      enqueue.spawnChild('peer', { id, systemId: id, input });
+    },
+    stop: (enqueue, { id }) => enqueue.stopChild(id),
+    'forgive-later': (enqueue, { fingerprint }) =>
+      enqueue.raise({ type: 'link.forgiven', fingerprint }, { delay: 'restartForgiven' }),
+    // The step's `links.changed` carries the event to the supervisor.
+    emit: () => {},
+    post: (enqueue, _effect, { after }) => {
+      const { links, conflicts } = after();
+      enqueue({ type: 'postLinks', params: { links, conflicts } });
+    },
+  },
+  announced,
+);
+
+const opens = ['link.accepted', 'link.dialled'] as const;
+const admission = [{ guard: 'failsTooOften', actions: 'turnAwayFailing' }, { actions: 'greetPeer' }] as const;
+
+export const linksMachine = base
+  .extend({
+    actions: {
+      noteNode: base.assign(({ event }) => nodeIn(event)),
+      catchUp: on('links.subscribe', subscribers.catchUp),
+      reportClosed: base.sendTo(toSupervisor, { type: 'links.closed' } satisfies LinksClosed),
+
+      trustNobody: take(gate.trustNobody),
+      trustInviter: take(gate.trustInviter),
+      trustMembers: on('node.changed', gate.followMembers),
+      trustLeader: take(gate.trustLeader),
+      trustCompanions: take(gate.trustCompanions),
+      receiveNobody: take(gate.receiveNobody),
+      closeJoin: take(gate.closeJoin),
+      closeRevoked: take(gate.closeRevoked),
+      closeLeaving: take(gate.closeLeaving),
+      closeForGood: take(gate.closeForGood),
+
+      greetPeer: on(opens, steps.greetPeer),
+      turnAway: on([...opens, 'join.reached'], steps.turnAway),
+      welcomePeer: on(
+        'peer.greeted',
+        chain(
+          steps.noteGreeted,
+          duplicates.judgeBoots,
+          duplicates.settleDuplicates,
+          steps.welcomePeer,
+          subscribers.announceGreeted,
+        ),
+      ),
+      noteConflict: on('peer.cloned', duplicates.noteConflict),
+      passHints: on('peer.hints', steps.passHints),
+      tellPeers: on('peers.changed', steps.tellPeers),
+      offerSurplus: on('link.retire', steps.offerSurplus),
+      passVerdict: on('candidate.judged', steps.passVerdict),
+      passSought: on('members.sought', steps.passSought),
+      hearFarewell: on('peer.closed', chain(steps.hearRevocation, steps.forgetLink)),
+      forgetVoices: on('node.changed', steps.forgetVoices),
+      forgetLink: on('peer.closed', steps.forgetLink),
+
+      greetInviter: on('join.reached', joins.greetInviter),
+      admitLeader: on('link.accepted', joins.admitLeader),
+      noteGreeted: on('peer.greeted', chain(steps.noteGreeted, subscribers.announceGreeted)),
+      dropInviter: on('join.dropped', joins.dropInviter),
+      tellJoin: on(['peer.answered', 'candidate.judged', 'peer.closed'], joins.tellJoin),
+
+      closeFailed: take((context, event) =>
+        'actorId' in event ? failures.closeFailed(context, event.actorId) : nothing,
+      ),
+      closeInherited: take(failures.closeInherited),
+      turnAwayFailing: on(opens, failures.turnAwayFailing),
+      forgiveLink: on('link.forgiven', (context, { fingerprint }) =>
+        failures.forgiveLink(context, fingerprint),
+      ),
+    },
+  })
+  .createMachine({
+    id: 'links',
+    context: ({ input }) => initialLinksContext(input),
+    initial: 'shut',
+    on: {
+      'links.subscribe': { actions: 'catchUp' },
+      'links.inherit': { actions: 'closeInherited' },
+      'links.close': '.closing',
+      'link.accepted': { actions: 'turnAway' },
+      'link.dialled': { actions: 'turnAway' },
+      'join.reached': { actions: 'turnAway' },
+      'peers.changed': { actions: 'tellPeers' },
+      'candidate.judged': { actions: 'passVerdict' },
+      'peer.closed': { actions: 'forgetLink' },
+      'xstate.error.actor.*': { actions: 'closeFailed' },
+      'link.forgiven': { actions: 'forgiveLink' },
+    },
+    states: {
+      shut: {
+        on: {
+          'node.changed': [
+            { guard: 'hasGrove', target: 'open', actions: 'noteNode' },
+            { guard: 'joins', target: 'joining', actions: 'noteNode' },
+          ],
+        },
+      },
+      joining: {
+        entry: 'trustInviter',
+        on: {
+          'node.changed': [
+            { guard: 'hasGrove', target: 'open', actions: 'noteNode' },
+            { guard: 'isOutside', target: 'shut', actions: ['closeJoin', 'noteNode'] },
+          ],
+          'join.reached': { actions: 'greetInviter' },
+          'link.accepted': { actions: 'admitLeader' },
+          'join.dropped': { actions: 'dropInviter' },
+          'peer.greeted': { actions: 'noteGreeted' },
+          'peer.answered': { actions: 'tellJoin' },
+          'candidate.judged': { actions: ['tellJoin', 'passVerdict'] },
+          'peer.closed': { actions: ['forgetLink', 'tellJoin'] },
+        },
+      },
+      open: {
+        initial: 'deciding',
+        on: {
+          'node.changed': [
+            { guard: 'isOutside', target: 'shut', actions: ['closeLeaving', 'trustNobody', 'noteNode'] },
+            { guard: 'changesListing', target: '.deciding', actions: ['forgetVoices', 'noteNode'] },
+            { guard: 'changesMembers', actions: ['forgetVoices', 'noteNode', 'trustMembers'] },
+            { actions: ['forgetVoices', 'noteNode'] },
+          ],
+          'link.accepted': admission,
+          'link.dialled': admission,
+          'link.retire': { actions: 'offerSurplus' },
+          'peer.greeted': { actions: 'welcomePeer' },
+          'peer.cloned': { actions: 'noteConflict' },
+          'peer.hints': { actions: 'passHints' },
+          'members.sought': { actions: 'passSought' },
+        },
+        states: {
+          deciding: {
+            always: [
+              { guard: 'hasCompanions', target: 'toCompanions' },
+              { guard: 'isRevoked', target: 'toLeader' },
+              { target: 'toMembers' },
+            ],
+          },
+          toMembers: {
+            entry: 'trustMembers',
+            on: { 'peer.closed': { actions: 'hearFarewell' } },
+          },
+          toLeader: { entry: ['closeRevoked', 'trustLeader'] },
+          toCompanions: { entry: ['closeRevoked', 'trustCompanions'] },
+        },
+      },
+      closing: {
+        entry: ['closeForGood', 'receiveNobody'],
+        // A peer actor is done just after its `peer.closed`, and XState warns of events for a stopped parent.
+        on: { 'xstate.done.actor.*': { guard: 'hasNoLinks', actions: 'reportClosed' } },
+      },
+    },
+  });
+
+function nodeIn(event: LinksEvent) {
+  return expectType(event, 'node.changed').node;
+}
+
+/**
+ * Completes a step: its changes are posted and told to the supervisor, and the gate that it sets is kept for a new endpoint.
+ * The supervisor hears before the publisher, which may answer at once with a payload that removes the peer.
+ */
+function announced(_before: LinksContext, step: Step<LinksContext, Effect>): Step<LinksContext, Effect> {
+  const events = step.effects.flatMap((effect) => (effect.do === 'emit' ? [effect.event] : []));
+  let { changes, effects } = step;
+  if (hasChanges(changes) || events.length > 0) {
+    const first = effects.findIndex((effect) => effect.do === 'publisher');
+    const told: Effect = { do: 'supervisor', event: { type: 'links.changed', changes, events } };
+    effects = [{ do: 'post' }, ...effects.toSpliced(first === -1 ? effects.length : first, 0, told)];
+  }
+  for (const effect of effects)
+    if (effect.do === 'endpoint' && effect.event.type === 'trust.set')
+      changes = { ...changes, gate: effect.event };
+  return { changes, effects };
+}

@@ -1,0 +1,79 @@
+/** What the subscribers of the links actor are told of a link, and what a new subscriber is told of the open links. */
+
+import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
+import {
+  doubtOf,
+  type LinkEffect,
+  type LinkFacts,
+  type LinkRecord,
+  type LinkStep,
+  type LinksContext,
+  nothing,
+} from './links-context.ts';
+import type { LinksSubscribe, Subscriber } from './links-events.ts';
+
+// g[impl membership.subscribers]
+export function catchUp(context: LinksContext, { subscriber }: LinksSubscribe): LinkStep {
+  return { changes: {}, effects: missedBy[subscriber](context) };
+}
+
+const missedBy: { readonly [Name in Subscriber]: (context: LinksContext) => readonly LinkEffect[] } = {
+  endpoint: ({ gate }) => (gate === null ? [] : [{ do: 'endpoint', event: gate }]),
+  tree: linksAgain,
+  reports: (context) => greetedLinks(context).map(toReports),
+  enrolments: (context) => greetedLinks(context).map(toEnrolments),
+  dialLoop: linksUp,
+  publisher: heardSoFar,
+};
+
+/** A peer has greeted, so the subscribers with messages of their own may use its link. */
+export function announceGreeted({ links }: LinkFacts, link: Pick<LinkRecord, 'linkId'>): LinkStep {
+  return link.linkId in links ? { changes: {}, effects: [toReports(link), toEnrolments(link)] } : nothing;
+}
+
+export function endOf({ linkId, greetedAt }: LinkRecord, { by, code, reason }: LinkEnd): LinkEffect[] {
+  const gone: LinkEffect = { do: 'tree', event: { type: 'link.gone', linkId } };
+  if (greetedAt === null) return [gone];
+  const event: LinkEnded = { type: 'link.ended', linkId, by, code, reason };
+  return [{ do: 'reports', event }, { do: 'enrolments', event }, gone];
+}
+
+function greetedLinks({ links }: LinkFacts): readonly LinkRecord[] {
+  return Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+}
+
+/** The peer actor has the hello, which says whether the peer reads reports. */
+function toReports({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
+  return { do: 'peer', linkId, event: { type: 'peer.introduce', to: 'reports' } };
+}
+
+function toEnrolments({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
+  return { do: 'enrolments', event: { type: 'link.ready', linkId } };
+}
+
+/** Each link is greeted anew, and its peer actor tells what the peer said last. */
+function linksAgain({ links }: LinkFacts): LinkEffect[] {
+  return Object.values(links).flatMap(({ linkId, fingerprint }): LinkEffect[] => [
+    { do: 'tree', event: { type: 'link.opened', linkId, fingerprint, isKnown: false } },
+    { do: 'peer', linkId, event: { type: 'peer.introduce' } },
+  ]);
+}
+
+function linksUp({ links }: LinkFacts): LinkEffect[] {
+  return Object.values(links).flatMap(
+    ({ linkId, fingerprint, address, direction, greetedAt: at }): LinkEffect[] =>
+      at === null
+        ? []
+        : [{ do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at } }],
+  );
+}
+
+/** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
+export function heardSoFar({ links, standing }: LinkFacts): LinkEffect[] {
+  const seq = standing?.version.seq ?? 0;
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return greeted.map((link) => ({
+    do: 'publisher',
+    event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...link.ahead, ...doubtOf(link) },
+  }));
+}

@@ -1,0 +1,116 @@
+/** Who may open a link in each state of the links actor, and which open links close when that changes. */
+
+import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
+import type { Standing, TrustSet } from '../events.ts';
+import { type LinkEffect, type LinkFacts, type LinkStep, nothing, toLinks } from './links-context.ts';
+import type { NodeChanged } from './links-events.ts';
+
+/** Who may open links. Where leaders change, whoever was removed may have been removed by a thief. */
+export function trustOf({ members, version, succession }: Standing): TrustSet {
+  const trust = { type: 'trust.set' as const, members, seq: version.seq };
+  return succession === undefined ? trust : { ...trust, admitsFormer: true };
+}
+
+/** A member accepts the members of the payload in force. */
+export function beginMembership({ standing }: LinkFacts): LinkStep {
+  if (standing === null) return nothing;
+  return { changes: {}, effects: [{ do: 'endpoint', event: trustOf(standing) }] };
+}
+
+// g[impl membership.trust] g[impl gossip.revocation]
+/** Removed members are told first, and then the gate closes for them. */
+export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeChanged): LinkStep {
+  const { links, standing } = context;
+  if (standing === null) return nothing;
+  const event = { type: 'peer.revoke' as const, version: standing.version };
+  const revoked = Object.values(links)
+    .filter(({ fingerprint }) => membersRemoved.includes(fingerprint))
+    .map(({ linkId }): LinkEffect => ({ do: 'peer', linkId, event }));
+  return { changes: {}, effects: [...revoked, ...beginMembership(context).effects] };
+}
+
+/** A joining node accepts the invite's leader if the invite says that the leader dials. */
+export function trustInviter({ join }: LinkFacts): LinkStep {
+  if (join?.leaderDials !== true) return nothing;
+  const event: TrustSet = {
+    type: 'trust.set',
+    members: [join.pin.leaderFingerprint],
+    seq: 0,
+    farewell: notNow,
+  };
+  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+}
+
+const notNow = { code: closeCodes.ok, reason: 'this node takes no links now' };
+
+export function closeJoin(context: LinkFacts): LinkStep {
+  const { effects } = closeLinks(context, closeCodes.ok, 'the join was given up');
+  return {
+    changes: {},
+    effects: context.join?.leaderDials ? [...effects, ...trustNobody(context).effects] : effects,
+  };
+}
+
+export function closeRevoked(context: LinkFacts): LinkStep {
+  return closeLinks(context, closeCodes.ok, 'this node was revoked');
+}
+
+/** Also forgets the peers of the grove. */
+export function closeLeaving(context: LinkFacts): LinkStep {
+  const { effects } = closeLinks(context, closeCodes.ok, leavingReason);
+  return { changes: { revocationVoices: [], peerEntries: [], boots: {}, conflicts: {} }, effects };
+}
+
+export function trustNobody(context: LinkFacts): LinkStep {
+  return { changes: {}, effects: [{ do: 'endpoint', event: nobodyTrusted(context) }] };
+}
+
+// g[impl membership.return]
+/** A revoked node accepts links of the leader only, which dials it when it is invited again. */
+export function trustLeader({ standing }: LinkFacts): LinkStep {
+  if (standing === null) return nothing;
+  const { leaderFingerprint, version } = standing;
+  const event = {
+    type: 'trust.set' as const,
+    ...{ members: [leaderFingerprint], seq: version.seq },
+    farewell: notNow,
+  };
+  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+}
+
+// g[impl terms.removed] g[impl removal.still-heard]
+/**
+ * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
+ * may have a newer payload. So may a member that a thief removed before this node.
+ */
+export function trustCompanions({ companions, standing }: LinkFacts): LinkStep {
+  if (companions.length === 0) return nothing;
+  const seq = standing?.version.seq ?? 0;
+  const event = { type: 'trust.set' as const, members: companions, seq, admitsFormer: true };
+  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+}
+
+// g[impl gossip.stopping]
+/**
+ * Closes the trust gate of a stopping node with its own close reason. Members that dial now must not conclude that
+ * they were removed.
+ */
+export function receiveNobody(context: LinkFacts): LinkStep {
+  const event = { ...nobodyTrusted(context), farewell };
+  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+}
+
+const farewell = { code: closeCodes.shuttingDown, reason: 'this node stops' };
+
+function nobodyTrusted({ standing }: LinkFacts): TrustSet {
+  return { type: 'trust.set', members: [], seq: standing?.version.seq ?? 0 };
+}
+
+/** Closes every link of a stopping node. */
+export function closeForGood(context: LinkFacts): LinkStep {
+  return closeLinks(context, farewell.code, farewell.reason);
+}
+
+export function closeLinks(context: LinkFacts, code: number, reason: string): LinkStep {
+  return { changes: {}, effects: toLinks(context, { type: 'peer.close', code, reason }) };
+}

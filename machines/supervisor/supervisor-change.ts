@@ -1,0 +1,43 @@
+/**
+ * The supervisor's steps in a change of groves. The node leaves its grove, which the store keeps, and joins or founds the next
+ * one. If that fails, it returns to the kept grove. The operator gets one answer, when the node is in either grove.
+ */
+import {
+  type GroveChange,
+  nothing,
+  type SupervisorContext,
+  type SupervisorEffect,
+  type SupervisorStep,
+  settle,
+} from './supervisor-context.ts';
+
+export function changeOf({ changing }: SupervisorContext): GroveChange {
+  if (changing == null) throw new Error('no change of groves is under way');
+  return changing;
+}
+
+// g[impl membership.instead]
+/** A step that answers the request for the next grove ends the change. If it refuses, the answer waits for the return. */
+export function withChangeOfGroves({ changing }: SupervisorContext, step: SupervisorStep): SupervisorStep {
+  if (changing == null || 'changing' in step.changes) return step;
+  const answerIn = (effect: SupervisorEffect) =>
+    effect.do === 'emit' &&
+    effect.event.type === 'request.settled' &&
+    effect.event.requestId === changing.next.requestId
+      ? [effect.event.verdict]
+      : [];
+  const [answer] = step.effects.flatMap(answerIn);
+  if (answer === undefined) return step;
+  if (answer.ok) return { ...step, changes: { ...step.changes, changing: null } };
+  return {
+    changes: { ...step.changes, changing: { ...changing, refusal: answer.reason } },
+    effects: step.effects.filter((effect) => answerIn(effect).length === 0),
+  };
+}
+
+export function settleReturned(context: SupervisorContext): SupervisorStep {
+  const { next, refusal } = changeOf(context);
+  if (refusal === null) return nothing;
+  const reason = { ...refusal, message: `${refusal.message}; the node is back in its grove` };
+  return { changes: { changing: null }, effects: [settle(next.requestId, { ok: false, reason })] };
+}

@@ -1,0 +1,187 @@
+/** The words of the supervisor's chart: its children and guards, and what the effects of its steps mean. */
+import { type InputFrom, setup } from 'xstate';
+import type { RequestActor } from '../../src/protocol/types.ts';
+import { linksName, peerName, replacedName, reportsName } from '../actor-of-node.ts';
+import { applierMachine } from '../applier/applier-machine.ts';
+import { actuatorMachine } from '../apps/actuator-machine.ts';
+import { supervisorDelays } from '../delays.ts';
+import type { BookSave } from '../dial/dial-events.ts';
+import { dialMachine } from '../dial/dial-machine.ts';
+import type { LinkReject, TrustSet } from '../events.ts';
+import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
+import { interpreter } from '../interpreter.ts';
+import type { NodeChanged } from '../links/links-events.ts';
+import { linksMachine } from '../links/links-machine.ts';
+import type { LifeNotice } from '../notices.ts';
+import type { EnrolmentHeard, LinkEnded, LinkReady, ProbeHeard } from '../peer/peer-events.ts';
+import { publisherMachine } from '../publisher-machine.ts';
+import { concernsReplaced, type ToReplaced } from '../replaced-events.ts';
+import { trialMachine } from '../trial/trial-machine.ts';
+import { unprovidedAction, unprovidedActor, unprovidedLogic } from '../unprovided.ts';
+import { joinMachine } from './join-machine.ts';
+import { reportNews } from './report-triggers.ts';
+import * as changes from './supervisor-change.ts';
+import type {
+  ServiceName,
+  SupervisorContext,
+  SupervisorEffect,
+  SupervisorEmitted,
+  SupervisorEvent,
+  SupervisorInput,
+  SupervisorStep,
+} from './supervisor-context.ts';
+import * as joins from './supervisor-join.ts';
+import * as links from './supervisor-links.ts';
+import * as requests from './supervisor-requests.ts';
+import * as services from './supervisor-services.ts';
+import * as takeOvers from './supervisor-take-over.ts';
+import * as trials from './supervisor-trial.ts';
+
+const actors = {
+  endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
+  bookkeeper: unprovidedActor<Record<never, never>, BookSave>('bookkeeper'),
+  replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
+  enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard | LinkReady | LinkEnded>('enrolments'),
+  probes: unprovidedActor<Record<never, never>, ProbeHeard>('probes'),
+  departGrove: unprovidedActor<{ readonly keepsRows?: true }>('departGrove'),
+  readKeptGrove: unprovidedActor<{ readonly actor: RequestActor }>('readKeptGrove'),
+  applier: applierMachine,
+  tree: unprovidedLogic<TreeInput, SupervisorToTree>('tree'),
+  reports: unprovidedLogic<ReportsInput, ToReports>('reports'),
+  dialLoop: dialMachine,
+  join: joinMachine,
+  publisher: publisherMachine,
+  trial: trialMachine,
+  paramActuator: actuatorMachine,
+  links: linksMachine,
+};
+
+export const base = setup({
+  types: {
+    input: {} as SupervisorInput,
+    context: {} as SupervisorContext,
+    events: {} as SupervisorEvent,
+    emitted: {} as SupervisorEmitted,
+  },
+  actors,
+  guards: {
+    /** Removed from a grove whose leader can change: it may have been a thief. */
+    hasCompanions: ({ context }) => context.companions.length > 0,
+    isRevoked: ({ context }) => context.standing !== null && context.revoked,
+    leads: ({ context }) => context.standing?.role === 'leader',
+    follows: ({ context }) => context.standing?.role === 'follower',
+    /** The payload removes this node or lists it again, or begins or ends its term as the leader. */
+    changesRole: ({ context: { revoked, standing }, event }) =>
+      event.type === 'payload.applied' &&
+      (event.revokesUs !== revoked || (!revoked && event.standing.role !== standing?.role)),
+    keepsLeading: ({ event }) =>
+      event.type === 'payload.applied' && !event.revokesUs && event.standing.role === 'leader',
+    takesOver: ({ event }) => takeOvers.isTakeOver(event),
+    takesOverRemoved: ({ context, event }) =>
+      takeOvers.isTakeOver(event) && takeOvers.knowsOfRemoval(context) && !takeOvers.overridesMembers(event),
+    endsTakeOver: ({ context, event }) => takeOvers.answersTakeOver(context, event),
+    saysRemoved: ({ context, event }) => takeOvers.hearsOfRemoval(context, event),
+    isNext: ({ context }) => takeOvers.isNext(context.standing, context.input.ownFingerprint),
+    becomesNext: ({ context, event }) =>
+      event.type === 'payload.applied' &&
+      !event.revokesUs &&
+      event.standing.role === 'follower' &&
+      takeOvers.isNext(event.standing, context.input.ownFingerprint),
+    revokesUs: ({ event }) => event.type === 'payload.applied' && event.revokesUs,
+    isSuspected: ({ context }) => links.isSuspected(context),
+    isUnsuspected: ({ context }) => !links.isSuspected(context),
+    leavesUnforced: ({ context, event }) =>
+      event.type === 'leave' && !event.force && context.standing?.role === 'leader',
+    joinsOwnGrove: ({ context, event }) => event.type === 'join' && joins.isOwnGrove(context, event),
+    // g[impl membership.withdraw-join]
+    withdrawsJoin: ({ context, event }) =>
+      event.type === 'request.withdraw' && event.requestId === context.join?.requestId,
+    accepts: ({ context }) => context.accepting !== null,
+    isRequest: ({ event }) => requests.isRequest(event),
+    hasNext: ({ context }) => context.changing?.refusal === null,
+    isAwaited: ({ context, event }) => event === context.changing?.next,
+    mustReturn: ({ context }) => context.changing?.refusal != null,
+    mayRestart: ({ context }) => !services.failsTooOften(context),
+    hasNoLinks: ({ context }) => Object.keys(context.links).length === 0,
+  },
+  actions: {
+    postLife: unprovidedAction<LifeNotice>('postLife'),
+  },
+  delays: supervisorDelays,
+});
+
+export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
+  {
+    links: { to: 'links' },
+    applier: { to: 'applier' },
+    tree: { to: 'tree' },
+    reports: { to: 'reports' },
+    enrolments: { to: 'enrolments' },
+    dialLoop: { to: 'dialLoop' },
+    trial: { to: 'trial' },
+    join: { to: 'join' },
+    paramActuator: { to: 'paramActuator' },
+    endpoint: { to: 'endpoint' },
+    bookkeeper: { to: 'bookkeeper' },
+    publisher: (enqueue, { event }, { after }) => {
+      if (after().publishes) enqueue.sendTo('publisher', event);
+    },
+    peer: (_enqueue, { linkId, event }, { tell }) => tell(peerName(linkId), event),
+    'spawn-peer': () => {
+      throw new Error('internal mistake: only the links actor starts peer actors');
+    },
+    'spawn-service': (enqueue, { name }, { after }) =>
+      // TypeScript cannot relate a name to its own input; `inputs` is checked by name.
+      enqueue.spawnChild(name as 'probes', {
+        id: name,
+        systemId: name,
+        input: inputs[name]?.(after()) ?? {},
+      }),
+    stop: (enqueue, { id }) => enqueue.stopChild(id),
+    'forgive-later': (enqueue) => enqueue.raise({ type: 'restart.forgiven' }, { delay: 'restartForgiven' }),
+    'tell-links': (enqueue, { membersRemoved }, { after }) => {
+      const { standing, revoked, companions, join, publishes } = after();
+      const node = { standing, revoked, companions, join, publishes };
+      enqueue.sendTo(linksName, { type: 'node.changed', node, membersRemoved } satisfies NodeChanged);
+    },
+    post: (enqueue, _effect, { after }) => {
+      const { standing, revoked, degraded, book, input } = after();
+      enqueue({
+        type: 'postLife',
+        params: { standing, revoked, degraded, book, ownFingerprint: input.ownFingerprint },
+      });
+    },
+    // The node's own report and the word of replaced payloads follow some of the events for operators.
+    emit: (enqueue, { event }, { after }) => {
+      enqueue.emit(event);
+      if (event.type === 'request.settled' || event.type === 'node.failed') return;
+      if (concernsReplaced(event)) enqueue.sendTo(replacedName, event);
+      const news = reportNews(event, after(), after().input.mayFillUp ?? false);
+      if (news !== null) enqueue.sendTo(reportsName, news);
+    },
+  },
+  (before, step) => shared(changes.withChangeOfGroves(before, step)),
+);
+
+/** A step that changes a fact of the notice board posts it first, and the links actor hears when a publisher comes or goes. */
+function shared(step: SupervisorStep): SupervisorStep {
+  const changed = step.changes;
+  let { effects } = step;
+  if ('publishes' in changed) effects = [{ do: 'tell-links' }, ...effects];
+  if ('standing' in changed || 'degraded' in changed || 'book' in changed)
+    effects = [{ do: 'post' }, ...effects];
+  return { changes: changed, effects };
+}
+
+/** The other children have no input. */
+const inputs: {
+  readonly [Name in ServiceName]?: (context: SupervisorContext) => InputFrom<(typeof actors)[Name]>;
+} = {
+  links: services.linksInput,
+  applier: services.applierInput,
+  tree: services.treeInput,
+  reports: services.reportsInput,
+  dialLoop: services.dialInput,
+  publisher: services.publisherInput,
+  trial: trials.trialInput,
+};
