@@ -249,6 +249,9 @@ export const movedExports = {
   },
   'src/operator/handlers/standbys': { 'src/operator/contract/params': ['recoverySchema'] },
   'src/operator/roles': { 'src/operator/contract/methods': ['methodRoles', 'roleNeededFor'] },
+  'src/cli/answers': { 'src/cli/released-answers': ['*'] },
+  'src/cli/commands/groups': { 'src/cli/released-answers': ['groupsAnswer'] },
+  'src/cli/commands/recovery-key': { 'src/cli/released-answers': ['successionAnswer'] },
   'src/cli/apply-file': {
     'src/settings/index': [
       'parseSettingsFile as parseApplyFile',

@@ -3,8 +3,10 @@
  * `scripts/command-pages.mjs` call this as `seedling-ctl __complete WORDS…`. The placeholder of an argument or option says which
  * names fit: `<member|group>`.
  */
+
 import type { Command } from 'commander';
 import * as z from 'zod';
+import type { AnswerOf, AppParamView, MethodName } from '../operator/index.ts';
 import { type OperatorClient, OperatorError } from '../operator/index.ts';
 import { naturalOrder } from '../text/index.ts';
 import { addCommands } from './command-groups.ts';
@@ -21,13 +23,22 @@ const timeouts = { connectTimeoutMs: 600, answerTimeoutMs: 2_000 };
 const lists: {
   readonly [placeholder: string]: { readonly methods: readonly string[]; readonly field: string };
 } = {
-  param: { methods: ['/grove/values', '/grove/params'], field: 'name' },
-  grove_param: { methods: ['/grove/values', '/grove/params'], field: 'name' },
-  member: { methods: ['/grove/members'], field: 'label' },
-  group: { methods: ['/grove/groups'], field: 'name' },
-  app: { methods: ['/apps/list'], field: 'app' },
-  key: { methods: ['/keys/list'], field: 'label' },
+  param: namesIn(['/grove/values', '/grove/params'], 'name'),
+  grove_param: namesIn(['/grove/values', '/grove/params'], 'name'),
+  member: namesIn(['/grove/members'], 'label'),
+  group: namesIn(['/grove/groups'], 'name'),
+  app: namesIn(['/apps/list'], 'app'),
+  key: namesIn(['/keys/list'], 'label'),
 };
+
+function namesIn<Name extends MethodName>(
+  methods: readonly Name[],
+  field: string & keyof RowOf<AnswerOf<Name>>,
+) {
+  return { methods, field };
+}
+
+type RowOf<List> = List extends readonly (infer Row)[] ? Row : never;
 
 // i[impl ctl.completion]
 /** Prints one name a line. `words` stand before the cursor. Prints nothing when there is no node to ask. */
@@ -77,7 +88,9 @@ async function namesFor(
   const list = lists[placeholder];
   if (list === undefined) {
     const app = await client.request('/apps/show', { app: operands[0] ?? '' });
-    return app.ok ? column((app.value as { readonly params?: unknown }).params, 'name') : [];
+    return app.ok
+      ? column((app.value as AnswerOf<'/apps/show'>).params, 'name' satisfies keyof AppParamView)
+      : [];
   }
   for (const method of list.methods) {
     const answer = await client.request(method);

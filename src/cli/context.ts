@@ -1,5 +1,5 @@
 /** The context of every command: its output and input, and the connection to the node. */
-import type { Environment, OperatorClient } from '../operator/index.ts';
+import type { AnswerOf, Environment, MethodName, OperatorClient, RequestOf } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import type { ChangesUnderWay } from './changes-under-way.ts';
 import { CtlError, exitCodes } from './exit.ts';
@@ -33,7 +33,26 @@ export interface CommandContext {
   /** Connects anew, to the same node. Throws as the first connection does. */
   reconnect(): Promise<OperatorClient>;
   /** One request. A refusal of the node ends the command with exit code 1. */
-  request(method: string, params?: { readonly [key: string]: Json | undefined }): Promise<Json>;
+  request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<AnswerFor<Name>>;
+}
+
+/** A method that the contract lacks takes and gives any JSON. */
+type ParamsFor<Name> = Name extends MethodName
+  ? RequestOf<Name>
+  : { readonly [key: string]: Json | undefined };
+type AnswerFor<Name> = Name extends MethodName ? AnswerOf<Name> : Json;
+
+/** The `request` of a command. With `--json` an answer is printed as it is, so only other answers are checked. */
+export function requestOver(
+  client: () => Promise<OperatorClient>,
+  underWay: ChangesUnderWay,
+  output: Output,
+): CommandContext['request'] {
+  return async <Name extends string>(method: Name, params: object = {}) => {
+    const answer = await requestOrFail({ client: await client(), underWay }, method, { ...params });
+    if (!output.json) (await import('./released-answers.ts')).checkAnswer(method, answer);
+    return answer as AnswerFor<Name>;
+  };
 }
 
 export async function requestOrFail(

@@ -4,7 +4,7 @@ import { type ClosableOperatorClient, OperatorError, packageVersion } from '../o
 import { ChangesUnderWay } from './changes-under-way.ts';
 import { addAllCommands, addCommands, commandWords } from './command-groups.ts';
 import { positionAfter } from './command-line.ts';
-import { type CommandContext, type CtlIo, type GlobalOptions, requestOrFail } from './context.ts';
+import { type CommandContext, type CtlIo, type GlobalOptions, requestOver } from './context.ts';
 import { protectDashedValue } from './dashed-values.ts';
 import { CtlError, type ExitCode, exitCodes, usageError } from './exit.ts';
 import { withFlagName } from './flag-words.ts';
@@ -106,8 +106,7 @@ function createContext(
     output,
     client: async () => client(),
     reconnect,
-    request: async (method, params = {}) =>
-      requestOrFail({ client: await client(), underWay }, method, params),
+    request: requestOver(async () => client(), underWay, output),
   };
 }
 

@@ -1,7 +1,7 @@
 /** The options of every command that publishes values: trying a change first, its message, and waiting for it. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Json } from '../protocol/types.ts';
-import { membersAnswer, read } from './answers.ts';
+import type { RequestOf } from '../operator/index.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './commands/grove.ts';
 import { addWaitOptions, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
@@ -50,7 +50,7 @@ function withNames(text: string, earlier: readonly string[] = []): readonly stri
 export async function publishParams(
   { request }: Pick<CommandContext, 'request'>,
   options: PublishOptions,
-): Promise<{ readonly [field: string]: Json | undefined }> {
+): Promise<Omit<RequestOf<'/grove/params/unset'>, 'name' | 'on' | 'dry_run'>> {
   const { tryOn, bake, promote } = options;
   if (tryOn !== undefined)
     return { try_on: await triedOn(request, tryOn), bake_secs: bake, promote, ...changeParams(options) };
@@ -59,13 +59,14 @@ export async function publishParams(
   throw usageError(`${flag} is for a trial: add --try-on with members, a group, or a number`);
 }
 
-async function triedOn(request: CommandContext['request'], texts: readonly string[]): Promise<Json> {
+async function triedOn(
+  request: CommandContext['request'],
+  texts: readonly string[],
+): Promise<number | readonly string[]> {
   const [first = ''] = texts;
   if (texts.length === 1 && /^\s*[0-9]+\s*$/.test(first)) return Number(first);
   // A label such as "Clinic 7, Nelson" is one name.
-  const members = texts.some((text) => text.includes(','))
-    ? read(membersAnswer, await request('/grove/members'))
-    : [];
+  const members = texts.some((text) => text.includes(',')) ? await request('/grove/members') : [];
   const labels = new Set(members.map(({ label }) => label.toLowerCase()));
   return texts.flatMap((text) => (labels.has(text.toLowerCase()) ? [text] : namesIn(text)));
 }

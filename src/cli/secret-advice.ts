@@ -1,5 +1,5 @@
 /** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role, or a next leader is named. */
-import type { Json } from '../protocol/types.ts';
+import type { Changed, SecretAdvice } from '../operator/contract/results.ts';
 import type { CommandContext } from './context.ts';
 import { safe } from './output.ts';
 
@@ -15,7 +15,7 @@ export async function withSecretAdvice(
   const lines: string[] = [];
   const request: CommandContext['request'] = async (method, params) => {
     const answer = await context.request(method, params);
-    lines.push(...listOf(answer, 'secret_advice').flatMap(linesOf));
+    lines.push(...((answer as Partial<Changed> | null)?.secret_advice ?? []).flatMap(linesOf));
     return answer;
   };
   try {
@@ -25,16 +25,9 @@ export async function withSecretAdvice(
   }
 }
 
-function linesOf(advice: Json): readonly string[] {
-  const commands = listOf(advice, 'commands').map((command) => `  ${command}`);
-  return [`advice: ${fieldOf(advice, 'message')}${commands.length === 0 ? '' : ':'}`, ...commands];
-}
-
-function listOf(value: Json, name: string): readonly Json[] {
-  const list = fieldOf(value, name);
-  return Array.isArray(list) ? list : [];
-}
-
-function fieldOf(value: Json, name: string): Json | undefined {
-  return (value as { readonly [key: string]: Json } | null)?.[name];
+function linesOf({ message, commands }: SecretAdvice): readonly string[] {
+  return [
+    `advice: ${message}${commands.length === 0 ? '' : ':'}`,
+    ...commands.map((command) => `  ${command}`),
+  ];
 }

@@ -1,8 +1,9 @@
 /** Shows how a trial stands, and follows it until its verdict for `--wait`. */
+import type { AnswerOf } from '../operator/index.ts';
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { naturalOrder } from '../text/index.ts';
-import { read, rolloutAnswer, type TrialAnswer, trialAnswer } from './answers.ts';
+import type { TrialAnswer } from './answers.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { duration, type Output, safe, sentenceCharactersMax, table } from './output.ts';
@@ -53,10 +54,10 @@ export async function awaitTrial(
         return unfinished(
           `the leader stopped answering during trial ${id}: ${answer.message}. A restart or a takeover pauses the trial`,
         );
-      const { trial } = read(trialAnswer, answer);
+      const { trial } = answer;
       if (trial?.id !== id)
         return unfinished(`trial ${id} is no longer the newest: \`grove history\` shows how it ended`);
-      seen = { trial, status: (answer as { readonly trial: Json }).trial };
+      seen = { trial, status: trial };
       if (hasEnded(trial)) return { ...seen, failure: failureOf(trial) };
       progress.show(trial);
       const now = performance.now();
@@ -80,7 +81,7 @@ function pause(): Promise<void> {
 async function askUntil(
   { request, reconnect, io }: CommandContext,
   deadline: number,
-): Promise<Json | OperatorError> {
+): Promise<AnswerOf<'/grove/trial'> | OperatorError> {
   for (let isFirst = true; ; isFirst = false) {
     try {
       const connected = isFirst ? Promise.resolve() : reconnect();
@@ -97,7 +98,7 @@ async function askUntil(
 }
 
 /** A connection to a machine that vanished ends only after its idle time-out, which can be later than `--timeout`. */
-function inTime(answer: Promise<Json>, deadline: number): Promise<Json> {
+function inTime<Answer>(answer: Promise<Answer>, deadline: number): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const waitMs = Math.max(answerMsMin, deadline - performance.now());
     const timer = setTimeout(() => reject(new OperatorError('lost', 'no answer in time')), waitMs);
@@ -112,7 +113,7 @@ function hasEnded({ state, promotes }: TrialAnswer): boolean {
 async function isOverdue({ request }: CommandContext, trial: TrialAnswer, stepMs: number): Promise<boolean> {
   const allowed = stepSecondsDefault + (trial.state === 'baking' ? trial.bake_secs : 0);
   if (stepMs < allowed * 1_000) return false;
-  const { members } = read(rolloutAnswer, await request('/grove/rollout'));
+  const { members } = await request('/grove/rollout');
   const appsSeconds = members.reduce((most, { takes_seconds = 0 }) => Math.max(most, takes_seconds), 0);
   return stepMs >= (allowed + appsSeconds) * 1_000;
 }

@@ -1,5 +1,5 @@
 /** The result of the demo as text and as one JSON object. */
-import * as z from 'zod';
+import type { AnswerOf } from '../operator/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 
@@ -23,13 +23,11 @@ export interface StoryResult {
   readonly trial: { readonly state: string; readonly reason: string };
 }
 
-const statusAnswer = z.object({ current_seq: z.number(), payload_hash: z.string() });
-const paramsAnswer = z.array(z.object({ name: z.string(), value: z.string() }));
-
 /** The node's own report of its membership. */
 export async function readMember(node: DemoNode): Promise<Member> {
-  const status = statusAnswer.parse(await node.ask('/grove/status'));
-  const params = paramsAnswer.parse(await node.ask('/grove/params'));
+  const status = (await node.ask('/grove/status')) as AnswerOf<'/grove/status'>;
+  if (!status.is_member) throw new Error(`${node.name} is in no grove`);
+  const params = (await node.ask('/grove/params')) as AnswerOf<'/grove/params'>;
   return {
     name: node.name,
     fingerprint: node.fingerprint,

@@ -103,6 +103,8 @@ export interface AppDifferenceView {
     /** The removed and added lines of the file, with secrets hidden. */
     readonly diff: string | null;
   }[];
+  /** The app's unit, if it should run and does not. */
+  readonly unit?: string | null;
   readonly runs: readonly string[];
 }
 

@@ -14,13 +14,13 @@ const status = {
   carriers: { quic: null, tcp: null },
   leader_clock_ahead_secs: 0,
   connections: 1,
-  grove: { is_member: false as const, state: 'outside', problems: [] },
+  grove: { is_member: false as const, state: 'outside' as const, own_fp: '', problems: [] },
 };
 const linked = {
   fingerprint: 'bb',
   label: 'clinic-1',
   connected: true,
-  direction: 'inbound',
+  direction: 'inbound' as const,
   seq: 1,
   addresses: [],
   last_connected_at: null,

@@ -1,8 +1,7 @@
 /** `grove apply` against a node of an earlier release, which publishes whatever it is sent: the difference is worked out here. */
 import { kindOfValue, plainValue, secretsOf } from '../../protocol/index.ts';
-import type { Json, Payload } from '../../protocol/types.ts';
+import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import type { SettingsPlan } from '../../settings/index.ts';
-import { read, seqAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 
@@ -38,7 +37,9 @@ export async function applyOnOlderNode(
     const present = now.get(name);
     const kind = given ?? present?.kind ?? kindOfValue(text);
     const value = plainValue(kind, text);
-    return present?.value === value && present.kind === kind ? [] : [{ name, kind, value }];
+    return present?.value === value && present.kind === kind
+      ? []
+      : [{ name, kind: kind as ParamKind, value }];
   });
   const gone = [...payload.params, ...secretsOf(payload)].filter(({ name }) =>
     plan.request.unset.includes(name),
@@ -56,7 +57,7 @@ export async function applyOnOlderNode(
     unset: gone.map(({ name }) => name),
     ...options,
   });
-  return { seq: read(seqAnswer, answer).seq, changes };
+  return { seq: answer.seq, changes };
 }
 
 function refuseNewer({ request, secrets }: SettingsPlan, options: RequestOptions): void {

@@ -1,12 +1,11 @@
 /** A version's settings and members. Nodes of every release answer this. */
 import { payloadView } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
-import { payloadAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { type VersionName, versionParams } from '../version-name.ts';
 
 /** Default: the version in force. */
 export async function readVersion(request: CommandContext['request'], name?: VersionName): Promise<Payload> {
-  const { payload } = read(payloadAnswer, await request('/grove/payload', versionParams(name)));
+  const { payload } = await request('/grove/payload', versionParams(name));
   return payloadView(payload as { readonly [key: string]: Json });
 }

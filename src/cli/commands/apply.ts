@@ -1,4 +1,5 @@
 /** `grove apply`: a file of settings, published as one version, or not at all when nothing differs. */
+
 import type { Command } from 'commander';
 import { allValues, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
@@ -12,7 +13,7 @@ import {
   withoutSecretLooks,
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import { type ChangeAnswer, type ParamAnswer, paramsAnswer, publishedAnswer, read } from '../answers.ts';
+import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answers.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/older-node.ts';
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
@@ -80,10 +81,10 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const payload = await readVersion(request);
   const plan = planFile(context, { path, parsed, payload }, options);
   // Only the leader knows who follows a param, and only while the param exists.
-  const followed = read(paramsAnswer, await request('/grove/params'));
+  const followed = await request('/grove/params');
   const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
 
-  const { seq, notes } = read(publishedAnswer, answer as Json);
+  const { seq, notes = [] } = answer;
   const changes = inFileOrder(answer.changes, plan.request);
   const shown = withoutSecretLooks(changes, plan.secrets);
   const warnings = [
@@ -148,7 +149,8 @@ function planParams({ request }: SettingsPlan, { dryRun, prune, expectSeq }: App
 }
 
 /** With all its other fields, which `--json` prints. */
-type Applied = { readonly changes: readonly AppliedChange[] };
+type Applied = Omit<PublishedAnswer, 'changes'> &
+  Record<keyof Pick<PublishedAnswer, 'changes'>, readonly AppliedChange[]>;
 
 async function send(
   context: CommandContext,

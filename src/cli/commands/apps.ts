@@ -1,10 +1,11 @@
 /** `apps …`: the commands for local apps. */
+
 import type { Command } from 'commander';
+import type { AnswerOf } from '../../operator/index.ts';
 import { isName, isParamKind, isSecretKind, nameRule, paramKinds } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { SourceAnswer } from '../answers.ts';
-import { appAnswer, appsAnswer, generationAnswer, read, scheduleAnswer } from '../answers.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
@@ -126,7 +127,7 @@ async function createApp(
       ? { wanted: fromOptions(name, options), doubts: [] }
       : await fromFile(io, options.from, name, options);
   const answer = await request('/apps/create', wanted);
-  const { generation, warnings } = read(generationAnswer, answer);
+  const { generation, warnings = [] } = answer;
   output.result(withWarnings(answer, [...doubts, ...warnings]));
   if (output.json) return;
   const app = safe(String(wanted.app));
@@ -196,7 +197,7 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/apps/list');
   output.result(answer);
   if (output.json) return;
-  const rows = read(appsAnswer, answer).map((app) => [
+  const rows = answer.map((app) => [
     app.app,
     app.state,
     String(app.generation),
@@ -207,17 +208,16 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
 }
 
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
-  const answer = await request('/apps/show', { app: name });
-  output.result(answer);
+  const app = await request('/apps/show', { app: name });
+  output.result(app);
   if (output.json) return;
-  const app = read(appAnswer, answer);
   output.line(
     fields([
       ['app', app.app],
       ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
       ['generation', app.generation],
       ['created', app.created_at],
-      ...(app.difference === null ? [] : [['differs', app.difference] as const]),
+      ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
     ]),
   );
   if (app.params.length > 0) {
@@ -235,7 +235,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     operation.detail ?? '',
   ]);
   output.line(table(output.style, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows));
-  const printed = app.operations.find((operation) => operation.output !== null);
+  const printed = app.operations.find((operation) => typeof operation.output === 'string');
   if (printed === undefined) return;
   output.line();
   showOperation(output, printed);
@@ -292,8 +292,8 @@ async function unsetParam({ request, output }: CommandContext, app: string, name
   if (!output.json) output.line(`unset ${safe(name)} of ${safe(app)}${scheduleText(answer)}`);
 }
 
-function scheduleText(answer: Json): string {
-  const { generation, schedule } = read(scheduleAnswer, answer);
+function scheduleText(answer: AnswerOf<'/apps/params/set'>): string {
+  const { generation, schedule } = answer;
   const runs = schedule === 'accepted' ? 'on_change runs' : 'nothing to run';
   return `, generation ${generation}; ${runs}`;
 }

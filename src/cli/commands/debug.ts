@@ -1,11 +1,12 @@
 /** `debug bundle`: writes one archive for a bug report, with the state of the node and no values of params. */
+
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { expandHome } from '../../files/index.ts';
+import type { MethodName } from '../../operator/index.ts';
 import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { debugAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -37,7 +38,7 @@ async function bundle(
   const askedAt = Date.now();
   const ping = await context.request('/server/ping');
   const answeredAt = Date.now();
-  const debug = read(debugAnswer, await context.request('/server/debug', { seconds }));
+  const debug = await context.request('/server/debug', { seconds });
   const { now } = debug;
   const clock = {
     round_trip_ms: answeredAt - askedAt,
@@ -45,7 +46,7 @@ async function bundle(
     node_minus_this_machine_ms: now - Date.now(),
   };
   const { bytes, files } = await packBundle({
-    debug: debug as unknown as { readonly [field: string]: Json },
+    debug,
     ping,
     status: await context.request('/server/status'),
     peers: await orNull(context, '/grove/peers'),
@@ -76,7 +77,7 @@ function writeNew(path: string, bytes: Uint8Array): void {
 }
 
 /** A node without a grove refuses this request, and the bundle then contains null. */
-async function orNull(context: CommandContext, method: string): Promise<Json> {
+async function orNull(context: CommandContext, method: MethodName): Promise<Json> {
   const answer = await (await context.client()).request(method);
   return answer.ok ? answer.value : null;
 }

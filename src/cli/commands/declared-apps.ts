@@ -1,22 +1,13 @@
 /** `apps apply` and `apps diff`, and the commands for an app whose files differ from its definition. */
+
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
+import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import {
-  appAnswer,
-  appDifferenceAnswer,
-  appliedAppAnswer,
-  appPreviewAnswer,
-  overwrittenAnswer,
-  overwrittenTextAnswer,
-  read,
-  scheduleAnswer,
-  warningsAnswer,
-} from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -130,9 +121,9 @@ async function applyApps(
       const answer = await applyDefinition(context, source, dryRun);
       answers.push(answer);
       if (output.json) continue;
-      if (dryRun) showPreview(output, answer);
+      if ('files' in answer) showPreview(output, answer);
       else showApplied(output, answer);
-      const { warnings } = read(warningsAnswer, answer);
+      const { warnings = [] } = answer;
       showWarnings(
         output,
         warnings.map((warning) => `${source.path}: ${warning}`),
@@ -159,16 +150,16 @@ async function mistakesOf({ path, text }: Source): Promise<readonly string[]> {
   return parsed.ok ? [] : [describeProblems(parsed.problems, path)];
 }
 
-function showApplied(output: Output, answer: Json): void {
-  const { app, created, changed, schedule, generation } = read(appliedAppAnswer, answer);
+function showApplied(output: Output, answer: AppApplied): void {
+  const { app, created, changed, schedule, generation } = answer;
   const runs = schedule === 'accepted' ? '; applying it now' : '';
   if (created) output.line(`created ${safe(app)}, generation ${generation}${runs}`);
   else if (changed.length === 0) output.line(`${safe(app)} is as the file says${runs}`);
   else output.line(`changed ${changed.map((field) => safe(field)).join(', ')} of ${safe(app)}${runs}`);
 }
 
-function showPreview(output: Output, answer: Json): void {
-  const { app, created, changed, dropped, mapped, unmapped, files, runs } = read(appPreviewAnswer, answer);
+function showPreview(output: Output, answer: AppPreviewed): void {
+  const { app, created, changed, dropped, mapped, unmapped, files, runs } = answer;
   if (created) output.line(`${safe(app)} would be created`);
   else if (changed.length === 0) output.line(`${safe(app)} is as the file says`);
   else output.line(`${safe(app)} would change: ${changed.map((field) => safe(field)).join(', ')}`);
@@ -212,7 +203,7 @@ async function diffApp(context: CommandContext, name: string): Promise<void> {
   const answer = await diffOf(context, name);
   output.result(answer);
   if (output.json) return;
-  const { files, unit, runs } = read(appDifferenceAnswer, answer);
+  const { files, unit = null, runs } = answer;
   if (files.every(({ state }) => state === 'same') && runs.length === 0)
     return output.line(`${safe(name)} is as it is declared`);
   showFiles(output, files);
@@ -224,7 +215,7 @@ async function ask({ request, output }: CommandContext, what: 'run' | 'retry', n
   const answer = await request(`/apps/${what}`, { app: name });
   output.result(answer);
   if (output.json) return;
-  const { schedule } = read(scheduleAnswer, answer);
+  const { schedule } = answer;
   if (schedule === 'accepted') output.line(`${safe(name)} runs: seedling-ctl apps logs ${safe(name)}`);
   else if (what === 'run') output.line(`${safe(name)} has nothing to run`);
   else output.line(`nothing of ${safe(name)} failed: \`apps run ${safe(name)}\` runs it all the same`);
@@ -249,8 +240,7 @@ async function holdApp(
   output.result(answer);
   if (output.json) return;
   const app = safe(name);
-  if (read(scheduleAnswer, answer).schedule === 'accepted')
-    output.line(`${app} goes back to its last good values`);
+  if (answer.schedule === 'accepted') output.line(`${app} goes back to its last good values`);
   else if (lastGood) output.line(`${app} has no last good values, and stays as it is`);
   const until = forMs === null ? 'until' : `for ${durationText(forMs)}, or until`;
   output.line(`${app} is held ${until} \`apps resume ${app}\``);
@@ -260,15 +250,15 @@ async function resumeApp({ request, output }: CommandContext, name: string): Pro
   const answer = await request('/apps/resume', { app: name });
   output.result(answer);
   if (output.json) return;
-  const runs = read(scheduleAnswer, answer).schedule === 'accepted' ? '; applying what waited' : '';
+  const runs = answer.schedule === 'accepted' ? '; applying what waited' : '';
   output.line(`${safe(name)} is not held${runs}`);
 }
 
 async function logs({ request, output }: CommandContext, name: string): Promise<void> {
   const answer = await request('/apps/show', { app: name });
-  const { operations } = read(appAnswer, answer);
+  const { operations } = answer;
   output.result(
-    operations.map(({ started_at, kind, state, detail, output: printed }) => {
+    operations.map(({ started_at, kind, state, detail, output: printed = null }) => {
       return { started_at, kind, state, detail, output: printed };
     }),
   );
@@ -282,12 +272,12 @@ interface ShownOperation {
   readonly kind: string;
   readonly state: string;
   readonly detail: string | null;
-  readonly output: string | null;
+  readonly output?: string | null;
 }
 
 /** How a run ended and what it printed, line by line. */
 export function showOperation(output: Output, operation: ShownOperation): void {
-  const { started_at, kind, state, detail, output: printed } = operation;
+  const { started_at, kind, state, detail, output: printed = null } = operation;
   const remark = detail === null ? '' : `: ${safe(detail, 512)}`;
   output.line(`${started_at} ${kind} ${state}${remark}`);
   for (const line of (printed ?? '').replace(/\n$/, '').split('\n'))
@@ -303,14 +293,12 @@ async function overwritten(
     const answer = await request('/apps/overwritten/text', { app, name });
     output.result(answer);
     if (output.json) return;
-    for (const line of read(overwrittenTextAnswer, answer).text.replace(/\n$/, '').split('\n'))
-      output.line(safe(line, 4_096));
+    for (const line of answer.text.replace(/\n$/, '').split('\n')) output.line(safe(line, 4_096));
     return;
   }
-  const answer = await request('/apps/overwritten', { app });
-  output.result(answer);
+  const copies = await request('/apps/overwritten', { app });
+  output.result(copies);
   if (output.json) return;
-  const copies = read(overwrittenAnswer, answer);
   if (copies.length === 0) return output.line(`nothing of ${safe(app)} was overwritten`);
   const rows = copies.map((copy) => [copy.at, copy.target ?? '-', String(copy.bytes), copy.name]);
   output.line(table(output.style, ['OVERWRITTEN', 'FILE', 'BYTES', 'COPY'], rows));

@@ -1,7 +1,6 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 import type { Command } from 'commander';
 import { isService, OperatorError } from '../../operator/index.ts';
-import { peersAnswer, read, rolloutAnswer, serverStatusAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { directoryFindings } from '../doctor/directory-findings.ts';
 import { bad, type Finding } from '../doctor/finding.ts';
@@ -43,10 +42,10 @@ async function doctor(context: CommandContext): Promise<void> {
 /** Without a running node there is one line, which says how to start it. */
 async function askNode(context: CommandContext): Promise<readonly Finding[]> {
   try {
-    const status = read(serverStatusAnswer, await context.request('/server/status'));
+    const status = await context.request('/server/status');
     const rollout = await askRolloutIfKnown(context);
-    const peers = status.grove.is_member ? read(peersAnswer, await context.request('/grove/peers')) : [];
-    const answers = { status, rollout: rollout === null ? null : read(rolloutAnswer, rollout), peers };
+    const peers = status.grove.is_member ? await context.request('/grove/peers') : [];
+    const answers = { status, rollout, peers };
     return [...nodeFindings(answers), ...(await nameFindings(status.addresses ?? []))];
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;

@@ -1,23 +1,13 @@
 /** `grove group …`: named sets of members, which can have their own values. */
+
 import type { Command } from 'commander';
-import * as z from 'zod';
-import type { Json } from '../../protocol/types.ts';
-import { publishedAnswer, read } from '../answers.ts';
+import type { AnswerOf } from '../../operator/index.ts';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
-
-export const groupsAnswer = () =>
-  z.array(
-    z.object({
-      name: z.string(),
-      members: z.array(z.object({ label: z.string() })),
-      params: z.array(z.string()),
-    }),
-  );
 
 export function addGroupCommands(grove: Command, run: Run): void {
   const group = grove.command('group').description('groups of members, which can have their own values');
@@ -47,10 +37,9 @@ export function addGroupCommands(grove: Command, run: Run): void {
 
 // i[impl ctl.groups]
 async function list({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/groups');
-  output.result(answer);
+  const groups = await request('/grove/groups');
+  output.result(groups);
   if (output.json) return;
-  const groups = read(groupsAnswer, answer);
   if (groups.length === 0) output.line('no groups: `seedling-ctl grove group add GROUP MEMBER…` makes one');
   for (const { name, members, params } of groups) {
     const labels = labelList(
@@ -87,8 +76,12 @@ async function removeMembers(
   await finish(context, answer, options);
 }
 
-function finish(context: CommandContext, answer: Json, options: GroupOptions): Promise<void> {
-  const { seq, changes } = read(publishedAnswer, answer);
+function finish(
+  context: CommandContext,
+  answer: AnswerOf<'/grove/groups/add'>,
+  options: GroupOptions,
+): Promise<void> {
+  const { seq, changes } = answer;
   showChanges(context.output, changes);
   context.output.line(
     changes.length === 0 ? 'nothing differs: nothing published' : `published as version ${seq}`,

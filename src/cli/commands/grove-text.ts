@@ -37,5 +37,5 @@ export function showProblems(output: Output, status: GroveStatusAnswer): void {
   for (const { message } of status.problems)
     output.note(`${output.style.bad('problem:')} ${safe(message, 2_000)}`);
   if (status.is_member)
-    for (const { message } of status.advice) output.note(`advice: ${safe(message, 2_000)}`);
+    for (const { message } of status.advice ?? []) output.note(`advice: ${safe(message, 2_000)}`);
 }

@@ -2,21 +2,9 @@
 
 import { hostname } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type * as z from 'zod';
+import type { AnswerOf, RequestOf } from '../../operator/index.ts';
 import { decodeInvite, encodeInvite, peerAddressProblem } from '../../protocol/index.ts';
 import { naturalOrder, plainLabel } from '../../text/index.ts';
-import {
-  countedAnswer,
-  groveStatusAnswer,
-  inviteAnswer,
-  joinedAnswer,
-  membersAnswer,
-  peerAddressAnswer,
-  peersAnswer,
-  publishedAnswer,
-  read,
-  seqAnswer,
-} from '../answers.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
@@ -187,7 +175,7 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   const answer = await request('/grove/init', { label: label ?? hostname().slice(0, 64) });
   output.result(answer);
   if (output.json) return;
-  output.line(`this node leads grove ${safe(read(joinedAnswer, answer).grove_id)}`);
+  output.line(`this node leads grove ${safe(answer.grove_id)}`);
   output.line('next: seedling-ctl grove invite FINGERPRINT LABEL');
   output.line('keep these away from this machine, so that the grove outlives it:');
   output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
@@ -199,16 +187,15 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
 // i[impl ctl.loopback]
 /** Warns that a node which listens on loopback only cannot be joined from other machines. */
 export async function warnIfUnreachable({ request, output }: CommandContext): Promise<void> {
-  const { problems } = read(groveStatusAnswer, await request('/grove/status'));
+  const { problems } = await request('/grove/status');
   const problem = problems.find(({ code }) => code === 'loopback-only');
   if (problem !== undefined) output.note(`${output.style.bad('warning:')} ${safe(problem.message, 2_000)}`);
 }
 
 async function status({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/status');
-  output.result(answer);
+  const grove = await request('/grove/status');
+  output.result(grove);
   if (output.json) return;
-  const grove = read(groveStatusAnswer, answer);
   output.line(fields(groveSummary(grove)));
   showProblems(output, grove);
 }
@@ -217,7 +204,7 @@ async function members({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/members');
   output.result(answer);
   if (output.json) return;
-  const all = read(membersAnswer, answer).toSorted((left, right) => naturalOrder(left.label, right.label));
+  const all = answer.toSorted((left, right) => naturalOrder(left.label, right.label));
   const ifGrouped = (cell: string) => (all.some(({ groups }) => groups !== undefined) ? [cell] : []);
   const rows = all.map(({ fingerprint, label, groups, last_seq, text, program, is_older }) => [
     fingerprint,
@@ -240,7 +227,7 @@ async function peers({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/peers');
   output.result(answer);
   if (output.json) return;
-  const rows = read(peersAnswer, answer).map((peer) => [
+  const rows = answer.map((peer) => [
     peer.label ?? '-',
     short(peer.fingerprint),
     peer.connected ? `${peer.direction ?? 'linked'}${peer.carrier === 'tcp' ? ' (TCP)' : ''}` : 'no link',
@@ -252,11 +239,7 @@ async function peers({ request, output }: CommandContext): Promise<void> {
 }
 
 /** Reports of other members about this member precede the reason why this node failed to reach it. */
-function unlinkedRemark({
-  text,
-  last_error,
-  last_connected_at,
-}: z.infer<ReturnType<typeof peersAnswer>>[number]): string {
+function unlinkedRemark({ text, last_error, last_connected_at }: AnswerOf<'/grove/peers'>[number]): string {
   const dialled =
     last_error ?? (last_connected_at === null ? 'never connected' : `last ${last_connected_at}`);
   return text === undefined ? dialled : `${text}; ${dialled}`;
@@ -269,10 +252,9 @@ async function addPeerAddress(
 ): Promise<void> {
   const problem = peerAddressProblem(address);
   if (problem !== null) throw usageError(`${address} ${problem}`);
-  const answer = await request('/grove/peers/add', { fingerprint, address });
-  output.result(answer);
+  const added = await request('/grove/peers/add', { fingerprint, address });
+  output.result(added);
   if (output.json) return;
-  const added = read(peerAddressAnswer, answer);
   output.line(`${short(added.fingerprint)} can be reached at ${safe(added.address, 300)}`);
   output.line('it is dialled there now, unless it is linked: see seedling-ctl grove peers');
 }
@@ -295,13 +277,13 @@ async function inviteMember(
   const answer = await request('/grove/invite', wanted);
   output.result(answer);
   if (output.json) return;
-  const { seq, members_count, invite, already_member } = read(inviteAnswer, answer);
+  const { seq, members_count, invite, already_member } = answer;
   output.line(
     already_member
       ? `${named(member)} is a member already: nothing published`
       : `invited ${label === undefined ? `${named(member)} again` : `${safe(label)} (${short(member)})`}: ${count(members_count, 'member')}, version ${seq}`,
   );
-  showNotes(output, read(publishedAnswer, answer).notes);
+  showNotes(output, answer.notes ?? []);
   if (invite === null)
     return output.note('the node could not make an invite: join with ADDR INVITER_FP LEADER_FP');
   const invitedAgain = 'it comes back by itself; if it left the grove meanwhile, run on it:';
@@ -323,10 +305,8 @@ async function renameMember(
   const answer = await request('/grove/rename', wanted);
   output.result(answer);
   if (output.json) return;
-  output.line(
-    `renamed ${named(member)} to ${safe(plainLabel(label))}, version ${read(countedAnswer, answer).seq}`,
-  );
-  showNotes(output, read(publishedAnswer, answer).notes);
+  output.line(`renamed ${named(member)} to ${safe(plainLabel(label))}, version ${answer.seq}`);
+  showNotes(output, answer.notes ?? []);
 }
 
 async function join(
@@ -345,7 +325,7 @@ async function join(
   });
   output.result(answer);
   if (output.json) return;
-  const { grove_id, seq, leader_fp, already_member, members_back } = read(joinedAnswer, answer);
+  const { grove_id, seq, leader_fp, already_member, members_back = [] } = answer;
   output.line(
     already_member === true
       ? `this node is in grove ${safe(grove_id)} already: it dials its members at these addresses now`
@@ -359,7 +339,7 @@ async function join(
 }
 
 /** An invite is checked here, before a node is asked: a bad copy is a mistake of the person who pasted it. */
-function joinParams(words: readonly string[]): { [key: string]: string } {
+function joinParams(words: readonly string[]): RequestOf<'/grove/join'> {
   const pasted = words.join(' ');
   const decoded = decodeInvite(pasted);
   // Not what was pasted: an older node looks for nothing around an invite.
@@ -386,5 +366,5 @@ async function acceptJump({ request, output }: CommandContext, seq: number): Pro
   const answer = await request('/grove/accept-jump', { seq });
   output.result(answer);
   if (output.json) return;
-  output.line(`accepted: the grove is at version ${read(seqAnswer, answer).seq}`);
+  output.line(`accepted: the grove is at version ${answer.seq}`);
 }

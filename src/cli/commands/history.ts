@@ -1,8 +1,8 @@
 /** `grove history` and `grove payload`: print published versions. */
+
 import { type Command, Option } from 'commander';
-import type * as z from 'zod';
+import type { AnswerOf } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { historyAnswer, payloadAnswer, read } from '../answers.ts';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run, withExamples } from '../help.ts';
@@ -42,10 +42,10 @@ async function history(
 ): Promise<void> {
   const answer = await request('/grove/history', { name, limit, before_seq: before });
   output.result(answer);
-  if (!output.json) for (const version of read(historyAnswer, answer)) showVersion(output, version);
+  if (!output.json) for (const version of answer) showVersion(output, version);
 }
 
-type Version = z.infer<ReturnType<typeof historyAnswer>>[number];
+type Version = AnswerOf<'/grove/history'>[number];
 
 export function showVersion(output: Output, version: Version): void {
   const { seq, created_at, actor, user, changes, set_aside_by, hash, message } = version;
@@ -80,10 +80,9 @@ async function payload(
   { request, output }: CommandContext,
   { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
-  const answer = await request('/grove/payload', versionParams(seq));
-  output.result(answer);
+  const signed = await request('/grove/payload', versionParams(seq));
+  output.result(signed);
   if (output.json) return;
-  const signed = read(payloadAnswer, answer);
   for (const line of JSON.stringify(signed.payload as Json, null, 2).split('\n'))
     output.line(safe(line, 100_000));
   output.line(`signature   ${safe(signed.signature, 128)}`);

@@ -1,9 +1,9 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
+
 import { type Command, Option } from 'commander';
-import * as z from 'zod';
+import type { Role } from '../../operator/index.ts';
 import { findNamed, roles } from '../../operator/index.ts';
 import { plainLabel } from '../../text/index.ts';
-import { keysAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -52,12 +52,11 @@ export function addKeysCommands(program: Command, run: Run): void {
 }
 
 async function list({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/keys/list');
-  output.result(answer);
+  const keys = await request('/keys/list');
+  output.result(keys);
   if (output.json) return;
-  const keys = read(keysAnswer, answer);
-  const ifRoles = (cell: string) => (keys.some(({ role }) => role !== 'admin') ? [cell] : []);
-  const rows = keys.map(({ fingerprint, label, role, source }) => [
+  const ifRoles = (cell: string) => (keys.some(({ role = 'admin' }) => role !== 'admin') ? [cell] : []);
+  const rows = keys.map(({ fingerprint, label, role = 'admin', source }) => [
     fingerprint,
     source,
     ...ifRoles(role),
@@ -70,7 +69,7 @@ async function authorise(
   { request, output }: CommandContext,
   name: string,
   given: string | undefined,
-  { role }: { readonly role?: string },
+  { role }: { readonly role?: Role },
 ): Promise<void> {
   if (given === undefined && role === undefined)
     throw usageError('give a label for a new key, or --role to change the role of a known key');
@@ -82,7 +81,7 @@ async function authorise(
 }
 
 async function knownKey(request: CommandContext['request'], name: string) {
-  const found = findNamed(name, read(keysAnswer, await request('/keys/list')), '`keys list`');
+  const found = findNamed(name, await request('/keys/list'), '`keys list`');
   if (found.ok) return found.value;
   const { code, message } = found.reason;
   throw new CtlError(
@@ -97,14 +96,11 @@ async function revoke({ request, output }: CommandContext, fingerprint: string):
   output.line(`revoked ${named(fingerprint)}`);
 }
 
-const confirmedAnswer = () =>
-  z.object({ confirmed: z.array(z.object({ fingerprint: z.string(), label: z.string() })) });
-
 async function confirm({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/keys/confirm');
   output.result(answer);
   if (output.json) return;
-  const { confirmed } = read(confirmedAnswer, answer);
+  const { confirmed } = answer;
   if (confirmed.length === 0) output.line('no key waits to be confirmed');
   for (const { fingerprint, label } of confirmed)
     output.line(`confirmed ${safe(label)} (${short(fingerprint)})`);

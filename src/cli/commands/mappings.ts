@@ -1,6 +1,5 @@
 /** `grove map`, `grove unmap`, `grove mappings`: which params of apps follow the grove. */
 import type { Command } from 'commander';
-import { mapAnswer, mappingsAnswer, read } from '../answers.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
@@ -38,7 +37,7 @@ async function map(
   const answer = await request('/grove/map', { app, app_param: param, grove_param: groveParam });
   output.result(answer);
   if (output.json) return;
-  const { applied, seq, schedule } = read(mapAnswer, answer);
+  const { applied, seq = 0, schedule } = answer;
   const runs = schedule === 'accepted' ? '; on_change runs' : '';
   const isAwaited = seq === null;
   const known = applied ? 'has its value now' : 'had its value already';
@@ -55,7 +54,7 @@ async function mappings({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/mappings');
   output.result(answer);
   if (output.json) return;
-  const rows = read(mappingsAnswer, answer).map((mapping) => [
+  const rows = answer.map((mapping) => [
     mapping.app,
     mapping.app_param,
     isOfGrove(mapping) ? mapping.grove_param : `${mapping.grove_param} (from ${sourceText(mapping)})`,

@@ -1,6 +1,7 @@
 /** `params`, `get`, `set` and `unset`, at the top and below `grove`. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import * as z from 'zod';
+import type { RequestOf } from '../../operator/index.ts';
 import { findNamed } from '../../operator/index.ts';
 import {
   isParamKind,
@@ -11,22 +12,9 @@ import {
   payloadView,
   valuesOf,
 } from '../../protocol/index.ts';
-import type { Json, Payload } from '../../protocol/types.ts';
+import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import { plainLabel, secretWarnings } from '../../text/index.ts';
-import {
-  groveStatusAnswer,
-  type ParamAnswer,
-  paramsAnswer,
-  paramsOfPayload,
-  payloadAnswer,
-  publishedAnswer,
-  read,
-  readersAnswer,
-  type SourceAnswer,
-  seqAnswer,
-  type ValueAnswer,
-  valuesAnswer,
-} from '../answers.ts';
+import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answers.ts';
 import { isOfGrove, showChanges, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
@@ -184,10 +172,9 @@ async function listParams(
 ): Promise<void> {
   const { request, output } = context;
   if (all === true) return listValues(context);
-  const answer = await request('/grove/params', { on });
-  output.result(answer);
+  const known = await request('/grove/params', { on });
+  output.result(known);
   if (output.json) return;
-  const known = read(paramsAnswer, answer);
   const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
   // i[impl ctl.followers]
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
@@ -221,7 +208,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/values');
   output.result(answer);
   if (output.json) return;
-  const rows = read(valuesAnswer, answer).map((value) => [
+  const rows = answer.map((value) => [
     value.name,
     value.kind,
     sourceCell(value),
@@ -237,7 +224,7 @@ export async function allValues(
   name?: string,
 ): Promise<readonly ValueAnswer[] | null> {
   try {
-    return read(valuesAnswer, await request('/grove/values', { name }));
+    return await request('/grove/values', { name });
   } catch (error) {
     // The request that follows reports a bad name in the words of a change.
     if (error instanceof CtlError && ['unknown_method', 'invalid_request', 'not_found'].includes(error.code))
@@ -299,8 +286,8 @@ async function valuesAt(
   seq: VersionName | undefined,
   on: string | undefined,
 ): Promise<readonly ValueAnswer[]> {
-  if (seq === undefined) return read(paramsAnswer, await request('/grove/params', { on }));
-  const stored = read(payloadAnswer, await request('/grove/payload', versionParams(seq)));
+  if (seq === undefined) return request('/grove/params', { on });
+  const stored = await request('/grove/payload', versionParams(seq));
   const payload = payloadView(stored.payload as { readonly [field: string]: Json });
   const level = on === undefined ? await ownFingerprint(request) : levelNamed(payload, on);
   return valuesOf(payload, level).map((value) => {
@@ -323,7 +310,7 @@ async function valuesAt(
 }
 
 async function ownFingerprint(request: CommandContext['request']): Promise<string> {
-  const status = read(groveStatusAnswer, await request('/grove/status'));
+  const status = await request('/grove/status');
   return status.is_member ? status.own_fp : '';
 }
 
@@ -352,9 +339,9 @@ export async function paramsAt(
   request: CommandContext['request'],
   seq: VersionName | undefined,
 ): Promise<readonly ShownParam[]> {
-  if (seq === undefined) return read(paramsAnswer, await request('/grove/params'));
-  const { payload } = read(payloadAnswer, await request('/grove/payload', versionParams(seq)));
-  return read(paramsOfPayload, payload as Json).params;
+  if (seq === undefined) return await request('/grove/params');
+  const { payload } = await request('/grove/payload', versionParams(seq));
+  return payloadView(payload as { readonly [field: string]: Json }).params;
 }
 
 async function setParam(
@@ -368,7 +355,7 @@ async function setParam(
   const publishing = await publishParams(context, options);
   const value = await readValue(io, given, options.file);
   // The kind of any level counts: a new value of another member's secret must not be published as text.
-  const own = read(paramsAnswer, await request('/grove/params')).filter((param) => param.name === name);
+  const own = (await request('/grove/params')).filter((param) => param.name === name);
   const known = [...own, ...((await allValues(request, name)) ?? [])];
   const kind = options.kind ?? known[0]?.kind ?? kindOfValue(value);
   const isSecret = isParamKind(kind) && isSecretKind(kind);
@@ -377,7 +364,8 @@ async function setParam(
     throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
   const answer = await request('/grove/params/set', {
     name,
-    kind,
+    // A kind that only a newer node knows goes back to that node unchanged.
+    kind: kind as ParamKind,
     value,
     on,
     ...(isSecret && on === undefined ? wantedReaders(options, known) : {}),
@@ -386,26 +374,24 @@ async function setParam(
   });
   const warnings = isSecret ? emptyWarnings(name, value) : secretWarnings(name, value);
   if (dryRun === true) return showPreview(output, answer, warnings);
-  const { seq, overridden = 0 } = read(setAnswer, answer);
+  const { seq, overridden = 0 } = answer;
   output.line(`set ${safe(name)}${onLevel(on)}, version ${seq}`);
   if (overridden > 0)
     output.line(
       `${count(overridden, 'member')} will not get it, because of a value of a group or their own: see seedling-ctl params --all`,
     );
-  const readers = readersText(read(readersAnswer, answer));
+  const readers = readersText(answer);
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   showWarnings(output, warnings);
   await finishPublish(context, answer, seq, options, warnings);
 }
 
-const setAnswer = () => seqAnswer().extend({ overridden: z.number().optional() });
-
 function onLevel(on: string | undefined): string {
   return on === undefined ? '' : ` for ${named(on)}`;
 }
 
-function showPreview(output: Output, answer: Json, warnings: readonly string[]): void {
-  const { changes, notes } = read(publishedAnswer, answer);
+function showPreview(output: Output, answer: PublishedAnswer, warnings: readonly string[]): void {
+  const { changes = [], notes = [] } = answer;
   output.result(withWarnings(answer, warnings));
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs');
@@ -415,7 +401,10 @@ function showPreview(output: Output, answer: Json, warnings: readonly string[]):
 
 // g[impl secret.keeps-readers]
 /** A node of an earlier release, whose list has no labels, opens a secret to all unless its readers are named again. */
-function wantedReaders(options: SetOptions, known: readonly ValueAnswer[]): { readonly [key: string]: Json } {
+function wantedReaders(
+  options: SetOptions,
+  known: readonly ValueAnswer[],
+): Pick<RequestOf<'/grove/params/set'>, 'for' | 'for_all'> {
   if (options.for !== undefined) return { for: [...options.for] };
   // A node with values of groups or members knows `for_all`, and warns without it.
   if (options.forAll === true && !known.every(isOfGrove)) return { for_all: true };
@@ -448,12 +437,12 @@ async function unsetParam(context: CommandContext, name: string, options: UnsetO
   const { request, output } = context;
   const { on, dryRun } = options;
   const publishing = await publishParams(context, options);
-  const own = on === undefined ? read(paramsAnswer, await request('/grove/params')) : [];
+  const own = on === undefined ? await request('/grove/params') : [];
   const warnings = followerWarnings(own.find((param) => param.name === name));
   if (dryRun !== true) showWarnings(output, warnings);
   const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
   if (dryRun === true) return showPreview(output, answer, warnings);
-  const { seq } = read(seqAnswer, answer);
+  const { seq } = answer;
   output.line(`unset ${safe(name)}${onLevel(on)}, version ${seq}`);
   await finishPublish(context, answer, seq, options, warnings);
 }

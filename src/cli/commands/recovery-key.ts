@@ -2,26 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { Command } from 'commander';
-import * as z from 'zod';
 import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
 import type { Recovery } from '../../protocol/types.ts';
 import { findByName } from '../../text/index.ts';
-import { groveStatusAnswer, peersAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-
-const nullableText = z.string().nullable();
-export const successionAnswer = () =>
-  z.object({
-    leader: z.object({ fingerprint: z.string(), label: nullableText }),
-    standbys: z.array(z.object({ rank: z.number(), fingerprint: z.string(), label: nullableText })),
-    recovery_key: nullableText,
-    next_recovery: z.number(),
-  });
 
 export interface RecoveryOption {
   readonly recoveryKey?: string;
@@ -50,11 +39,8 @@ export async function recoveryFor(
   );
   const seed = seedInRecoveryFile(await readInput(io, recoveryKey));
   if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
-  const status = read(groveStatusAnswer, await request('/grove/status'));
-  const { next_recovery: number, recovery_key } = read(
-    successionAnswer,
-    await request('/grove/standby/list'),
-  );
+  const status = await request('/grove/status');
+  const { next_recovery: number, recovery_key } = await request('/grove/standby/list');
   if (!status.is_member) throw usageError('this node is in no grove');
   const signer = signerOfSeed(seed);
   if (recovery_key !== null && recovery_key !== signer.publicKey)
@@ -65,7 +51,7 @@ export async function recoveryFor(
 }
 
 async function fingerprintOf(request: CommandContext['request'], member: string): Promise<string> {
-  const peers = read(peersAnswer, await request('/grove/peers'));
+  const peers = await request('/grove/peers');
   const found = findByName(
     member,
     peers.map(({ label, fingerprint }) => ({ label: label ?? '', fingerprint })),
@@ -108,7 +94,7 @@ async function createRecoveryKey(
 
 /** Warns about members without a link to this node, and adds `what` they may have done meanwhile. */
 export async function tellUnheard({ request, output }: CommandContext, what: string): Promise<void> {
-  const peers = read(peersAnswer, await request('/grove/peers'));
+  const peers = await request('/grove/peers');
   const unheard = peers.filter(({ connected }) => !connected);
   if (unheard.length === 0) return;
   const names = unheard

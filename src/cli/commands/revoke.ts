@@ -1,8 +1,5 @@
 /** `grove revoke`: removes a member, and says what the removal does not end. */
 import type { Command } from 'commander';
-import * as z from 'zod';
-import type { Json } from '../../protocol/types.ts';
-import { countedAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, named, safe } from '../output.ts';
@@ -10,14 +7,6 @@ import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from '
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
 const olderNamedMax = 10;
-
-const revokedAnswer = () =>
-  countedAnswer().extend({
-    recovered: z.boolean().default(false),
-    can_still_lead: z.string().optional(),
-    is_destroyed: z.boolean().default(false),
-    older_members: z.array(z.object({ label: z.string() })).default([]),
-  });
 
 export function addRevokeCommand(grove: Command, run: Run): void {
   const revoke = grove
@@ -49,16 +38,13 @@ async function revokeMember(
   const recovery = await recoveryFor(context, options, null);
   const answer = await request('/grove/revoke', {
     fingerprint: member,
-    recovery: recovery as unknown as Json | undefined,
+    recovery,
     destroyed: options.destroyed,
     ...changeParams(options),
   });
   output.result(answer);
   if (output.json) return;
-  const { seq, members_count, recovered, can_still_lead, is_destroyed, older_members } = read(
-    revokedAnswer,
-    answer,
-  );
+  const { seq, members_count, recovered, can_still_lead, is_destroyed, older_members = [] } = answer;
   output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, version ${seq}`);
   if (recovered)
     output.line('recovered the grove: no former leader and no earlier standby can lead it any more');

@@ -1,9 +1,10 @@
 /** `grove rollout`: what became of the newest version, and waiting until every member that can be reached follows it. */
+
 import { type Command, Option } from 'commander';
 import { holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
-import { publishedAnswer, type RolloutAnswer, read, rolloutAnswer, trialAnswer } from '../answers.ts';
+import type { PublishedAnswer, RolloutAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -54,7 +55,7 @@ async function showRollout(context: CommandContext, options: WaitOptions): Promi
   const ended = options.wait === true ? await awaitRollout(context, 0, options) : null;
   const answer = ended?.answer ?? (await askRollout(context));
   output.result(answer);
-  if (!output.json) showAnswer(output, read(rolloutAnswer, answer));
+  if (!output.json) showAnswer(output, answer);
   failUnlessThrough(ended);
 }
 
@@ -105,12 +106,12 @@ function appsText({
   return told.length === 0 ? '-' : told.join(', ');
 }
 
-function askRollout({ request }: CommandContext): Promise<Json> {
+function askRollout({ request }: CommandContext): Promise<RolloutAnswer> {
   return request('/grove/rollout', { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
 }
 
 /** Null from a node of an earlier version, which has no such answer. */
-export async function askRolloutIfKnown(context: CommandContext): Promise<Json | null> {
+export async function askRolloutIfKnown(context: CommandContext): Promise<RolloutAnswer | null> {
   try {
     return await askRollout(context);
   } catch (error) {
@@ -120,7 +121,7 @@ export async function askRolloutIfKnown(context: CommandContext): Promise<Json |
 }
 
 export interface EndedRollout {
-  readonly answer: Json;
+  readonly answer: RolloutAnswer;
   readonly isThrough: boolean;
   /** Labels of the members that keep the wait from succeeding. */
   readonly missing: readonly string[];
@@ -149,12 +150,12 @@ export async function awaitRollout(
   let appsSeconds = 0;
   let told = '';
   for (;;) {
-    let answer: Json;
+    let answer: RolloutAnswer;
     let rollout: RolloutAnswer;
     let excused: readonly string[];
     try {
       answer = await askRollout(context);
-      rollout = read(rolloutAnswer, answer);
+      rollout = answer;
       excused = promoted === null ? [] : await askExcused(context, rollout, promoted);
     } catch (error) {
       // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
@@ -190,14 +191,16 @@ async function askExcused(
 ): Promise<readonly string[]> {
   const failing = new Set(members.flatMap(({ label, state }) => (state === 'failing' ? [label] : [])));
   if (failing.size === 0) return [];
-  const { trial } = read(trialAnswer, await request('/grove/trial'));
+  const { trial } = await request('/grove/trial');
   return trial?.id === promoted ? (trial.failing_otherwise ?? []).filter((label) => failing.has(label)) : [];
 }
 
 /** The rollout as if these members were up to date. The version must still have reached a member besides the leader. */
 function excusing(rollout: RolloutAnswer, labels: ReadonlySet<string>): RolloutAnswer {
   const members = rollout.members.map((member) =>
-    member.state === 'failing' && labels.has(member.label) ? { ...member, state: 'up-to-date' } : member,
+    member.state === 'failing' && labels.has(member.label)
+      ? { ...member, state: 'up-to-date' as const }
+      : member,
   );
   const others = members.filter(
     ({ is_leader, state }) => !is_leader && !['invited', 'revoked'].includes(state),
@@ -244,10 +247,10 @@ export async function finishPublish(
   seq: number,
   options: WaitOptions,
   warnings: readonly string[] = [],
-  trial: number | null = read(publishedAnswer, answer).trial ?? null,
+  trial: number | null = (answer as PublishedAnswer).trial ?? null,
 ): Promise<void> {
   const { output } = context;
-  showNotes(output, read(publishedAnswer, answer).notes);
+  showNotes(output, (answer as PublishedAnswer).notes ?? []);
   if (trial !== null && options.wait === true) {
     return finishTrial(context, trial, options, (status, rollout, ofRollout) =>
       withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [...warnings, ...ofRollout]),
@@ -258,7 +261,7 @@ export async function finishPublish(
   const ended = options.wait === true ? await awaitRollout(context, seq, options) : null;
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, warnings));
-  if (ended !== null && !output.json) showSentences(output, read(rolloutAnswer, ended.answer));
+  if (ended !== null && !output.json) showSentences(output, ended.answer);
   failUnlessThrough(ended);
 }
 
@@ -287,7 +290,7 @@ export async function finishTrial(
       : [`apps fail on ${labelList(excused)}, and the promotion changed none of their values`];
   output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }, warnings));
   if (failure !== null) throw failure;
-  if (ended !== null) showSentences(output, read(rolloutAnswer, ended.answer));
+  if (ended !== null) showSentences(output, ended.answer);
   showWarnings(output, warnings);
   failUnlessThrough(ended);
 }

@@ -1,7 +1,6 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 import { type Command, Option } from 'commander';
 import { readNodeFingerprint } from '../../operator/index.ts';
-import { auditAnswer, read, reloadAnswer, rolloutAnswer, serverStatusAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
@@ -50,14 +49,13 @@ async function ping({ request, output }: CommandContext): Promise<void> {
 async function status(context: CommandContext): Promise<void> {
   const { request, output } = context;
   const rollout = await askRolloutIfKnown(context);
-  const answer = await request('/server/status');
-  output.result(rollout === null ? answer : { ...(answer as object), rollout });
+  const node = await request('/server/status');
+  output.result(rollout === null ? node : { ...(node as object), rollout });
   if (output.json) return;
   if (rollout !== null) {
-    showSentences(output, read(rolloutAnswer, rollout));
+    showSentences(output, rollout);
     output.line();
   }
-  const node = read(serverStatusAnswer, answer);
   output.line(
     fields([
       ['node', `${node.hostname}, Grove ${node.version}, up ${duration(node.uptime_secs)}`],
@@ -75,7 +73,7 @@ async function reload({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/server/reload');
   output.result(answer);
   if (output.json) return;
-  const { applied, after_restart, apps, refused, warnings } = read(reloadAnswer, answer);
+  const { applied, after_restart, apps, refused, warnings } = answer;
   showWarnings(output, warnings);
   if (applied.length + after_restart.length === 0) output.line('no setting has changed');
   if (applied.length > 0) output.line(`in force now: ${safe(applied.join(', '))}`);
@@ -91,7 +89,7 @@ async function audit(
   const answer = await request('/server/audit', { limit });
   output.result(answer);
   if (output.json) return;
-  const rows = read(auditAnswer, answer).map(({ at, actor, user, method, summary }) => {
+  const rows = answer.map(({ at, actor, user, method, summary }) => {
     return [at, user ?? actor.display, method, summary];
   });
   output.line(table(output.style, ['AT', 'BY', 'WHAT', 'SUMMARY'], rows));

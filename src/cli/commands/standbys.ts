@@ -1,28 +1,10 @@
 /** `grove standby …` and `hand-over`: the leader says who leads next. */
 import type { Command } from 'commander';
-import * as z from 'zod';
-import type { Json } from '../../protocol/types.ts';
-import { read, seqAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { safe, short, table } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { type RecoveryOption, recoveryFor, successionAnswer, tellUnheard } from './recovery-key.ts';
-
-const leadingKeysAnswer = () =>
-  z.object({
-    can_still_lead: z
-      .array(
-        z.object({
-          fingerprint: z.string(),
-          label: z.string().nullable(),
-          why: z.string(),
-          is_member: z.boolean(),
-          is_destroyed: z.boolean(),
-        }),
-      )
-      .default([]),
-  });
+import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
 export function addNextLeaderCommands(grove: Command, run: Run): void {
   addStandbyCommands(
@@ -71,7 +53,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   const answer = await request('/grove/standby/add', { member, ...changeParams(options) });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} may take over: version ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} may take over: version ${answer.seq}`);
   output.line('if this machine is lost, run there: seedling-ctl grove take-over');
 }
 
@@ -80,7 +62,7 @@ async function removeStandby(context: CommandContext, member: string, options: C
   const answer = await request('/grove/standby/remove', { member, ...changeParams(options) });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} cannot take over any more: version ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} cannot take over any more: version ${answer.seq}`);
   await tellUnheard(context, 'if it took over among them meanwhile, what it published there is undone');
 }
 
@@ -93,7 +75,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
   const answer = await request('/grove/standby/list');
   output.result(answer);
   if (output.json) return;
-  const { standbys, recovery_key } = read(successionAnswer, answer);
+  const { standbys, recovery_key } = answer;
   const rows = standbys.map(({ rank, label, fingerprint }) => [
     String(rank),
     label ?? '-',
@@ -101,7 +83,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
   ]);
   if (rows.length === 0) output.line('nobody may take over');
   else output.line(table(output.style, ['ORDER', 'LABEL', 'FINGERPRINT'], rows));
-  for (const key of read(leadingKeysAnswer, answer).can_still_lead) {
+  for (const key of answer.can_still_lead ?? []) {
     const right = key.why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
     const state = key.is_member ? '' : key.is_destroyed ? ', destroyed' : ', revoked';
     output.line(
@@ -122,11 +104,11 @@ async function handOverTo(
   const answer = await request('/grove/hand-over', {
     member,
     ...changeParams(options),
-    recovery: recovery as unknown as Json | undefined,
+    recovery,
   });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} leads as soon as it has heard of it: version ${read(seqAnswer, answer).seq}`);
+  output.line(`${safe(member)} leads as soon as it has heard of it: version ${answer.seq}`);
   if (recovery === undefined)
     output.line(
       'the key of this node can still take the grove back; if it may be stolen, use --recovery-key FILE',

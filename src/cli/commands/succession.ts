@@ -1,16 +1,7 @@
 /** `grove take-over` and `found-again`: a member leads because the leader is lost. Also adds the other commands about leaders. */
+
 import type { Command } from 'commander';
-import * as z from 'zod';
-import type { Json } from '../../protocol/types.ts';
-import {
-  countedAnswer,
-  groveStatusAnswer,
-  historyAnswer,
-  joinedAnswer,
-  paramsAnswer,
-  peersAnswer,
-  read,
-} from '../answers.ts';
+import type { FoundedAgain, Recovered, SecretToSet } from '../../operator/contract/results.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -21,39 +12,6 @@ import { showVersion } from './history.ts';
 import { allValues } from './params.ts';
 import { addRecoveryKeyCommands, type RecoveryOption, recoveryFor } from './recovery-key.ts';
 import { addNextLeaderCommands } from './standbys.ts';
-
-const nullableText = z.string().nullable();
-const secretsToSet = () =>
-  z.array(
-    z.object({
-      name: z.string(),
-      kind: z.string(),
-      group: z.string().optional(),
-      member: z.object({ fingerprint: z.string(), label: nullableText }).optional(),
-      for: z.array(z.object({ fingerprint: z.string(), label: nullableText })).nullable(),
-      is_carried: z.boolean(),
-    }),
-  );
-const foundAnswer = () =>
-  countedAnswer().extend({
-    grove_id: z.string(),
-    invite: nullableText,
-    secrets_to_set: secretsToSet().default([]),
-  });
-
-const namedMembers = () => z.array(z.object({ fingerprint: z.string(), label: nullableText })).default([]);
-/** Earlier programs answer with none of these. */
-const trustAnswer = () =>
-  z.object({
-    from_seq: z.number().nullable().default(null),
-    standbys: namedMembers(),
-    dropped_standbys: namedMembers(),
-    members_back: namedMembers(),
-    left_out: namedMembers(),
-    dropped_parts: z.array(z.string()).default([]),
-    dropped_trial: z.array(z.string()).default([]),
-    unreviewed: historyAnswer().default([]),
-  });
 
 const fromHelp = 'go on from this version of grove history, the last one that you trust';
 
@@ -115,11 +73,11 @@ async function takeOver(
     although_removed: options.althoughRemoved,
     request_id: requestId(),
     from,
-    recovery: recovery as unknown as Json | undefined,
+    recovery,
   });
   output.result(answer);
   if (output.json) return;
-  const { grove_id, seq } = read(joinedAnswer, answer);
+  const { grove_id, seq } = answer;
   output.line(`this node leads grove ${safe(grove_id)} from version ${seq} on`);
   showTrusted(output, answer);
   showUnreviewed(output, answer);
@@ -127,9 +85,9 @@ async function takeOver(
 }
 
 async function isMeant({ request, output, io }: CommandContext): Promise<boolean> {
-  const status = read(groveStatusAnswer, await request('/grove/status'));
+  const status = await request('/grove/status');
   if (!status.is_member || status.role === 'leader') return true;
-  const peers = read(peersAnswer, await request('/grove/peers'));
+  const peers = await request('/grove/peers');
   const leader = peers.find(({ fingerprint }) => fingerprint === status.leader_fp);
   const name = safe(leader?.label ?? short(status.leader_fp));
   const linked = peers.filter(({ connected }) => connected).length;
@@ -147,28 +105,29 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
 }
 
 /** Prints which content a recovery or a new grove kept, and which it dropped. */
-function showTrusted(output: CommandContext['output'], answer: Json): void {
-  const told = read(trustAnswer, answer);
-  if (told.from_seq === null) return;
-  const names = (members: typeof told.standbys) =>
+function showTrusted(output: CommandContext['output'], told: Partial<Recovered & FoundedAgain>): void {
+  if ((told.from_seq ?? null) === null) return;
+  const names = (members: typeof told.standbys = []) =>
     members.map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
   output.line(`it goes on from version ${told.from_seq}`);
   const lists: readonly (readonly [string, readonly string[]])[] = [
     ['left out', names(told.left_out)],
     ['no standbys any more', names(told.dropped_standbys)],
     ['still standbys', names(told.standbys)],
-    ['dropped, because this program does not know them', told.dropped_parts.map((part) => safe(part))],
+    [
+      'dropped, because this program does not know them',
+      (told.dropped_parts ?? []).map((part) => safe(part)),
+    ],
     [
       'the trial has ended, and its members go back to the values before it',
-      told.dropped_trial.map((name) => safe(name)),
+      (told.dropped_trial ?? []).map((name) => safe(name)),
     ],
     ['members again', names(told.members_back)],
   ];
   for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
 }
 
-function showUnreviewed(output: CommandContext['output'], answer: Json): void {
-  const { unreviewed } = read(trustAnswer, answer);
+function showUnreviewed(output: CommandContext['output'], { unreviewed = [] }: Partial<Recovered>): void {
   if (unreviewed.length === 0) return;
   output.line(
     'unreviewed: a stolen key may have signed these recent versions; if one is not yours, run this command again with --from and the version before it',
@@ -183,12 +142,12 @@ async function foundAgain(
   const answer = await request('/grove/found-again', { from, keep_leader: keepLeader, force });
   output.result(answer);
   if (output.json) return;
-  const { grove_id, members_count, invite, secrets_to_set } = read(foundAnswer, answer);
+  const { grove_id, members_count, invite, secrets_to_set = [], members_back = [] } = answer;
   output.line(
     `this node leads the new grove ${safe(grove_id)}: ${count(members_count, 'member')}, with all params`,
   );
   showTrusted(output, answer);
-  if (read(trustAnswer, answer).members_back.length > 0)
+  if (members_back.length > 0)
     output.line(
       'those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl grove revoke MEMBER',
     );
@@ -198,7 +157,7 @@ async function foundAgain(
     output.line('on each of the others run:');
     output.line(`  seedling-ctl grove join --instead ${safe(invite, 16_384)}`);
   }
-  const secrets = ((await allValues(request)) ?? read(paramsAnswer, await request('/grove/params'))).filter(
+  const secrets = ((await allValues(request)) ?? (await request('/grove/params'))).filter(
     ({ readers }) => readers !== undefined,
   );
   showCommands(
@@ -212,7 +171,7 @@ async function foundAgain(
           secret.member?.fingerprint === member?.fingerprint,
       );
       if (listed?.is_carried === false) return [];
-      return [commandToSet(listed ?? { name, kind, group, member, for: null, is_carried: true })];
+      return [commandToSet(listed ?? { name, kind, group, member, for: null })];
     }),
   );
   const [missing, partial] = [false, true].map((isCarried) =>
@@ -242,7 +201,9 @@ function commandToSet({
   group,
   member,
   for: readers,
-}: z.infer<ReturnType<typeof secretsToSet>>[number]): string {
+}: Pick<SecretToSet, 'name' | 'kind' | 'for'> & {
+  readonly [Level in 'group' | 'member']?: SecretToSet[Level] | undefined;
+}): string {
   // A label with blanks or signs of the shell would need quotes.
   const nameOf = (label: string | null, fingerprint: string) =>
     label !== null && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);

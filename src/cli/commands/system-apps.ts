@@ -1,4 +1,5 @@
 /** The part of `apps apply`, `apps remove` and `apps diff` that only root can do for a system app, on the node's machine. */
+
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
@@ -12,13 +13,11 @@ import {
 } from '../../apps/rules/index.ts';
 import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
 import type { Installation } from '../../helper/index.ts';
+import type { AnswerOf } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { appAnswer, appDifferenceAnswer, appPreviewAnswer, paramsAnswer, read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { readInput } from '../read-input.ts';
-
-type Fields = { readonly [field: string]: Json };
 
 /** The text of a definition, with full paths of the templates that lie beside it. */
 export async function readDefinition({ io }: CommandContext, file: string): Promise<string> {
@@ -33,7 +32,7 @@ export async function applyDefinition(
   context: CommandContext,
   { file, text }: { readonly file: string; readonly text: string },
   dryRun: boolean,
-): Promise<Json> {
+): Promise<AnswerOf<'/apps/apply'>> {
   const { request, io } = context;
   const apply = (applied: string) => request('/apps/apply', { text: applied, dry_run: dryRun });
   const { parseDefinitionFile } = await import('../../apps/index.ts');
@@ -59,12 +58,12 @@ export function removeDefinition(context: CommandContext, app: string): Promise<
 }
 
 /** When the node refuses because of what root has installed, root changes that and asks again. */
-async function orAsRoot(
+async function orAsRoot<Answer>(
   context: CommandContext,
   app: string,
-  ask: () => Promise<Json>,
-  install?: () => Promise<Json>,
-): Promise<Json> {
+  ask: () => Promise<Answer>,
+  install?: () => Promise<Answer>,
+): Promise<Answer> {
   try {
     return await ask();
   } catch (error) {
@@ -79,8 +78,8 @@ async function orAsRoot(
   }
 }
 
-async function settle(installation: Installation, ask: () => Promise<Json>): Promise<Json> {
-  let answer: Json;
+async function settle<Answer>(installation: Installation, ask: () => Promise<Answer>): Promise<Answer> {
+  let answer: Answer;
   try {
     answer = await ask();
   } catch (error) {
@@ -105,12 +104,12 @@ function asRefusal<Result>(change: () => Result): Result {
 
 // i[impl ctl.system-diff]
 /** The helper tells the node only whether a file differs, so root compares the lines here. */
-export async function diffOf(context: CommandContext, app: string): Promise<Json> {
+export async function diffOf(context: CommandContext, app: string): Promise<AnswerOf<'/apps/diff'>> {
   const answer = await context.request('/apps/diff', { app });
-  const { files } = read(appDifferenceAnswer, answer);
+  const { files } = answer;
   if (!files.some(({ diff }) => diff === '')) return answer;
   const shown = await context.request('/apps/show', { app });
-  if ((shown as Fields)['user'] === undefined) return answer;
+  if (!('user' in shown)) return answer;
   if (!isRootHere(context)) {
     context.output.note(`${app} is a system app: root sees the lines that differ, on the node's machine`);
     return answer;
@@ -125,17 +124,21 @@ export async function diffOf(context: CommandContext, app: string): Promise<Json
     const diff = file.diff === '' ? compared.find(({ target }) => target === file.target)?.diff : null;
     return { ...file, diff: diff ?? file.diff };
   });
-  return { ...(answer as Fields), files: filled };
+  return { ...answer, files: filled };
 }
 
 /** The helper knows only the installed definition, so root compares the files of a new one here. */
-async function withPreview(context: CommandContext, definition: AppDefinition, answer: Json): Promise<Json> {
-  if (definition.user === undefined || !isRootHere(context)) return answer;
+async function withPreview(
+  context: CommandContext,
+  definition: AppDefinition,
+  answer: AnswerOf<'/apps/apply'>,
+): Promise<AnswerOf<'/apps/apply'>> {
+  if (!('files' in answer) || definition.user === undefined || !isRootHere(context)) return answer;
   const { request, io } = context;
   const { installProblem } = await import('../../helper/index.ts');
   const problem = installProblem(definition, io.env);
   if (problem !== null) throw new CtlError(exitCodes.refused, 'requirements_invalid', problem);
-  const { created, changed, mapped, dropped, files, runs } = read(appPreviewAnswer, answer);
+  const { created, changed, mapped, dropped, files, runs } = answer;
   const isExact = files.every(({ state, diff }) => state === 'same' || diff);
   if (isExact && !created && changed.length === 0) return answer;
   const kept = created ? [] : Object.entries(valuesIn(await request('/apps/show', { app: definition.name })));
@@ -149,12 +152,12 @@ async function withPreview(context: CommandContext, definition: AppDefinition, a
   ]);
   const compared = await compareFiles(definition, values);
   const differs = compared.some(({ state }) => state === 'differs');
-  return { ...(answer as Fields), files: compared, runs: differs ? stepsOf(definition) : runs };
+  return { ...answer, files: compared, runs: differs ? stepsOf(definition) : runs };
 }
 
 async function groveValues({ request }: CommandContext) {
   try {
-    return read(paramsAnswer, await request('/grove/params'));
+    return await request('/grove/params');
   } catch (error) {
     // A node that is in no grove has none.
     if (error instanceof CtlError && error.code === 'not_found') return [];
@@ -164,8 +167,8 @@ async function groveValues({ request }: CommandContext) {
 
 const secretMark = '[secret]';
 
-function valuesIn(shown: Json): AppValues {
-  const set = read(appAnswer, shown).params.filter(({ is_set }) => is_set);
+function valuesIn(shown: AnswerOf<'/apps/show'>): AppValues {
+  const set = shown.params.filter(({ is_set }) => is_set);
   return Object.fromEntries(set.map(({ name, secret, value }) => [name, secret ? secretMark : value]));
 }
 
@@ -178,7 +181,10 @@ function stepsOf({ on_change, signal, restart }: AppDefinition): string[] {
 }
 
 /** The node shows no secret, so a line with one always counts as different, and the old lines of such a file are hidden. */
-async function compareFiles({ params, render }: AppDefinition, given: AppValues) {
+async function compareFiles(
+  { params, render }: AppDefinition,
+  given: AppValues,
+): Promise<AnswerOf<'/apps/diff'>['files']> {
   const { renderTemplate } = await import('../../apps/index.ts');
   const values = Object.fromEntries(
     params.map(({ name, secret, default_value }) => {
@@ -190,7 +196,7 @@ async function compareFiles({ params, render }: AppDefinition, given: AppValues)
   return render.map(({ target, template, template_file }: AppRender) => {
     const unknown = (why: string) => ({
       target,
-      state: 'unknown',
+      state: 'unknown' as const,
       detail: `${target} cannot be compared: ${why}`,
       diff: null,
     });

@@ -1,37 +1,10 @@
 /** `grove token …`: tokens with which new machines join by themselves. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import * as z from 'zod';
 import { expiresSecondsMax, isService, serviceDirectory } from '../../operator/index.ts';
-import { read } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showNotes, table } from '../output.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
-
-const tokenAnswer = () =>
-  z.object({
-    id: z.string(),
-    state: z.string(),
-    uses: z.number(),
-    used: z.number(),
-    label_prefix: z.string().nullable(),
-    expires_at: z.string(),
-    groups: z.array(z.string()).default([]),
-    withdrawn_because: z.string().nullish(),
-    members: z.array(
-      z.object({
-        fingerprint: z.string(),
-        label: z.string(),
-        host: z.string(),
-        enrolled_at: z.string(),
-        groups_left_out: z.array(z.string()).default([]),
-      }),
-    ),
-  });
-const createdAnswer = () =>
-  tokenAnswer().extend({ token: z.string(), notes: z.array(z.string()).default([]) });
-const tokensAnswer = () => z.array(tokenAnswer());
-const withdrawnAnswer = () => z.object({ id: z.string() });
 
 export function addTokenCommands(grove: Command, run: Run): void {
   const token = grove.command('token').description('let new machines join by themselves (leader only)');
@@ -91,15 +64,14 @@ async function create(
   { uses, expires, labelPrefix, group }: CreateOptions,
 ): Promise<void> {
   const { request, output } = context;
-  const answer = await request('/grove/token/create', {
+  const created = await request('/grove/token/create', {
     uses,
     expires_secs: expires,
     label_prefix: labelPrefix,
     groups: group,
   });
-  output.result(answer);
+  output.result(created);
   if (output.json) return;
-  const created = read(createdAnswer, answer);
   output.line(safe(created.token, 16_384));
   output.note(
     `token ${created.id} lets ${count(created.uses, 'machine')} in until ${safe(created.expires_at)}: keep it secret`,
@@ -109,7 +81,7 @@ async function create(
       ? 'on each new machine: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd, and run systemctl restart seedlingd'
       : 'on each new machine: seedlingd --listen [::]:7891 --join TOKEN',
   );
-  showNotes(output, created.notes);
+  showNotes(output, created.notes ?? []);
   await warnIfUnreachable(context);
 }
 
@@ -119,13 +91,12 @@ const endings: { readonly [because: string]: string } = {
 };
 
 async function list({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/token/list');
-  output.result(answer);
+  const tokens = await request('/grove/token/list');
+  output.result(tokens);
   if (output.json) return;
-  const tokens = read(tokensAnswer, answer);
   if (tokens.length === 0) return output.line('no tokens: `seedling-ctl grove token create` makes one');
-  const ifGrouped = (cell: string) => (tokens.some(({ groups }) => groups.length > 0) ? [cell] : []);
-  const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups }) => [
+  const ifGrouped = (cell: string) => (tokens.some(({ groups = [] }) => groups.length > 0) ? [cell] : []);
+  const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups = [] }) => [
     id,
     endings[withdrawn_because ?? ''] ?? state,
     `${used} of ${uses}`,
@@ -147,9 +118,9 @@ async function list({ request, output }: CommandContext): Promise<void> {
   output.line(table(output.style, ['TOKEN', 'LABEL', 'FINGERPRINT', 'MACHINE', 'CAME'], members));
   const notes = tokens
     .flatMap((token) => token.members)
-    .filter(({ groups_left_out }) => groups_left_out.length > 0)
+    .filter(({ groups_left_out = [] }) => groups_left_out.length > 0)
     .map(
-      ({ label, groups_left_out }) =>
+      ({ label, groups_left_out = [] }) =>
         `${label} joined without the groups ${groups_left_out.join(', ')}: \`grove group add\` says why`,
     );
   showNotes(output, notes);
@@ -159,5 +130,5 @@ async function withdraw({ request, output }: CommandContext, token: string): Pro
   const answer = await request('/grove/token/withdraw', { token });
   output.result(answer);
   if (output.json) return;
-  output.line(`withdrew token ${safe(read(withdrawnAnswer, answer).id)}: it lets nobody in any more`);
+  output.line(`withdrew token ${safe(answer.id)}: it lets nobody in any more`);
 }

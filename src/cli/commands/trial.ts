@@ -1,6 +1,5 @@
 /** `grove trial`: how a tried change stands, and promoting, aborting or resuming it. */
 import { type Command, Option } from 'commander';
-import { publishedAnswer, read, trialAnswer } from '../answers.ts';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -65,7 +64,7 @@ export function addTrialCommands(grove: Command, run: Run): void {
 async function show(context: CommandContext, options: WaitOptions): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/trial');
-  const { trial } = read(trialAnswer, answer);
+  const { trial } = answer;
   if (options.wait === true) {
     if (trial === null) throw new CtlError(exitCodes.refused, 'not_found', 'there is no trial to wait for');
     return finishTrial(context, trial.id, options, (status, rollout, warnings) =>
@@ -88,7 +87,7 @@ async function takeStep(context: CommandContext, step: keyof typeof steps): Prom
     bake_secs: options.bake,
     ...changeParams(options),
   });
-  const { seq, changes, trial: id = null } = read(publishedAnswer, answer);
+  const { seq, changes, trial: id = null } = answer;
   context.output.line(
     changes.length === 0
       ? `trial ${id} ${steps[step].needless}: nothing published`

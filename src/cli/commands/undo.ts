@@ -1,7 +1,7 @@
 /** `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
+
 import type { Command } from 'commander';
-import * as z from 'zod';
-import { paramsAnswer, publishedAnswer, read, revertAnswer, seqAnswer } from '../answers.ts';
+import type { AnswerOf } from '../../operator/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
@@ -59,7 +59,7 @@ async function revertParams(
   options: RevertOptions,
 ): Promise<void> {
   const { request, output } = context;
-  const current = output.json ? [] : read(paramsAnswer, await request('/grove/params'));
+  const current = output.json ? [] : await request('/grove/params');
   const answer = await request('/grove/revert', {
     ...versionParams(version),
     names: names.length === 0 ? undefined : names,
@@ -67,14 +67,13 @@ async function revertParams(
     secrets: options.secrets,
     ...(await publishParams(context, options)),
   });
-  const reverted = read(revertAnswer, answer);
-  const { seq, set, unset, changes } = reverted;
+  const { seq, set, unset, changes } = answer;
   // A released node answers without `changes`.
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
   else showApplied(output, changes, current);
-  showSecretsLeft(output, reverted, version);
+  showSecretsLeft(output, answer, version);
   if (options.dryRun === true) {
-    showNotes(output, read(publishedAnswer, answer).notes);
+    showNotes(output, answer.notes ?? []);
     return output.result(answer);
   }
   const published =
@@ -85,16 +84,12 @@ async function revertParams(
 
 // i[impl ctl.revert-secrets]
 /** A certificate that goes back without its key breaks a site, so every secret that stays is named. */
-function showSecretsLeft(
-  output: Output,
-  answer: z.infer<ReturnType<typeof revertAnswer>>,
-  version: VersionName,
-): void {
+function showSecretsLeft(output: Output, answer: AnswerOf<'/grove/revert'>, version: VersionName): void {
   const [changed = [], restored = [], unreadable = []] = [
     answer.secrets_changed,
     answer.secrets_restored,
     answer.secrets_unreadable,
-  ].map((places) => places.map((place) => `${place.name} of ${levelText(place)}`));
+  ].map((places = []) => places.map((place) => `${place.name} of ${levelText(place)}`));
   const advice = (secret: string) =>
     unreadable.includes(secret)
       ? 'this node cannot open its earlier value: set it again'
@@ -109,44 +104,19 @@ function showSecretsLeft(
   );
 }
 
-const labelled = () => z.array(z.object({ label: z.string() }).transform(({ label }) => label));
-const undoneAnswer = () =>
-  z.array(
-    z.object({
-      seq: z.number(),
-      hash: z.string(),
-      is_verified: z.boolean(),
-      members_back: labelled(),
-      members_lost: labelled(),
-      standbys_back: labelled().default([]),
-      standbys_lost: labelled().default([]),
-      values: z.array(
-        z.object({
-          name: z.string(),
-          secret: z.boolean(),
-          group: z.string().optional(),
-          member: z.object({ label: z.string() }).optional(),
-        }),
-      ),
-      groups: z.array(z.object({ label: z.string(), change: z.string(), group: z.string() })),
-      trials: z.array(z.object({ trial: z.number(), change: z.string() })),
-    }),
-  );
-
 async function listUndone({ request, output }: CommandContext): Promise<void> {
-  const answer = await request('/grove/undone');
-  output.result(answer);
+  const versions = await request('/grove/undone');
+  output.result(versions);
   if (output.json) return;
-  const versions = read(undoneAnswer, answer);
   if (versions.length === 0) output.line('no change is known to be undone');
   for (const version of versions) {
     const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } = version;
     output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
     if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
-    for (const label of members_back) output.line(`  revoked, and a member again: ${safe(label)}`);
-    for (const label of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
-    for (const label of version.standbys_back) output.line(`  removed as a standby: ${safe(label)}`);
-    for (const label of version.standbys_lost) output.line(`  added as a standby: ${safe(label)}`);
+    for (const { label } of members_back) output.line(`  revoked, and a member again: ${safe(label)}`);
+    for (const { label } of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
+    for (const { label } of version.standbys_back) output.line(`  removed as a standby: ${safe(label)}`);
+    for (const { label } of version.standbys_lost) output.line(`  added as a standby: ${safe(label)}`);
     for (const { name, secret, member, group = member?.label } of values)
       output.line(
         `  ${secret ? 'secret' : 'param'} ${safe(name)}${group === undefined ? '' : ` on ${safe(group)}`}`,
@@ -160,6 +130,5 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
 async function dismiss({ request, output }: CommandContext, hash: string): Promise<void> {
   const answer = await request('/grove/undone/dismiss', { hash: hash.toLowerCase() });
   output.result(answer);
-  if (!output.json)
-    output.line(`the grove stays without the changes of version ${read(seqAnswer, answer).seq}`);
+  if (!output.json) output.line(`the grove stays without the changes of version ${answer.seq}`);
 }

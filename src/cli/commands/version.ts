@@ -1,7 +1,6 @@
 /** `version`: of this program, of the node's program, and of the grove's settings. */
 import type { Command } from 'commander';
 import { OperatorError, packageVersion } from '../../operator/index.ts';
-import { read, serverStatusAnswer } from '../answers.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { fields, safe, sentenceCharactersMax } from '../output.ts';
@@ -18,13 +17,10 @@ export function addVersionCommand(program: Command, run: Run): void {
 
 // i[impl ctl.version]
 async function version({ request, output }: CommandContext): Promise<void> {
-  const node = await request('/server/status').then(
-    (answer) => read(serverStatusAnswer, answer),
-    (error: unknown) => {
-      if (!(error instanceof OperatorError)) throw error;
-      return error;
-    },
-  );
+  const node = await request('/server/status').catch((error: unknown) => {
+    if (!(error instanceof OperatorError)) throw error;
+    return error;
+  });
   const known = node instanceof OperatorError ? null : node;
   const seq = known?.grove.is_member === true ? known.grove.current_seq : null;
   output.result({ version: packageVersion(), node_version: known?.version ?? null, seq });

@@ -1,17 +1,17 @@
 /** What a running node says about itself, its network, its clock and the other members. */
-import type * as z from 'zod';
+import type { AnswerOf } from '../../operator/index.ts';
 import { packageVersion } from '../../operator/index.ts';
 import { protocolVersion } from '../../protocol/index.ts';
-import type { peersAnswer, RolloutAnswer, serverStatusAnswer } from '../answers.ts';
+import type { RolloutAnswer } from '../answers.ts';
 import { count, duration } from '../output.ts';
 import { advice, bad, type Finding, good } from './finding.ts';
 
 export interface NodeAnswers {
-  readonly status: z.infer<ReturnType<typeof serverStatusAnswer>>;
+  readonly status: AnswerOf<'/server/status'>;
   /** Null from a node of an earlier version. */
   readonly rollout: RolloutAnswer | null;
   /** Empty outside a grove. */
-  readonly peers: z.infer<ReturnType<typeof peersAnswer>>;
+  readonly peers: AnswerOf<'/grove/peers'>;
 }
 
 /** Clocks that are set by a time server differ by much less than this. */
@@ -29,7 +29,9 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
     ...status.grove.problems
       .filter(({ code }) => code !== 'network-disk')
       .map(({ message }) => bad('problem', message)),
-    ...(status.grove.is_member ? status.grove.advice : []).map(({ message }) => advice('advice', message)),
+    ...(status.grove.is_member ? (status.grove.advice ?? []) : []).map(({ message }) =>
+      advice('advice', message),
+    ),
   ];
 }
 
