@@ -105,7 +105,8 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     const { standing, known, fingerprint } = relay;
     if (standing === null) return { type: 'report.made', report: null, now };
     const last = known.get(fingerprint)?.report;
-    const { details, ...facts } = reporter.account(standing.version, relay.isDegraded);
+    const { details: ofNode, ...facts } = reporter.account(standing.version, relay.isDegraded);
+    const details = { ...ofNode, witness: relay.witness };
     const lost = lossesToTell(relay.lost);
     const said = JSON.stringify([facts, details, lost.map(({ isTold: _, ...link }) => link)]);
     if (!isForced && said === lastSaid) return { type: 'report.made', report: null, now };

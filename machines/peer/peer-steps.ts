@@ -87,6 +87,7 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
       linkId,
       fingerprint,
       readsReports: hello.reports === true,
+      boot: hello.nonce,
     };
     return { changes: {}, effects: [{ do: 'reports', event }] };
   }

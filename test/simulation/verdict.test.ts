@@ -17,7 +17,7 @@ const plan: Plan = [
   { do: 'start', node: 2, at: 30_000 },
 ];
 
-function found(spoil: (verdicts: GroveVerdicts) => GroveVerdicts, mistakes?: Mistakes): string[] {
+function found(spoil: (verdicts: GroveVerdicts) => GroveVerdicts, mistakes?: Mistakes, grove = {}): string[] {
   const check = verdictIsTrue(({ process }) => {
     const verdicts = process === null ? null : verdictsOf(process.system, process.clock);
     return verdicts === null ? null : spoil(verdicts);
@@ -25,7 +25,7 @@ function found(spoil: (verdicts: GroveVerdicts) => GroveVerdicts, mistakes?: Mis
   const prepare = (world: { mistakes: Mistakes }) => {
     world.mistakes = mistakes ?? world.mistakes;
   };
-  const { world, violations } = play({ seed: 5, nodes: 4, plan, checks: [check], prepare });
+  const { world, violations } = play({ seed: 5, nodes: 4, plan, checks: [check], prepare, ...grove });
   world.close();
   return violations.map(({ detail }) => detail);
 }
@@ -61,4 +61,26 @@ it('finds a wait that succeeds because a lost member counts as off', () => {
     return { ...verdicts, isThrough };
   });
   expect(first).toContain('which n2 never followed');
+});
+
+it('finds a leader that vouches for a site that died while its hub restarted', () => {
+  const faults: Plan = [
+    { do: 'crash', node: 1, at: 20_000 },
+    { do: 'crash', node: 2, at: 20_000 },
+    { do: 'start', node: 1, at: 25_000 },
+    { do: 'start', node: 2, at: 600_000 },
+  ];
+  const grove = { plan: faults, sites: { hubs: [1] } };
+  const trusting = (verdicts: GroveVerdicts) => {
+    const members = verdicts.members.map((member) =>
+      member.verdict.cause === 'cut-off'
+        ? { ...member, verdict: { ...member.verdict, state: 'up-to-date' as const } }
+        : member,
+    );
+    return { ...verdicts, members };
+  };
+  expect(found(rightly, undefined, grove)).toEqual([]);
+  expect(found(trusting, undefined, grove)).toEqual([
+    'calls n2 up to date, which has been cut off for minutes',
+  ]);
 });

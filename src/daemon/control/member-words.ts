@@ -44,7 +44,7 @@ export interface Described {
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isNewest: boolean;
-  /** The member vanished so soon after the publish that the version is the likely cause. */
+  /** The version is the likely cause of the loss. */
   readonly isSoon: boolean;
   /** That version is a step of the running trial, and the member is one of those that try it. */
   readonly isTrial?: boolean;
@@ -78,6 +78,13 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       text: `left the grove, off${since}`,
       reason: 'its operator took it out of the grove',
       next: say`${run(ctlStep('grove revoke', short))}, or let it join again`,
+    };
+  }
+  if (cause === 'cut-off') {
+    return {
+      text: `not heard${since}`,
+      reason: 'it was heard through a member that is off or has restarted, and has not reported since',
+      next: say`see that its hub runs; if the hub does, see that the member runs and reaches the network`,
     };
   }
   if (lost !== null) return describeLost(lost, state === 'off' ? `off${since}` : `nothing heard${since}`);

@@ -10,6 +10,7 @@ import {
   formatTimestamp,
   type GroveVerdicts,
   groupsByMember,
+  isLikelyCause,
   type JudgedMember,
   linkedWithinMs,
   nextSteps,
@@ -34,8 +35,6 @@ import { runningCourse, trialSentences } from './trial-view.ts';
 /** Removed members are listed this long. */
 const revokedShownMs = 24 * 60 * 60_000;
 const revokedShownMax = 8;
-/** A member that vanishes this long after its apps took a version may have vanished because of it. */
-const likelyCauseMs = 15 * 60_000;
 
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
@@ -191,7 +190,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     troubles: current,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: isDated ? scene.say(sinceMs) : null,
-    lost: lostOf(scene, member, details?.takesSeconds ?? 0),
+    lost: lostOf(scene, member),
     isHere,
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
@@ -223,10 +222,10 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   };
 }
 
-function lostOf(scene: Scene, { fp, verdict }: JudgedMember, takesSeconds: number): LostAfter | null {
+function lostOf(scene: Scene, { fp, evidence, verdict }: JudgedMember): LostAfter | null {
   if (verdict.lostAfter === null) return null;
-  const { seq, changed, publishedMs } = verdict.lostAfter;
-  const isSoon = (verdict.sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesSeconds * 1_000;
+  const { seq, changed } = verdict.lostAfter;
+  const isSoon = isLikelyCause(evidence, verdict, scene.verdicts.wanted);
   const { id, since, asked } = scene.standing.trial ?? {};
   const isTrial = scene.trialMembers.has(fp) && [id, since, asked].includes(seq);
   return { seq, changed, isNewest: seq === scene.verdicts.wanted.newest.seq, isSoon, isTrial };

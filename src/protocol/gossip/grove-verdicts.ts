@@ -6,6 +6,7 @@ import { usesLevels } from '../levels/places.ts';
 import { identityConflictMs } from '../limits.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type { Member, Payload, ReportFacts } from '../types.ts';
+import { findCutOffs } from './cut-off.ts';
 import { type Loss, lossesOf } from './member-losses.ts';
 import {
   answerWithinMs,
@@ -60,11 +61,20 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
   const keys = needsKey ? groveKeyOf(payload)?.keys : undefined;
   const ofLevels = usesLevels(payload) ? levelNeedsOf(payload) : null;
   const unheard = unheardPredecessor(grove);
-  const members = payload.members.map(({ fp, label }, index): JudgedMember => {
+  const presences = payload.members.map(({ fp, label }) => {
     const presence =
       fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
+    return { fp, label, presence };
+  });
+  // Only the leader has the reports of all witnesses.
+  const cutOffMs =
+    payload.leader_fp === ownFingerprint
+      ? findCutOffs(grove, new Map(presences.map(({ fp, presence }) => [fp, presence])))
+      : () => null;
+  const members = presences.map(({ fp, label, presence }, index): JudgedMember => {
     const evidence: MemberEvidence = {
       ...presence,
+      cutOffMs: cutOffMs(fp),
       hasConflict: conflicts.has(fp),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),
@@ -158,7 +168,10 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
   const sinceMs = isBeforeStart ? lastMs : Math.max(lastMs, grove.relay.lost.at(-1)?.sinceMs ?? lastMs);
   // Without a stored report nothing says which version the member had, so no version is blamed.
   const knownMs = heard === null ? Number.NEGATIVE_INFINITY : sinceMs;
-  return { ...known, loss: { sinceMs, knownMs, hasLeft: false } };
+  return {
+    ...known,
+    loss: { sinceMs, knownMs, hasLeft: false, isPresumed: seenMs === null || heard?.isRelayed === true },
+  };
 }
 
 // g[impl report.conflicts]

@@ -10,6 +10,8 @@ export interface LostLink {
   readonly hasLeft: boolean;
   /** A report has named this loss. Noted only while the node has more losses than a report holds. */
   readonly isTold?: true;
+  /** On the leader: the node that reported this loss has restarted since, and knows nothing of it. */
+  readonly isForgotten?: true;
 }
 
 /** A received report with the time of its arrival. */
@@ -30,6 +32,8 @@ export interface Loss {
   /** From when on this node can have known of the loss. The member counted as heard until then. */
   readonly knownMs: number;
   readonly hasLeft: boolean;
+  /** No node saw the member's link end. The leader has lost its way to the member, which may well run. */
+  readonly isPresumed?: boolean;
 }
 
 /** The longest time a report may take from its author to the node that judges it. */
@@ -47,8 +51,8 @@ export function lossesOf(
   own: { readonly fingerprint: string; readonly lost: readonly LostLink[] } | null,
 ): ReadonlyMap<string, Loss> {
   const known = new Map(heard.map((row) => [row.fingerprint, row]));
-  const isHeardAfter = ({ fp, sinceMs }: LostLink) =>
-    (known.get(fp)?.heardMs ?? Number.NEGATIVE_INFINITY) > sinceMs + travelMsMax;
+  const isHeardAfter = (link: LostLink) =>
+    outlives(known.get(link.fp)?.heardMs ?? Number.NEGATIVE_INFINITY, link);
   const hasLostToo = ({ fp, hasLeft }: LostLink, reporter: string) =>
     !hasLeft && known.get(fp)?.report.lost.some((other) => other.fp === reporter) === true;
   const losses = new Map<string, Loss>();
@@ -80,6 +84,11 @@ export function lossesOf(
   return losses;
 }
 
+/** Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, since nobody else takes it back. */
+function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
+  return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
+}
+
 /** The peers of a member that vanishes without a word notice it within this time of each other. */
 const noticedWithinMs = 45_000;
 
@@ -99,20 +108,25 @@ export function markTold(lost: readonly LostLink[], told: Report['lost']): reado
 // g[impl report.lost-in-turn]
 /**
  * The losses to remember when `report` replaces an earlier report of its author: each until the lost member reports. A
- * report with room left names all losses of its author. Members without any report are not remembered, which bounds the list.
+ * report with room left names all losses of its author's process, but a restarted hub may have forgotten those before. Members
+ * without any report are not remembered, which bounds the list.
  */
 export function earlierLosses(
   before: Omit<HeardReport, 'fingerprint'>,
   report: Pick<Report, 'lost'>,
   known: { get(fingerprint: string): { readonly heardMs: number } | undefined },
+  isRestarted = false,
 ): readonly LostLink[] {
-  if (report.lost.length < reportLostMax) return [];
+  const all = [...(before.earlierLost ?? []), ...lostLinksOf(before)];
   const latest = new Map(
-    [...(before.earlierLost ?? []), ...lostLinksOf(before)].map((link) => [link.fp, link]),
+    all.map((link): [string, LostLink] => [link.fp, isRestarted ? { ...link, isForgotten: true } : link]),
   );
   for (const { fp } of report.lost) latest.delete(fp);
+  const isFull = report.lost.length >= reportLostMax;
   return [...latest.values()].filter(
-    ({ fp, sinceMs }) => (known.get(fp)?.heardMs ?? Number.POSITIVE_INFINITY) <= sinceMs + travelMsMax,
+    (link) =>
+      (isFull || link.isForgotten) &&
+      !outlives(known.get(link.fp)?.heardMs ?? Number.POSITIVE_INFINITY, link),
   );
 }
 

@@ -1,6 +1,14 @@
 /**
- * The verdict on one member: up to date, behind, off … and why. Everything that shows a member's state shows the result
- * of `judgeMember`. Times are milliseconds by the monotonic clock of the judging node.
+ * The verdict on one member: up to date, behind, off … and why.
+ *
+ * The leader never sees a member. It has a signed report that may be an hour old, perhaps a link, and what others say of links
+ * that they lost. These can disagree, and an operator who reads "up to date" will not look any further.
+ *
+ * So `judgeMember` asks in a fixed order. Can the member be heard at all? Is its report from the process that runs now? Does the
+ * report name the newest payload? Do its apps follow? The first "no" gives the state.
+ *
+ * What must always hold: a member is up to date only by its own word about this very payload, and only while the leader would hear
+ * of its loss. Everything that shows a member's state shows this result. Times are milliseconds by the monotonic clock of the judging node.
  */
 
 import { problemEntry } from '../problems/problem.ts';
@@ -44,6 +52,8 @@ export type VerdictCause =
   | 'no-key'
   /** The last report is from another process than the one that is linked. */
   | 'restarted'
+  /** The member was heard through another one, which is off or has restarted. */
+  | 'cut-off'
   /** This node started a moment ago. */
   | 'awaited';
 
@@ -71,6 +81,8 @@ export interface MemberEvidence {
     readonly sendsReports: boolean;
   } | null;
   readonly loss: Loss | null;
+  /** Since when the leader knows that nobody would report this member's loss (`cut-off.ts`). */
+  readonly cutOffMs?: number | null;
   /** This node started or took over a moment ago, and has not heard the member yet. */
   readonly isAwaited: boolean;
   /** Of an awaited member: when it was linked or heard last. */
@@ -110,8 +122,10 @@ export const reportFreshMs = 65 * 60_000;
 
 // g[impl report.standing]
 export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
-  const { heard, link, loss } = member;
+  const { heard, link, loss, cutOffMs = null } = member;
   const { newest } = wanted;
+  if (cutOffMs !== null && !member.isAwaited && (loss === null || loss.isPresumed === true))
+    return judgeCutOff(member, cutOffMs, wanted, nowMs);
   if (link === null && loss !== null) return judgeOff(member, loss, wanted, nowMs);
   if (member.hasConflict) return verdict('failing', null, 'identity-conflict');
   if (link === null && member.isAwaited) return verdict('silent', member.seenMs ?? null, 'awaited');
@@ -181,6 +195,34 @@ function judgeLacking({ heard, link }: MemberEvidence, wanted: Wanted, nowMs: nu
   // Nobody reports the loss of a member whose neighbours vanished with it.
   const lostAfter = heard !== null && link === null && isOverdue ? firstUnconfirmed(heard, wanted) : null;
   return { ...verdict('silent', heard?.heardMs ?? askedMs), lostAfter };
+}
+
+// g[impl report.cut-off]
+/** The member has a minute to find another way to a leader that has links. After that, waits treat it like a member that is off. */
+function judgeCutOff(member: MemberEvidence, cutOffMs: number, wanted: Wanted, nowMs: number): MemberVerdict {
+  const sinceMs = member.heard?.heardMs ?? cutOffMs;
+  const knownMs = Math.min(cutOffMs, sinceMs + reportFreshMs);
+  if (member.loss === null && nowMs < knownMs + linkedWithinMs) return verdict('silent', sinceMs, 'cut-off');
+  return { ...judgeOff(member, { sinceMs, knownMs, hasLeft: false }, wanted, nowMs), cause: 'cut-off' };
+}
+
+/** A member that vanishes this long after its apps took a version may have vanished because of it. */
+const likelyCauseMs = 15 * 60_000;
+
+// g[impl report.likely-cause]
+/** Whether the version after which a member was lost is the likely cause of that loss. */
+export function isLikelyCause(
+  { heard, cutOffMs = null }: MemberEvidence,
+  { lostAfter, sinceMs }: MemberVerdict,
+  { versions }: Wanted,
+): boolean {
+  if (lostAfter === null || cutOffMs !== null) return false;
+  const { seq, publishedMs } = lostAfter;
+  const previousMs = versions.findLast((version) => version.seq < seq)?.publishedMs ?? publishedMs;
+  // A program without reports was heard for as long as its link lasted.
+  if (heard !== null && heard.report.seq < seq - 1 && heard.heardMs < previousMs) return false;
+  const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;
+  return (sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesMs;
 }
 
 // g[impl report.lost-after]

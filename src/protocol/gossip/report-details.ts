@@ -42,11 +42,23 @@ export interface TriedApps {
   readonly trouble?: AppTrouble;
 }
 
+/** A process that is linked with a member, and would report the member's loss. */
+export interface Witness {
+  /** The beginning of its fingerprint. */
+  readonly prefix: string;
+  readonly boot: string;
+}
+
+export function witnessPrefixOf(fingerprint: string): string {
+  return fingerprint.slice(0, 12);
+}
+
 /** What a node has to say, before it is cut to the size of a report. */
 export interface OwnDetails {
   readonly program: string;
   /** The boot number of the process. */
   readonly boot: string;
+  readonly witness?: Witness | undefined;
   /** Members whose key this node saw in two processes. */
   readonly conflicts: readonly string[];
   /** The most important first. */
@@ -68,6 +80,7 @@ export interface ReportDetails {
   readonly program: string | null;
   readonly features: readonly string[] | null;
   readonly boot: string | null;
+  readonly witness?: Witness;
   readonly conflicts: readonly string[];
   readonly troubles: readonly AppTrouble[];
   /** The digests of the followed names, one after the other. */
@@ -96,6 +109,7 @@ const digestCharacters = 5;
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
   const fields: { [field: string]: Json } = { boot, features: programFeatures, program };
+  if (own.witness !== undefined) fields['witness'] = `${own.witness.prefix}:${own.witness.boot}`;
   if (takesSeconds > 0) fields['takes'] = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
@@ -148,6 +162,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
+    ...readWitness(fields['witness']),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',
@@ -177,6 +192,11 @@ function readTriedApps(value: Json): TriedApps | null {
     ...(isCount(failures) ? { failures } : {}),
     ...(trouble === undefined ? {} : { trouble }),
   };
+}
+
+function readWitness(value: Json | undefined): Pick<ReportDetails, 'witness'> {
+  const [, prefix, boot] = /^([0-9a-f]{12}):(\d{1,20})$/.exec(isText(value) ? value : '') ?? [];
+  return prefix === undefined || boot === undefined ? {} : { witness: { prefix, boot } };
 }
 
 function readTrouble(value: Json): AppTrouble[] {

@@ -33,7 +33,7 @@ import { judgeBoot } from '../wire/judge-boot.ts';
 import { ByFingerprint } from './by-fingerprint.ts';
 import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
 import { reportText } from './report.ts';
-import { detailsOf } from './report-details.ts';
+import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
 
 /** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
 export interface KnownReport {
@@ -43,10 +43,14 @@ export interface KnownReport {
   readonly sinceMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
+  /** On the leader: the neighbour that brought a relayed report. It stands in for the witness that older programs do not name. */
+  readonly bringer?: Witness;
+  /** When the first report of the author's present process came, if an earlier process had reported. */
+  readonly restartedMs?: number | undefined;
   /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
-  /** On the leader: losses in earlier reports of this author, for which the newest has no room. */
+  /** On the leader: losses in earlier reports of this author, for which the newest has no room, or which a restart forgot. */
   readonly earlierLost?: readonly LostLink[];
 }
 
@@ -61,6 +65,8 @@ export interface RelayLink {
   readonly linkId: string;
   readonly fingerprint: string;
   readonly readsReports: boolean;
+  /** The peer's process, as a report names it. */
+  readonly witness?: Witness;
   /** The count of the leader's report that the peer had last, and its rank then. */
   readonly leaderCount: number;
   readonly rank: number;
@@ -104,6 +110,8 @@ export interface RelayState {
   readonly rank: number | null;
   /** Members whose last link ended and did not come back, the latest last. Each member is listed once at most. */
   readonly lost: readonly LostLink[];
+  /** The witness that our own report names (see `cut-off.ts`). It is the neighbour towards the leader, if there was one. */
+  readonly witness?: Witness | undefined;
   /** Nothing can be written to the disk. */
   readonly isDegraded: boolean;
   /** Authors whose reports are to be handed on. */
@@ -141,6 +149,7 @@ export type RelayEvent =
       readonly linkId: string;
       readonly fingerprint: string;
       readonly readsReports: boolean;
+      readonly boot?: string;
     }
   /** `loss`: the link broke, or the peer stops or leaves the grove; null when it ended in good order. */
   | {
@@ -449,6 +458,8 @@ class Turn {
       return;
     }
     this.state.owes = null;
+    // g[impl report.witness]
+    this.state.witness = this.#up()?.witness;
     this.outputs.push({ do: 'make-report', isForced: owes === 'publish' });
     this.state.restMs =
       owes === 'publish' ? this.#shortRest : Math.min(relayTimes.restMax, this.state.restMs * 2);
@@ -463,7 +474,7 @@ class Turn {
       return;
     }
     const { fingerprint } = this.state;
-    this.#note([{ fingerprint, report }], now, fingerprint);
+    this.#note([{ fingerprint, report }], now, { fingerprint });
     this.#goOnWithLosses(report);
     if (!this.#leads) this.#queue([fingerprint]);
     else if (this.state.telling === 'idle') this.#tellEverybody();
@@ -490,11 +501,12 @@ class Turn {
 
   // Links.
 
-  #greet({ linkId, fingerprint, readsReports }: Extract<RelayEvent, { type: 'link.greeted' }>): void {
+  #greet({ linkId, fingerprint, readsReports, boot }: Extract<RelayEvent, { type: 'link.greeted' }>): void {
     const link: RelayLink = {
       linkId,
       fingerprint,
       readsReports,
+      ...(boot !== undefined && { witness: { prefix: witnessPrefixOf(fingerprint), boot } }),
       leaderCount: 0,
       rank: 0,
       batches: 0,
@@ -527,7 +539,16 @@ class Turn {
       this.state.lost = [...others, { fp, ...loss }];
       this.#owe('change');
     }
+    if (this.#isWitness(link) && !this.state.links.some((other) => this.#isWitness(other)))
+      this.#owe('change');
     this.#sendAgain(link, loss?.sinceMs ?? null);
+  }
+
+  #isWitness(link: RelayLink | undefined): boolean {
+    const { witness } = this.state;
+    return (
+      witness !== undefined && link?.witness?.prefix === witness.prefix && link.witness.boot === witness.boot
+    );
   }
 
   // g[impl report.resend]
@@ -563,7 +584,10 @@ class Turn {
     // A node that hands on the leader's report takes the leader for a member, and its rank is towards another leader.
     const leaderCount = batch === undefined ? carriedCount : null;
     if (leaderCount !== null) this.#change(linkId, { leaderCount, rank, isSilent: false });
+    const from = this.state.links.find((link) => link.linkId === linkId);
     if (batch !== undefined) {
+      // The witness now reaches the leader through this node, and two members must not vouch for each other.
+      if (this.#isWitness(from)) this.#owe('change');
       this.#change(linkId, { unconfirmed: batch });
       this.#handOnSoon();
     }
@@ -575,7 +599,7 @@ class Turn {
         report.count > this.#countOf(fingerprint) && (batch === undefined || fingerprint !== leader),
     );
     const reminders = batch === undefined ? fresh.filter((report) => this.#isReminder(report)) : [];
-    this.#note(fresh, now, this.state.links.find((link) => link.linkId === linkId)?.fingerprint);
+    this.#note(fresh, now, from);
     this.#remind(linkId, recounting);
     for (const { fingerprint } of reminders) this.#passReminder(fingerprint, linkId);
     // This node had lost the count of its reports: it reports again, above the count that others know.
@@ -624,18 +648,29 @@ class Turn {
   }
 
   // g[impl report.newest]
-  #note(reports: readonly VerifiedReport[], now: number, from: string | undefined): void {
+  #note(
+    reports: readonly VerifiedReport[],
+    now: number,
+    from: Pick<RelayLink, 'fingerprint' | 'witness'> | undefined,
+  ): void {
     if (reports.length === 0) return;
     const noted = reports.map(({ fingerprint, report, heardMs = now }): [string, KnownReport] => {
       const before = this.state.known.get(fingerprint);
       const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : heardMs;
+      const isRestarted = before !== undefined && detailsOf(before.report).boot !== detailsOf(report).boot;
+      const restartedMs = isRestarted ? heardMs : before?.restartedMs;
+      const isRelayed = from?.fingerprint !== fingerprint;
       const earlierLost =
-        this.#leads && before !== undefined ? earlierLosses(before, report, this.state.known) : [];
+        this.#leads && before !== undefined
+          ? earlierLosses(before, report, this.state.known, isRestarted)
+          : [];
       const known = {
         report,
         heardMs,
         sinceMs,
-        isRelayed: from !== fingerprint,
+        isRelayed,
+        ...(this.#leads && isRelayed && from?.witness !== undefined && { bringer: from.witness }),
+        ...(restartedMs !== undefined && { restartedMs }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };
       // This node's own report of an earlier process may come back as a reminder.
@@ -761,6 +796,7 @@ class Turn {
       // They wait for a link over which the leader can be reached.
       if (up === undefined) return;
       this.#handTo(up);
+      if (this.state.witness === undefined && up.witness !== undefined) this.#owe('change');
     }
     if (this.state.outbox.length > 0) this.#handOnSoon();
     else this.#confirm();

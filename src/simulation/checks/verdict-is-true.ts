@@ -1,7 +1,7 @@
 /**
  * Checks the leader's verdicts against the nodes themselves. A member that is called up to date held that payload, and
  * its apps those values, when it made its report. A wait for a version succeeds only when that is so for every member
- * that was heard at the publish.
+ * that was heard at the publish. A member without a way to the leader is not called up to date for long.
  */
 import { verdictsOf } from '../../../actors/index.ts';
 import type { GroveVerdicts } from '../../protocol/index.ts';
@@ -32,6 +32,9 @@ const ownJudge: Judge = ({ process }) =>
 /** A look costs time for every member, so large groves get fewer. `--wait` looks every 250 ms. */
 const lookEveryMs = (members: number) => Math.max(200, 4 * members);
 
+/** A neighbour notices a loss after the idle time-out, and may rest for a minute before it reports. That can happen twice on the way. */
+const unnoticedMsMax = 3 * 60_000;
+
 /** `judge`: in place of the leader's own, for tests of this check. */
 export function verdictIsTrue(judge: Judge = ownJudge): Check {
   /** By the signature of a report. */
@@ -40,6 +43,8 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
   const followed = new Set<string>();
   /** Fingerprints that a leader removed, and that have not greeted since. Invited again, they are new members. */
   const removed = new Set<string>();
+  /** By the signature of a report: since when it makes the leader vouch for a member that it cannot reach. */
+  let blindSince = new Map<string, number>();
   let publish: Publish | null = null;
   let nextLookAt = 0;
   /** A wrong verdict stays for many looks, and would crowd out the findings of other checks. */
@@ -61,6 +66,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
       // A leader that starts with a version did not see its publish.
       const heard = publish?.process === leader.process ? heardNow(world, verdicts) : new Set<string>();
       for (const fp of removed) heard.delete(fp);
+      blindSince.clear();
       publish = { process: leader.process, hash, heard };
     }
     const liars = new Set(
@@ -79,6 +85,23 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
       } else if (verdicts.isThrough && publish.heard.has(fp) && !followed.has(`${fp} ${hash}`)) {
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
+    }
+    // A liar can keep its links and withhold the reports of losses.
+    return liars.size === 0 ? findCutOff(world, verdicts) : null;
+  }
+
+  function findCutOff(world: World, { members }: GroveVerdicts): string | null {
+    const { leader, time } = world;
+    const near = new Set([leader, ...reachable(world)].map(({ fingerprint }) => fingerprint));
+    const before = blindSince;
+    blindSince = new Map();
+    for (const { fp, verdict } of members) {
+      if (verdict.state !== 'up-to-date' || near.has(fp)) continue;
+      const signature = knownReports(leader).get(fp)?.report.signature ?? fp;
+      const since = before.get(signature) ?? time.now;
+      if (time.now - since > unnoticedMsMax)
+        return `calls ${world.byFingerprint(fp)?.name} up to date, which has been cut off for minutes`;
+      blindSince.set(signature, since);
     }
     return null;
   }

@@ -1,0 +1,60 @@
+/**
+ * Finds the members that the leader can no longer hear.
+ *
+ * A quiet member reports once an hour. In between, the leader believes that it runs because a neighbour would report the loss of
+ * its link. That belief is wrong when the neighbour is off or has restarted, and a site behind NAT often has no other neighbour.
+ *
+ * So each report names one linked process as its witness, and a member reports again when the link with its witness ends. The
+ * witness has a witness in turn, up to a member that is linked with the leader. A member is cut off while one process in this
+ * chain is gone. Only a new report that names a running witness ends that, and an old report that arrives late does not.
+ */
+import type { GroveEvidence } from './grove-verdicts.ts';
+import type { MemberEvidence } from './member-standing.ts';
+import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
+import type { KnownReport } from './report-relay.ts';
+
+type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
+
+// g[impl report.cut-off]
+/**
+ * Returns a function that says since when the leader knows a member's chain of witnesses to be broken; null while it is whole.
+ * `presences` has every member by its fingerprint.
+ */
+export function findCutOffs(
+  { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: GroveEvidence,
+  presences: ReadonlyMap<string, Presence>,
+): (fingerprint: string) => number | null {
+  const byPrefix = new Map([...presences.keys()].map((fp) => [witnessPrefixOf(fp), fp]));
+  const found = new Map<string, number | null>();
+
+  function cutOffMs(fingerprint: string): number | null {
+    const heard = known.get(fingerprint);
+    if (heard === undefined || presences.get(fingerprint)?.link !== null) return null;
+    if (!found.has(fingerprint)) {
+      // Reports of different ages can name each other's authors. This entry ends the walk around such a circle.
+      found.set(fingerprint, null);
+      const witness = detailsOf(heard.report).witness ?? heard.bringer;
+      if (witness !== undefined) found.set(fingerprint, goneMs(witness, heard));
+    }
+    return found.get(fingerprint) ?? null;
+  }
+
+  /** Since when the witness of this report is revoked, restarted, off or cut off itself. */
+  function goneMs({ prefix, boot }: Witness, { report, heardMs }: KnownReport): number | null {
+    const fingerprint = byPrefix.get(prefix) ?? '';
+    const presence = presences.get(fingerprint);
+    if (presence === undefined)
+      return wanted.versions.find(({ seq }) => seq > report.seq)?.publishedMs ?? heardMs;
+    const { link, loss, isAwaited } = presence;
+    const witness = known.get(fingerprint);
+    const reportedBoot = witness === undefined ? null : detailsOf(witness.report).boot;
+    if ((link?.boot ?? reportedBoot ?? boot) !== boot) {
+      const isUnreported = reportedBoot === boot && fingerprint !== ownFingerprint;
+      return isUnreported ? nowMs : Math.max(heardMs, witness?.restartedMs ?? startedMs);
+    }
+    if (link !== null) return null;
+    return isAwaited ? startedMs : (loss?.sinceMs ?? cutOffMs(fingerprint));
+  }
+
+  return cutOffMs;
+}

@@ -1,0 +1,84 @@
+/** What the leader says of sites behind NAT when their hub is off or has restarted. */
+import { expect, it, onTestFinished } from 'vitest';
+import { verdictsOf } from '../../actors/index.ts';
+import { assert, isLikelyCause } from '../../src/protocol/index.ts';
+import { standardChecks } from '../../src/simulation/checks/index.ts';
+import { World } from '../../src/simulation/world/world.ts';
+
+const minute = 60_000;
+
+function started(hubs: readonly number[], prepare = (_world: World) => {}): World {
+  const world = new World({ seed: 1, nodes: 5, sites: { hubs }, checks: standardChecks() });
+  onTestFinished(() => world.close());
+  prepare(world);
+  world.startAll();
+  world.run(minute);
+  return world;
+}
+
+/** The state of a node with its cause, and `blamed` when a version is named as the likely cause of its loss. */
+function seen(world: World, node: number): string {
+  const { process } = world.leader;
+  const verdicts = process === null ? null : verdictsOf(process.system, process.clock);
+  const member = verdicts?.members.find(({ fp }) => fp === world.node(node).fingerprint);
+  assert(verdicts !== null && member !== undefined, 'the leader judges every member');
+  const { evidence, verdict } = member;
+  const isBlamed = isLikelyCause(evidence, verdict, verdicts.wanted);
+  return [verdict.state, verdict.cause, isBlamed && 'blamed'].filter(Boolean).join(' ');
+}
+
+// g[verify report.cut-off] g[verify report.witness]
+it('does not vouch for a site that died while its hub restarted, and hears the others again', () => {
+  const world = started([1]);
+  for (const node of [1, 4]) world.node(node).crash();
+  world.run(1_000);
+  world.node(1).start();
+  world.run(50_000);
+  expect([seen(world, 3), seen(world, 4)]).toEqual(['up-to-date', 'silent cut-off']);
+  world.run(minute);
+  world.publish('later');
+  world.run(2 * minute);
+  expect([seen(world, 3), seen(world, 4), world.violations]).toEqual(['up-to-date', 'off cut-off', []]);
+});
+
+// g[verify report.cut-off]
+it('keeps a site off whose loss the hub has forgotten in a crash, until the site reports', () => {
+  const world = started([1]);
+  world.node(4).crash();
+  world.runUntil(() => seen(world, 4) === 'off', minute, 100);
+  world.node(1).crash();
+  world.node(1).start();
+  world.run(50_000);
+  expect([seen(world, 1), seen(world, 4)]).toEqual(['up-to-date', 'off']);
+  world.node(4).start();
+  world.run(10_000);
+  expect(seen(world, 4)).toBe('up-to-date');
+});
+
+// g[verify report.cut-off] g[verify report.likely-cause]
+it('blames no version for a site behind a hub that went with it, even if the leader has no link with that hub', () => {
+  const world = started([1, 2], ({ network }) => network.cut((from, to) => from + to === 2 && from !== to));
+  world.network.cut((from, to) => [from, to].includes(4) && ![from, to].includes(2));
+  world.run(3 * minute);
+  expect(seen(world, 4)).toBe('up-to-date');
+  world.node(2).crash();
+  world.publish('innocent');
+  world.run(3 * minute);
+  expect(seen(world, 3)).toBe('up-to-date');
+  expect(seen(world, 4)).toMatch(/^off( cut-off)?$/);
+});
+
+// g[verify report.likely-cause]
+it.each([
+  [['only'], 'off blamed'],
+  [['missed', 'next'], 'off'],
+])('blames a version only for a site that was heard after the one before: %j', (values, expected) => {
+  const world = started([1]);
+  world.node(4).crash();
+  for (const value of values) {
+    world.publish(value);
+    world.run(10_000);
+  }
+  world.run(minute);
+  expect(seen(world, 4)).toBe(expected);
+});
