@@ -1,6 +1,7 @@
 /** The schemas of the fields in an app's definition, with error texts that follow the field's name. */
+
 import * as z from 'zod';
-import { isFollowable, isName, isWellFormed, nameRule, paramKinds } from '../protocol/index.ts';
+import { isFollowable, isName, isWellFormed, nameRule, paramKinds, utf8Length } from '../protocol/index.ts';
 import type { AppConfirm, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   changeWaitMsMax,
@@ -83,7 +84,7 @@ const homeProblem =
 const path = text
   .refine((value) => !beginsAtHome(value), { error: homeProblem, abort: true })
   .refine((value) => value.startsWith('/'), 'must be a full path, beginning with /')
-  .refine((value) => Buffer.byteLength(value) <= pathBytesMax, `is longer than ${pathBytesMax} bytes`);
+  .refine((value) => utf8Length(value) <= pathBytesMax, `is longer than ${pathBytesMax} bytes`);
 
 const timeout = z
   .preprocess(
@@ -105,7 +106,7 @@ const words = z
     'must begin with a full path, or the name of a program in PATH',
   )
   .refine(
-    (list) => list.reduce((sum, word) => sum + Buffer.byteLength(word) + 1, 0) <= commandBytesMax,
+    (list) => list.reduce((sum, word) => sum + utf8Length(word) + 1, 0) <= commandBytesMax,
     `is longer than ${commandBytesMax} bytes`,
   );
 
@@ -130,10 +131,7 @@ export const renderField = z
   .strictObject(
     {
       template: text
-        .refine(
-          (value) => Buffer.byteLength(value) <= templateBytesMax,
-          `is longer than ${templateBytesMax} bytes`,
-        )
+        .refine((value) => utf8Length(value) <= templateBytesMax, `is longer than ${templateBytesMax} bytes`)
         .nullable()
         .default(null),
       template_file: path.nullable().default(null),
@@ -163,7 +161,7 @@ export const signalField = z.strictObject(
     ),
     process_name: text
       .refine(
-        (value) => value !== '' && Buffer.byteLength(value) <= processNameBytesMax,
+        (value) => value !== '' && utf8Length(value) <= processNameBytesMax,
         `must have 1 to ${processNameBytesMax} bytes: the kernel knows no longer name`,
       )
       .nullable()

@@ -1,6 +1,7 @@
 /** The schema of an app's definition, for `/apps/create` and definition files, and the function that writes one. */
+
 import * as z from 'zod';
-import { isSecretKind, type Json, plainValue } from '../protocol/index.ts';
+import { isSecretKind, type Json, plainValue, utf8Length } from '../protocol/index.ts';
 import { withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
@@ -234,7 +235,7 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     );
   if (definition.signal !== null && definition.restart !== null)
     report(['restart'], 'cannot be there together with signal');
-  if (Buffer.byteLength(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)
+  if (utf8Length(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)
     report([], `is longer than ${definitionBytesMax} bytes`);
 }
 

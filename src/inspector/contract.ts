@@ -21,6 +21,7 @@ import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/co
 import type { TrialStatus } from '../operator/trial-control.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
+export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type {
   Advice,
   GroveState,

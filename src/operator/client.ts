@@ -1,10 +1,12 @@
 /** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
+
 import type { LinkClosed } from '../ports/transport.ts';
 import { arrivalMsMax, closeCodes, isObject } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { openBody } from './body.ts';
+import type { AnswerOf } from './contract/methods.ts';
 import { isErrorCode, refuse } from './errors.ts';
 import { operatorLimits } from './limits.ts';
 import { LineReader } from './line-reader.ts';
@@ -131,7 +133,7 @@ function clientOn(connection: Connection, options: ConnectOptions): OperatorClie
         lines.end();
         return answer;
       }
-      const start = isObject(answer.value) ? answer.value.since : null;
+      const start = isObject(answer.value) ? (answer.value as AnswerOf<'/events/subscribe'>).since : null;
       return {
         ok: true,
         value: {

@@ -2,8 +2,10 @@
  * The archive for a bug report, made of a node's answers: how the node stands, and no values of params. `seedling-ctl debug bundle` and
  * the page write the same.
  */
+
 import { gzipSync } from 'node:zlib';
 import type { Json } from '../protocol/types.ts';
+import type { AnswerOf } from './contract/methods.ts';
 
 /** The results of these methods; null for one that was refused, as outside a grove. */
 export interface BundleAnswers {
@@ -33,16 +35,16 @@ export async function packBundle(
   answers: BundleAnswers,
 ): Promise<{ readonly bytes: Uint8Array; readonly files: number }> {
   const { debug, ping, status, peers, members, params, history, clock, events } = answers;
-  const { actors = null, records = [], now: _now, ...rest } = debug;
+  const { actors = null, records = [], now: _now, ...rest } = debug as Partial<AnswerOf<'/server/debug'>>;
   const files = [
     { name: 'README.txt', content: about },
     json('state.json', { ping, ...rest }),
     json('status.json', status),
     json('peers.json', peers),
     json('members.json', members),
-    json('params.json', params === null ? null : listOf(params).map(withoutValue)),
-    json('history.json', history === null ? null : listOf(history).map(withoutValues)),
-    json('clock.json', { ...clock, ...(history === null ? {} : leaderClock(listOf(history))) }),
+    json('params.json', params === null ? null : listOf<Param>(params).map(withoutValue)),
+    json('history.json', history === null ? null : listOf<Version>(history).map(withoutValues)),
+    json('clock.json', { ...clock, ...(history === null ? {} : leaderClock(listOf<Version>(history))) }),
     json('actors.json', actors),
     lines('transitions.ndjson', listOf(records)),
     lines('events.ndjson', events),
@@ -65,25 +67,25 @@ async function archive(files: readonly ArchiveFile[]): Promise<Uint8Array> {
 }
 
 type Fields = { readonly [field: string]: Json };
+type Param = AnswerOf<'/grove/params'>[number];
+type Version = AnswerOf<'/grove/history'>[number];
 
-function listOf(value: Json): readonly Fields[] {
-  return Array.isArray(value) ? (value as readonly Fields[]) : [];
+function listOf<Row>(value: Json): readonly Row[] {
+  return Array.isArray(value) ? (value as readonly Row[]) : [];
 }
 
-function withoutValue({ value, ...param }: Fields): Json {
-  return { ...param, value_bytes: Buffer.byteLength(String(value ?? '')) };
+function withoutValue({ value, ...param }: Param): Json {
+  return { ...param, value_bytes: Buffer.byteLength(value) };
 }
 
 /** Of who asked for it only the name: the rest is a key or a session. */
-function withoutValues({
-  seq = null,
-  created_at = null,
-  received_at = null,
-  actor = null,
-  changes = [],
-}: Fields): Json {
-  const by = actor === null ? null : { display: (actor as Fields).display ?? null };
-  const named = listOf(changes).map(({ old_value: _old, new_value: _new, ...change }) => change);
+function withoutValues({ seq, created_at, received_at, actor = null, changes }: Version): Json {
+  const by = actor === null ? null : { display: actor.display };
+  const named = changes.map((change) => {
+    if (!('name' in change)) return change;
+    const { old_value: _old, new_value: _new, ...rest } = change;
+    return rest;
+  });
   return { seq, created_at, received_at, actor: by, changes: named };
 }
 
@@ -91,10 +93,9 @@ function withoutValues({
  * Estimates the offset between this node's clock and the leader's: a payload's arrival time minus its date. The smallest
  * difference is the best estimate, because every difference also contains the payload's travel time.
  */
-function leaderClock(history: readonly Fields[]): Fields {
+function leaderClock(history: readonly Version[]): Fields {
   const seconds = history.map(
-    ({ created_at, received_at }) =>
-      (Date.parse(String(received_at)) - Date.parse(String(created_at))) / 1_000,
+    ({ created_at, received_at }) => (Date.parse(received_at) - Date.parse(created_at)) / 1_000,
   );
   return { received_after_dated_s: seconds, least_s: seconds.length === 0 ? null : Math.min(...seconds) };
 }

@@ -165,12 +165,7 @@ const rooms: { readonly [room: string]: Room } = {
 };
 
 /** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
-const contracts = new Set([
-  'src/operator/contract/methods.ts',
-  'src/operator/contract/results.ts',
-  'src/operator/control.ts',
-  'src/transport/types.ts',
-]);
+const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);
 
 /** Types and constants that both a server and its client import. The index.ts of their rooms would bring Node's modules to the page. */
 const agreements = new Set(['src/inspector/contract.ts', 'src/apps/definition-schema.ts']);

@@ -1,7 +1,9 @@
 /** Reads the configuration of a running node again: applies what can change, and names what only a restart changes. */
+
 import { isDeepStrictEqual } from 'node:util';
+import type { ResultOf } from '../../operator/index.ts';
 import { type MethodOutcome, refuse } from '../../operator/index.ts';
-import type { Json } from '../../protocol/types.ts';
+import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
 import type { NodeLog } from '../log.ts';
 import type { ReloadableNode } from '../node.ts';
 import { settingRows, valueIn } from '../settings-table.ts';
@@ -50,7 +52,7 @@ export class ConfigurationReload {
     }
   }
 
-  async #reload(node: ReloadableNode): Promise<MethodOutcome> {
+  async #reload(node: ReloadableNode): Promise<Verdict<ResultOf<'/server/reload'>, Refusal>> {
     const { read, log } = this.#options;
     const configuration = read();
     const { warnings, logLevel, appsDir = null } = configuration;

@@ -1,20 +1,12 @@
 /** `/page/tokens`: the tokens, each with only its newest arrivals and how they stand. */
-import type { Rollout } from '../../operator/index.ts';
+import type { ResultOf, Rollout } from '../../operator/index.ts';
 import type { TokenRow } from '../contract.ts';
 import { standOf } from './member-rows.ts';
 
 const arrivalsMax = 12;
 const endedMax = 20;
 
-/** An entry of `/grove/token/list`. */
-export interface ListedToken extends Omit<TokenRow, 'arrivals' | 'groups'> {
-  readonly groups?: readonly string[];
-  readonly members: readonly {
-    readonly fingerprint: string;
-    readonly label: string;
-    readonly host: string | null;
-  }[];
-}
+export type ListedToken = ResultOf<'/grove/token/list'>[number];
 
 /** Newest first. */
 export function tokenRowsOf(tokens: readonly ListedToken[], rollout: Rollout): readonly TokenRow[] {

@@ -9,7 +9,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
-import { type AppParamShown, appName } from './app-fields.ts';
+import type { AppParamShown } from './app-fields.ts';
 import { CreateAppFromDialog } from './definition-dialogs.tsx';
 
 export function CreateAppDialog() {
@@ -18,7 +18,7 @@ export function CreateAppDialog() {
   const change = (changed: Partial<typeof draft.typed>): void => draft.change({ ...draft.typed, ...changed });
   return (
     <Dialog title="Create an app" close={closeDialog}>
-      <ActionForm<{ readonly warnings?: readonly string[] }>
+      <ActionForm
         method="/apps/create"
         params={() => ({
           app: app.trim(),
@@ -112,7 +112,7 @@ export function SetAppParamDialog({ app, param }: SetAppParamDialogProps) {
 }
 
 export function RemoveAppDialog({ app }: { readonly app: App }) {
-  const name = appName(app);
+  const name = app.app;
   return (
     <Dialog title={`Remove the app ${name}`} close={closeDialog}>
       <ActionForm

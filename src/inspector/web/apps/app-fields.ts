@@ -1,12 +1,7 @@
-/** Reads the answer of `/apps/list` tolerantly, because a node of another version may send more or fewer fields. */
-import type { Json } from '../../contract.ts';
-import type { App } from '../data/node.ts';
+/** Puts the state, the runs and the params of an app into words. */
+import type { App, ShownApp } from '../data/node.ts';
 
-export function appName(app: App): string {
-  return textOf(app.app) ?? textOf(app.name) ?? '?';
-}
-
-const states: { readonly [state: string]: { readonly word: string; readonly tone: string } } = {
+const states: { readonly [State in App['state']]: { readonly word: string; readonly tone: string } } = {
   'not-installed': { word: 'not installed', tone: 'quiet' },
   installing: { word: 'installing', tone: 'busy' },
   idle: { word: 'ready', tone: 'good' },
@@ -18,9 +13,8 @@ const states: { readonly [state: string]: { readonly word: string; readonly tone
   'rolled-back': { word: 'undid a change', tone: 'bad' },
 };
 
-export function appState(app: App): { readonly word: string; readonly tone: string } {
-  const state = textOf(app.state) ?? 'unknown';
-  return states[state] ?? { word: state, tone: 'quiet' };
+export function appState(app: App | ShownApp): { readonly word: string; readonly tone: string } {
+  return states[app.state];
 }
 
 export interface AppRun {
@@ -33,33 +27,22 @@ export interface AppRun {
 }
 
 /** What was run for an app, newest first. */
-export function appRuns(app: App): readonly AppRun[] {
-  const { operations } = app;
-  const list: readonly Json[] = Array.isArray(operations) ? operations : [];
-  return list
-    .filter(isObject)
-    .slice(0, runsShown)
-    .map((run) => {
-      const state = textOf(run.state) ?? 'unknown';
-      const seq = typeof run.seq === 'number' ? `, version ${run.seq}` : '';
-      const code = typeof run.exit_code === 'number' ? `, exit code ${run.exit_code}` : '';
-      const detail = textOf(run.detail);
-      const words = `${textOf(run.kind) ?? 'command'} (${textOf(run.reason) ?? '?'}${seq}): ${state}${code}${detail === null ? '' : `, ${detail}`}`;
-      return {
-        id: String(run.id),
-        words,
-        startedAt: textOf(run.started_at),
-        isBad: state !== 'succeeded' && state !== 'running',
-        output: textOf(run.output) || null,
-      };
-    });
+export function appRuns({ operations }: ShownApp): readonly AppRun[] {
+  return operations.slice(0, runsShown).map((run) => {
+    const { state, detail } = run;
+    const seq = run.seq === null ? '' : `, version ${run.seq}`;
+    const code = run.exit_code === null ? '' : `, exit code ${run.exit_code}`;
+    return {
+      id: String(run.id),
+      words: `${run.kind} (${run.reason}${seq}): ${state}${code}${detail === null ? '' : `, ${detail}`}`,
+      startedAt: run.started_at,
+      isBad: state !== 'succeeded' && state !== 'running',
+      output: run.output || null,
+    };
+  });
 }
 
 const runsShown = 5;
-
-export function appProblem(app: App): string | null {
-  return textOf(app.last_error);
-}
 
 export interface AppParamShown {
   readonly name: string;
@@ -75,36 +58,19 @@ export interface AppParamShown {
   readonly from: string;
 }
 
-export function appParams(app: App): readonly AppParamShown[] {
-  const { params } = app;
-  const list: readonly Json[] = Array.isArray(params) ? params : [];
-  return list.filter(isObject).flatMap((param) => {
-    const name = textOf(param.name);
-    if (name === null) return [];
-    return [
-      {
-        name,
-        value: textOf(param.value) ?? textOf(param.default_value),
-        isSecret: param.secret === true,
-        hasLines: param.kind === 'multiline',
-        isSet: param.is_set === true,
-        follows: textOf(param.grove_param),
-        from: sourceWords(param),
-      },
-    ];
-  });
+export function appParams({ params }: ShownApp): readonly AppParamShown[] {
+  return params.map((param) => ({
+    name: param.name,
+    value: param.value ?? param.default_value,
+    isSecret: param.secret,
+    hasLines: param.kind === 'multiline',
+    isSet: param.is_set,
+    follows: param.grove_param,
+    from: sourceWords(param),
+  }));
 }
 
-function sourceWords({ source, group, tried }: App): string {
-  const level =
-    source === 'group' ? `, from the group ${textOf(group)}` : source === 'member' ? ', own value' : '';
+function sourceWords({ source, group, tried }: ShownApp['params'][number]): string {
+  const level = source === 'group' ? `, from the group ${group}` : source === 'member' ? ', own value' : '';
   return tried === true ? `${level}, on trial` : level;
-}
-
-function isObject(value: Json): value is { readonly [field: string]: Json } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function textOf(value: Json | undefined): string | null {
-  return typeof value === 'string' ? value : null;
 }

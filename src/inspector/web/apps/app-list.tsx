@@ -1,7 +1,9 @@
 /** Local apps of this node, their values, and whether their last run went well. */
+
 import { useState } from 'preact/hooks';
+import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
-import { type App, appsQuery, can } from '../data/node.ts';
+import { type App, appsQuery, can, type ShownApp } from '../data/node.ts';
 import { query, refresh } from '../data/query.ts';
 import { request } from '../data/request.ts';
 import { showDialog } from '../grove/dialog-state.ts';
@@ -14,15 +16,7 @@ import { Section } from '../parts/section.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
-import {
-  type AppParamShown,
-  type AppRun,
-  appName,
-  appParams,
-  appProblem,
-  appRuns,
-  appState,
-} from './app-fields.ts';
+import { type AppParamShown, type AppRun, appParams, appRuns, appState } from './app-fields.ts';
 import { ChangeAppDialog } from './definition-dialogs.tsx';
 
 export function AppList() {
@@ -49,9 +43,9 @@ export function AppList() {
           ) : (
             <ul class="apps">
               {apps
-                .filter((app) => isFound(appName(app)))
+                .filter((app) => isFound(app.app))
                 .map((app) => (
-                  <AppItem key={appName(app)} app={app} isFew={apps.length <= unfoldedMax} />
+                  <AppItem key={app.app} app={app} isFew={apps.length <= unfoldedMax} />
                 ))}
             </ul>
           )
@@ -65,11 +59,10 @@ export function AppList() {
 const unfoldedMax = 12;
 
 function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean }) {
-  const name = appName(app);
-  const problem = appProblem(app);
+  const name = app.app;
+  const problem = app.last_error;
   const [isOpen, open] = useState(false);
-  const details = isFew || isOpen ? query<App>('/apps/show', { app: name }).value.value : null;
-  const shown = details ?? app;
+  const details = isFew || isOpen ? query('/apps/show', { app: name }).value.value : null;
   return (
     <li>
       <div class="app">
@@ -84,19 +77,19 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
         </button>
       )}
       <ul class="app-params">
-        {appParams(shown).map((param) => (
+        {(details === null ? [] : appParams(details)).map((param) => (
           <AppParam key={param.name} app={name} param={param} />
         ))}
       </ul>
-      <Runs app={name} runs={appRuns(shown)} />
+      <Runs app={name} runs={details === null ? [] : appRuns(details)} />
     </li>
   );
 }
 
 const stuck: ReadonlySet<unknown> = new Set(['retrying', 'held', 'rolled-back']);
 
-function AppActions({ app, details }: { readonly app: App; readonly details: App | null }) {
-  const name = appName(app);
+function AppActions({ app, details }: { readonly app: App; readonly details: ShownApp | null }) {
+  const name = app.app;
   return (
     <span class="param-actions">
       {details?.hold !== undefined && (
@@ -135,7 +128,7 @@ function AppActions({ app, details }: { readonly app: App; readonly details: App
 
 interface ActProps {
   readonly app: string;
-  readonly method: string;
+  readonly method: MethodName;
   readonly text: string;
   /** The message shown after the action succeeded. */
   readonly done: string;
@@ -224,7 +217,11 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
   );
 }
 
-async function act(method: string, params: { readonly [name: string]: string }, done: string): Promise<void> {
+async function act<Name extends MethodName>(
+  method: Name,
+  params: RequestOf<Name>,
+  done: string,
+): Promise<void> {
   const answer = await request(method, params);
   if (answer.ok) notify(done);
   else notify(sentence(answer.refusal.message), 'bad');

@@ -1,8 +1,10 @@
 /** An app's definition as the text that `seedling-ctl apps apply` takes: creating an app from it, and changing one after a preview. */
+
 import { useState } from 'preact/hooks';
+import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
-import type { App } from '../data/node.ts';
+import type { ShownApp } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -10,7 +12,6 @@ import { DifferenceLines } from '../parts/difference.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { FileText } from '../parts/file-text.tsx';
 import { PreviewBox } from '../parts/preview.tsx';
-import { appName } from './app-fields.ts';
 import { definitionText } from './definition-text.ts';
 
 const hint = 'YAML or JSON, as the manual’s page on apps describes it.';
@@ -35,7 +36,7 @@ export function CreateAppFromDialog() {
   const { typed: text, change: setText } = draft;
   return (
     <Dialog title="Create an app from a file" close={closeDialog}>
-      <ActionForm<{ readonly app: string; readonly warnings?: readonly string[] }>
+      <ActionForm
         method="/apps/create-from"
         params={() => ({ text })}
         submit="Create"
@@ -61,32 +62,12 @@ export function CreateAppFromDialog() {
   );
 }
 
-interface Following {
-  readonly app_param: string;
-  readonly grove_param: string;
-}
-
 /** The answer of `/apps/apply` with `dry_run`. */
-interface Preview {
-  readonly app: string;
-  readonly changed: readonly string[];
-  readonly dropped: readonly string[];
-  readonly mapped: readonly Following[];
-  readonly unmapped: readonly Following[];
-  readonly files: readonly {
-    readonly target: string;
-    readonly state: string;
-    readonly detail: string | null;
-    readonly diff: string | null;
-  }[];
-  readonly runs: readonly string[];
-  readonly warnings?: readonly string[];
-}
+type Preview = Extract<ResultOf<'/apps/apply'>, { readonly files: unknown }>;
 
 // w[impl view.change-app]
-/** `app`: the answer of `/apps/show`. */
-export function ChangeAppDialog({ app }: { readonly app: App }) {
-  const name = appName(app);
+export function ChangeAppDialog({ app }: { readonly app: ShownApp }) {
+  const name = app.app;
   const draft = useDraft(`change app ${name}`, definitionText(app));
   const text = draft.typed;
   const [previewed, setPreviewed] = useState<{ readonly of: string; readonly preview: Preview } | null>(null);
@@ -94,7 +75,7 @@ export function ChangeAppDialog({ app }: { readonly app: App }) {
   const isReady = preview?.app === name;
   return (
     <Dialog title={`Change the app ${name}`} close={closeDialog}>
-      <ActionForm<Preview>
+      <ActionForm
         method="/apps/apply"
         params={() => ({ text, dry_run: !isReady })}
         submit={isReady ? 'Apply' : 'Preview'}
@@ -103,7 +84,7 @@ export function ChangeAppDialog({ app }: { readonly app: App }) {
           closeDialog();
         }}
         done={(answer) => {
-          if (!isReady) return setPreviewed({ of: text, preview: answer });
+          if ('files' in answer) return setPreviewed({ of: text, preview: answer });
           draft.forget();
           notify(`The app ${name} is changed on this node.`);
           closeDialog();

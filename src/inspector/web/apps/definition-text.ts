@@ -1,18 +1,20 @@
 /** An app's definition as YAML for the editor. Strings are quoted as in JSON, and templates stand as blocks. */
+
 import { appStateFields, paramStateFields } from '../../../apps/rules/index.ts';
 import type { Json } from '../../contract.ts';
+import type { ShownApp } from '../data/node.ts';
 
 type Fields = { readonly [field: string]: Json };
 
-export function definitionText(shown: Fields): string {
-  const params = (shown.params as readonly Fields[]).map((param) => {
-    const defaults = ['required', 'description', 'secret'].filter((field) => !param[field]);
+export function definitionText(shown: ShownApp): string {
+  const params = shown.params.map((param) => {
+    const defaults = (['required', 'description', 'secret'] as const).filter((field) => !param[field]);
     return without(param, [...paramStateFields, ...defaults]);
   });
   return `${linesOf({ ...without(shown, appStateFields), params }).join('\n')}\n`;
 }
 
-function without(fields: Fields, names: readonly string[]): Fields {
+function without(fields: object, names: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
 }
 

@@ -1,7 +1,7 @@
 /** The dialogs for letting a param of an app follow one of the grove, and for ending that. */
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
-import { type App, appsQuery, type Mapping } from '../data/node.ts';
+import { appsQuery, type Mapping } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { isSecret } from '../params/typed-value.ts';
@@ -9,14 +9,14 @@ import { valuesQuery } from '../params/values.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
-import { appName, appParams } from './app-fields.ts';
+import { appParams } from './app-fields.ts';
 
 export function MapDialog() {
-  const names = (appsQuery.value.value ?? []).map(appName);
+  const names = (appsQuery.value.value ?? []).map(({ app }) => app);
   const [wantedApp, setApp] = useState('');
   // The list of apps may arrive after the dialog opened.
   const chosenApp = names.find((name) => name === wantedApp) ?? names[0] ?? '';
-  const details = chosenApp === '' ? null : query<App>('/apps/show', { app: chosenApp }).value.value;
+  const details = chosenApp === '' ? null : query('/apps/show', { app: chosenApp }).value.value;
   const free = details === null ? null : appParams(details).filter(({ follows }) => follows === null);
   const [chosenParam, setParam] = useState('');
   const follower = free?.find(({ name }) => name === chosenParam) ?? free?.[0];

@@ -2,11 +2,9 @@
  * Requests that may wait inside the node: a change waits while a leader hears its members, a join while addresses are tried. Each
  * request has an id for withdrawing it, and names the grove version that the operator saw.
  */
-import type { Json, OperatorRefusal } from '../../contract.ts';
+import type { MethodName, OperatorRefusal, RequestOf, ResultOf } from '../../contract.ts';
 import { can, refresh } from './node.ts';
 import { type Answer, request } from './request.ts';
-
-type Params = { readonly [name: string]: Json };
 
 /** What a change of the grove was decided on. */
 export interface Basis {
@@ -22,7 +20,7 @@ export interface Waiting<Result> {
   withdraw(): Promise<boolean>;
 }
 
-const withdrawable: ReadonlySet<string> = new Set([
+const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/join',
   '/grove/invite',
   '/grove/revoke',
@@ -40,19 +38,23 @@ const withdrawable: ReadonlySet<string> = new Set([
   '/grove/apply-file',
 ]);
 
-export function canWithdraw(method: string): boolean {
+export function canWithdraw(method: MethodName): boolean {
   return withdrawable.has(method) && can('/grove/withdraw');
 }
 
 // w[impl view.expects]
 /** A change of something else that came first is no reason to ask again: the same change is sent on top of it. */
-export function ask<Result>(method: string, params: Params, basis: Basis | null): Waiting<Result> {
+export function ask<Name extends MethodName>(
+  method: Name,
+  params: RequestOf<Name>,
+  basis: Basis | null,
+): Waiting<ResultOf<Name>> {
   const name = canWithdraw(method) ? { request_id: randomHex(16) } : {};
-  async function send(): Promise<Answer<Result>> {
+  async function send(): Promise<Answer<ResultOf<Name>>> {
     let expected = basis?.seq ?? null;
     for (let tries = 0; ; tries += 1) {
       const expects = expected === null ? {} : { expect_seq: expected };
-      const answer = await request<Result>(method, { ...params, ...expects, ...name });
+      const answer = await request(method, { ...params, ...expects, ...name });
       const current = answer.ok ? undefined : answer.refusal.details?.current_seq;
       if (basis === null || typeof current !== 'number' || tries >= triesMax) return answer;
       await refresh();
@@ -64,8 +66,8 @@ export function ask<Result>(method: string, params: Params, basis: Basis | null)
   return {
     answer: send(),
     withdraw: async () => {
-      if (!('request_id' in name)) return false;
-      const answer = await request<{ readonly withdrawn: boolean }>('/grove/withdraw', name);
+      if (name.request_id === undefined) return false;
+      const answer = await request('/grove/withdraw', name);
       return answer.ok && answer.value.withdrawn;
     },
   };

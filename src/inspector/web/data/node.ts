@@ -1,15 +1,15 @@
 /** The queries that several views share, and the names of members. A signal here is loaded while a component reads it. */
+
 import { batch, computed, signal } from '@preact/signals';
 import type {
   About,
   GroveStanding,
   GroveStatus,
-  HistoryEntry,
-  Json,
   MembersPage,
   MembersWanted,
+  MethodName,
   OperatorRefusal,
-  RequestActor,
+  ResultOf,
 } from '../../contract.ts';
 import { type Query, query } from './query.ts';
 import { askAbout } from './request.ts';
@@ -21,40 +21,13 @@ export interface Member {
   readonly label: string;
 }
 /** A history entry, with the operator who made the change if the node knows it. */
-export type History = HistoryEntry & {
-  readonly actor?: RequestActor | null;
-  /** For a command on the node's own machine, the system's user who ran it. */
-  readonly user?: string | null;
-};
-export interface Mapping {
-  readonly app: string;
-  readonly app_param: string;
-  readonly grove_param: string;
-  readonly state: string;
-  readonly applied_seq: number | null;
-  readonly last_error: string | null;
-}
+export type History = ResultOf<'/grove/history'>[number];
+export type Mapping = ResultOf<'/grove/mappings'>[number];
 
-/** Who leads the grove, and who may when the leader is lost. */
-export interface Succession {
-  readonly standbys: readonly { readonly rank: number; readonly fingerprint: string }[];
-  /** The public half; null while the grove has none. */
-  readonly recovery_key: string | null;
-  /** The number that the next grant of the recovery key has to bear. */
-  readonly next_recovery: number;
-  /** Keys that can take the grove until a recovery. */
-  readonly can_still_lead?: readonly { readonly fingerprint: string; readonly why: string }[];
-}
-
-export interface ServerStatus {
-  readonly version: string;
-  readonly hostname: string;
-  readonly uptime_secs: number;
-  readonly listen: readonly string[];
-  readonly grove: GroveStatus;
-}
-/** The rest of an app's fields differ; what is shown is read with care. */
-export type App = { readonly [field: string]: Json };
+export type Succession = ResultOf<'/grove/standby/list'>;
+export type ServerStatus = ResultOf<'/server/status'>;
+export type App = ResultOf<'/apps/list'>[number];
+export type ShownApp = ResultOf<'/apps/show'>;
 
 export const about = signal<About | null>(null);
 export const aboutRefusal = signal<OperatorRefusal | null>(null);
@@ -62,14 +35,14 @@ export const aboutRefusal = signal<OperatorRefusal | null>(null);
 /** Times in the node's sentences are this browser's. */
 export const timeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-export const serverQuery = query<ServerStatus>('/server/status');
+export const serverQuery = query('/server/status');
 export const standingQuery = query<GroveStanding>('/page/standing', { time_zone: timeZone });
-export const successionQuery = query<Succession>('/grove/standby/list');
+export const successionQuery = query('/grove/standby/list');
 /** Every member: large in a large grove, so the first view does without it. */
 export const membersQuery = query<readonly Member[]>('/page/names');
 const formerQuery = query<readonly Member[]>('/page/former', { time_zone: timeZone });
-export const mappingsQuery = query<readonly Mapping[]>('/grove/mappings');
-export const appsQuery = query<readonly App[]>('/apps/list');
+export const mappingsQuery = query('/grove/mappings');
+export const appsQuery = query('/apps/list');
 
 export function membersPageQuery(wanted: MembersWanted): Query<MembersPage> {
   return query('/page/members', { time_zone: timeZone, ...wanted });
@@ -84,7 +57,7 @@ export const succession = computed(() => successionQuery.value.value);
 /** Empty until it is loaded: show it only inside `Loaded`. */
 export const members = computed(() => membersQuery.value.value ?? []);
 
-export function can(method: string): boolean {
+export function can(method: MethodName): boolean {
   return about.value?.methods.includes(method) ?? false;
 }
 

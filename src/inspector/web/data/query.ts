@@ -2,7 +2,9 @@
  * What a view shows of the node. A query is a signal: while a component reads it, the node sends its answer over the feed and then
  * the changes. When nothing shows it any more it is forgotten, so an answer from earlier is never taken for the present one.
  */
+
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
+import type { MethodName, PageQuery, RequestOf, ResultOf } from '../../contract.ts';
 import {
   beatMs,
   type FeedFrame,
@@ -57,6 +59,8 @@ let roundAt = Date.now();
 let dueAt = roundAt;
 
 /** The same method and params give the same signal. */
+export function query<Name extends MethodName>(method: Name, params?: RequestOf<Name>): Query<ResultOf<Name>>;
+export function query<Value>(method: PageQuery, params?: Params): Query<Value>;
 export function query<Value>(method: string, params: Params = {}): Query<Value> {
   const key = JSON.stringify([method, params]);
   const found = known.get(key)?.deref();

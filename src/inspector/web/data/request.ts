@@ -1,17 +1,26 @@
 /** Sends requests to the node. A refusal is returned as an answer, not thrown. */
-import type { About, HttpRefusal, Json, OperatorAnswer, OperatorRefusal } from '../../contract.ts';
+import type {
+  About,
+  HttpRefusal,
+  MethodName,
+  OperatorAnswer,
+  OperatorRefusal,
+  RequestOf,
+  ResultOf,
+} from '../../contract.ts';
 import { withPatience } from './patience.ts';
 
 export type Answer<Result> =
   | { readonly ok: true; readonly value: Result }
   | { readonly ok: false; readonly refusal: OperatorRefusal };
 
-export async function request<Result = Json>(
-  method: string,
-  params: { readonly [name: string]: Json } = {},
+/** The page comes from the node that it asks, so results are those of this release. */
+export async function request<Name extends MethodName>(
+  method: Name,
+  params?: RequestOf<Name>,
   /** After which the node counts as unreachable. Without it the answer is waited for: a change may wait inside the node. */
   timeoutMs: number | null = null,
-): Promise<Answer<Result>> {
+): Promise<Answer<ResultOf<Name>>> {
   const post = (signal: AbortSignal | null) =>
     fetchJson<OperatorAnswer>('/api/request', {
       method: 'POST',
@@ -23,7 +32,7 @@ export async function request<Result = Json>(
   if (!answer.ok) return answer;
   return 'error' in answer.value
     ? { ok: false, refusal: answer.value.error }
-    : { ok: true, value: answer.value.result as Result };
+    : { ok: true, value: answer.value.result as ResultOf<Name> };
 }
 
 export function askAbout(timeoutMs = 30_000): Promise<Answer<About>> {

@@ -2,9 +2,10 @@
  * The node's advice, with a button or a link in place of each command that this page can carry out. They are chosen by the `actions`
  * of the answer. Commands for another machine, and those that the page does not have, stay as they are.
  */
+
 import type { JSX } from 'preact';
 import type { Action } from '../../../protocol/index.ts';
-import type { Json, MemberName } from '../../contract.ts';
+import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, isHandedOver, standing } from '../data/node.ts';
 import { sentence, WithCommands } from '../parts/sentence.tsx';
@@ -12,7 +13,7 @@ import { type OpenDialog, openDialog } from './dialog-state.ts';
 
 type Control =
   | { readonly text: string; readonly href: string }
-  | { readonly text: string; readonly method: string; readonly dialog: OpenDialog };
+  | { readonly text: string; readonly method: MethodName; readonly dialog: OpenDialog };
 
 /** The member that the advice is about. */
 type About = MemberName | undefined;
@@ -21,14 +22,14 @@ function link(text: string, view: View, find: string | null = null): Control {
   return { text, href: addressOf(view, { options: { find } }) };
 }
 
-function open(text: string, method: string, dialog: OpenDialog): Control {
+function open(text: string, method: MethodName, dialog: OpenDialog): Control {
   return { text: `${text}…`, method, dialog };
 }
 
 /** One request, after a question. */
 function confirm(
   text: string,
-  method: string,
+  method: MethodName,
   params: { readonly [name: string]: Json },
   effect: string,
 ): Control {
@@ -36,7 +37,7 @@ function confirm(
 }
 
 /** A step of the trial that is shown, and of no later one. */
-function step(text: string, name: string, effect: string): Control {
+function step(text: string, name: 'promote' | 'abort' | 'resume', effect: string): Control {
   const id = standing.value?.trial?.id;
   return confirm(`${text} the trial`, `/grove/trial/${name}`, id === undefined ? {} : { id }, effect);
 }
@@ -47,7 +48,7 @@ function ofMember(
   about: About,
   kind: 'revoke' | 'invitation',
   text: string,
-  method: string,
+  method: MethodName,
 ): Control {
   const member = about?.fingerprint.startsWith(name) ? about : undefined;
   return member === undefined
@@ -55,7 +56,7 @@ function ofMember(
     : open(text, method, { kind, member });
 }
 
-function ofApp(verb: string, method: string, effect: string): MakeControl {
+function ofApp(verb: string, method: MethodName, effect: string): MakeControl {
   return ([app]) => (app === undefined ? null : confirm(`${verb} ${app}`, method, { app }, effect));
 }
 

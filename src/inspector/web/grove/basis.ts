@@ -15,8 +15,7 @@ export function useBasis(names: readonly string[] | null = null): {
   readonly cameFirst: (current: number) => void;
 } {
   const seq = decidedOn.value;
-  const newest =
-    names === null ? null : query<readonly History[]>('/grove/history', { limit: versionsCompared });
+  const newest = names === null ? null : query('/grove/history', { limit: versionsCompared });
   // Reading it here keeps the query alive for `changed`.
   void newest?.value;
   const changed = (current: number) =>

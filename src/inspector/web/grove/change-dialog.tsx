@@ -1,16 +1,20 @@
 /** A dialog that confirms one request, explains its effect, and closes after the answer. */
+
 import type { ComponentChildren } from 'preact';
-import type { Json } from '../../contract.ts';
+import type { MethodName, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { useBasis } from './basis.ts';
 import { closeDialog } from './dialog-state.ts';
 
-export interface ChangeDialogProps {
+/** A dialog whose request publishes nothing does not use `seq`. */
+type Changed = ResultOf<'/grove/hand-over'>;
+
+export interface ChangeDialogProps<Name extends MethodName> {
   readonly title: string;
-  readonly method: string;
-  readonly params?: () => { readonly [name: string]: Json };
+  readonly method: Name;
+  readonly params?: () => RequestOf<Name>;
   readonly submit: string;
   readonly dangerous?: boolean;
   readonly disabled?: boolean;
@@ -22,17 +26,24 @@ export interface ChangeDialogProps {
   readonly children: ComponentChildren;
 }
 
-export function ChangeDialog({ title, said, done, children, expects = true, ...props }: ChangeDialogProps) {
+export function ChangeDialog<Name extends MethodName>({
+  title,
+  said,
+  done,
+  children,
+  expects = true,
+  ...props
+}: ChangeDialogProps<Name>) {
   const basis = useBasis();
   return (
     <Dialog title={title} close={closeDialog}>
-      <ActionForm<{ readonly seq: number }>
+      <ActionForm
         {...props}
         {...(expects ? basis : {})}
-        params={props.params ?? (() => ({}))}
+        params={props.params ?? (() => ({}) as RequestOf<Name>)}
         cancel={closeDialog}
-        done={({ seq }) => {
-          notify(said(seq));
+        done={(result) => {
+          notify(said((result as Changed).seq));
           closeDialog();
           done?.();
         }}

@@ -1,7 +1,8 @@
 /** Which dialog is open: one at a time. */
+
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { Json, MemberRow } from '../../contract.ts';
+import type { Json, MemberRow, MethodName } from '../../contract.ts';
 import { type Member, status } from '../data/node.ts';
 
 /** The dialogs of `dialogs-succession.tsx`. */
@@ -28,7 +29,7 @@ export type OpenDialog =
       readonly kind: 'confirm';
       readonly title: string;
       readonly effect: string;
-      readonly method: string;
+      readonly method: MethodName;
       readonly params: { readonly [name: string]: Json };
     }
   | {

@@ -1,4 +1,5 @@
 /** The changes of one version, of a trial or of a preview. Each value stands in a box of its own, so that right-to-left text cannot reorder the line. */
+import type { ResultOf } from '../../contract.ts';
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import type { HistoryChange } from '../../contract.ts';
@@ -6,7 +7,7 @@ import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
 
 /** `hidden`: in the preview of a file, the value looks like a password. */
-type ParamChange = Extract<HistoryChange, { readonly name: string }> & { readonly hidden?: true };
+type ParamChange = Extract<ResultOf<'/grove/apply-file'>['changes'][number], { readonly name: string }>;
 
 interface ChangeListProps {
   readonly changes: readonly HistoryChange[];

@@ -19,7 +19,7 @@ export function HistoryView() {
 function Versions() {
   const [wanted, setWanted] = useState(versionsAtFirst);
   const limit = isFinding() ? versionsMax : wanted;
-  const reading = query<readonly History[]>('/grove/history', { limit });
+  const reading = query('/grove/history', { limit });
   const isLoading = reading.value.value === null;
   return (
     <View title="History">

@@ -1,5 +1,7 @@
 /** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
+
 import { useEffect, useState } from 'preact/hooks';
+import type { ResultOf } from '../../contract.ts';
 import { status } from '../data/node.ts';
 import { type Answer, request } from '../data/request.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -7,7 +9,6 @@ import {
   announce,
   isIncomplete,
   optionParams,
-  type Published,
   PublishFields,
   plainPublish,
   submitText,
@@ -25,10 +26,7 @@ interface RevertDialogProps {
   readonly name?: string | undefined;
 }
 
-interface Reverted extends Published {
-  readonly secrets_changed?: readonly { readonly name: string }[];
-  readonly secrets_unreadable?: readonly { readonly name: string }[];
-}
+type Reverted = ResultOf<'/grove/revert'>;
 
 // w[impl view.revert]
 export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
@@ -47,7 +45,7 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
   const [previewed, setPreviewed] = useState(secrets);
   useEffect(() => {
     let isWanted = true;
-    void request<Reverted>('/grove/revert', { ...wanted, dry_run: true }).then((preview) => {
+    void request('/grove/revert', { ...wanted, dry_run: true }).then((preview) => {
       if (!isWanted) return;
       setAnswer(preview);
       setPreviewed(secrets);
@@ -62,7 +60,7 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
   const isEmpty = preview === null || preview.changes.length === 0;
   return (
     <Dialog title={`Revert ${name === undefined ? '' : `${name} `}to version ${seq}`} close={closeDialog}>
-      <ActionForm<Reverted>
+      <ActionForm
         method="/grove/revert"
         params={() => ({ ...wanted, ...optionParams(options) })}
         basis={{ seq: preview?.seq ?? current, changed: () => 'the list of changes was made anew' }}

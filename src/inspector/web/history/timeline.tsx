@@ -16,10 +16,7 @@ export const versionsMax = 200;
 export function ParamHistory({ name }: { readonly name: string }) {
   return (
     <div class="param-history">
-      <Loaded
-        of={query<readonly History[]>('/grove/history', { limit: versionsMax, name })}
-        what={`the history of ${name}`}
-      >
+      <Loaded of={query('/grove/history', { limit: versionsMax, name })} what={`the history of ${name}`}>
         {(entries) =>
           entries.length === 0 ? (
             <p class="empty">It has not changed in the versions that this node keeps.</p>

@@ -1,4 +1,5 @@
 /** "Add machines": makes a token, gives the line to paste on each new machine, and shows who arrives. */
+import type { ResultOf } from '../../contract.ts';
 import '../styles/members.css';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { membersMax } from '../../../protocol/index.ts';
@@ -16,11 +17,7 @@ import { momentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
 
-interface Created {
-  readonly id: string;
-  readonly token: string;
-  readonly expires_at: string;
-}
+type Created = ResultOf<'/grove/token/create'>;
 
 const lifetimes: { readonly [text: string]: number } = {
   '2 hours': 2 * 3_600,
@@ -52,7 +49,7 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
     ...(group.trim() === '' ? {} : { groups: [plainLabel(group)] }),
   });
   return (
-    <ActionForm<Created>
+    <ActionForm
       method="/grove/token/create"
       params={params}
       submit="Create the token"

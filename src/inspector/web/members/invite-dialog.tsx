@@ -1,6 +1,7 @@
 /** The dialog for inviting a node: first its fingerprint and label, then the invite as text and QR code. */
+
 import { useEffect, useState } from 'preact/hooks';
-import type { OperatorRefusal } from '../../contract.ts';
+import type { OperatorRefusal, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { Member } from '../data/node.ts';
@@ -15,10 +16,7 @@ import { Icon } from '../parts/icon.tsx';
 import { fingerprintPattern } from './dialogs-members.tsx';
 import { LabelField, useReplacement } from './label-field.tsx';
 
-interface Invited {
-  readonly seq: number;
-  readonly invite: string | null;
-}
+type Invited = ResultOf<'/grove/invite'>;
 
 const nothing = { fingerprint: '', label: '' };
 
@@ -31,7 +29,7 @@ export function InviteDialog() {
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
     <Dialog title="Invite a node" close={closeDialog}>
-      <ActionForm<Invited>
+      <ActionForm
         method="/grove/invite"
         params={() => ({ fingerprint: fingerprint.trim(), label: label.trim(), ...replacement.params })}
         {...about}
@@ -71,7 +69,7 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   const [invited, setInvited] = useState<Invited | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
   useEffect(() => {
-    void request<Invited>('/grove/invite', { fingerprint, label }).then((answer) => {
+    void request('/grove/invite', { fingerprint, label }).then((answer) => {
       if (answer.ok) setInvited(answer.value);
       else setRefusal(answer.refusal);
     });

@@ -1,6 +1,5 @@
 /** The dialog for joining a grove, with an invite or with its separate parts. */
 import { useState } from 'preact/hooks';
-import type { Json } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -25,7 +24,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   const hasParts = Object.values(parts).some((part) => part !== '');
   return (
     <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'} close={closeDialog}>
-      <ActionForm<{ seq: number; members_back?: readonly { label: string }[] }>
+      <ActionForm
         method="/grove/join"
         params={() => ({
           ...(hasParts ? paramsOf(parts) : { invite: invite.trim() }),
@@ -113,6 +112,6 @@ function WithoutInvite({ parts, change }: WithoutInviteProps) {
   );
 }
 
-function paramsOf({ address, inviter, leader }: Parts): { readonly [name: string]: Json } {
+function paramsOf({ address, inviter, leader }: Parts) {
   return { address: address.trim(), inviter_fp: inviter.trim(), leader_fp: leader.trim() };
 }

@@ -2,9 +2,10 @@
  * The dialogs about who leads the grove now and next. The page loads this module when a user opens the first of these
  * dialogs.
  */
+
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryFileText, signerOfSeed, termsVersion } from '../../../protocol/index.ts';
-import type { PeerStatus } from '../../contract.ts';
+import type { MethodName, PeerStatus, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
 import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
@@ -52,7 +53,7 @@ export function SuccessionDialogs() {
 }
 
 /** Members whose program cannot follow another leader stay behind, and the operator has to say that this is meant. */
-function LeaderChangeDialog({ children, ...props }: ChangeDialogProps) {
+function LeaderChangeDialog<Name extends MethodName>({ children, ...props }: ChangeDialogProps<Name>) {
   const [leavesBehind, setLeavesBehind] = useState(false);
   const outdated = (linksQuery.value.value ?? []).filter(
     ({ protocol_version: version }) => typeof version === 'number' && version < termsVersion,
@@ -62,7 +63,7 @@ function LeaderChangeDialog({ children, ...props }: ChangeDialogProps) {
     <ChangeDialog
       {...props}
       disabled={props.disabled === true || isBlocked}
-      params={() => ({ ...props.params?.(), ...(leavesBehind ? { force: true } : {}) })}
+      params={() => ({ ...props.params?.(), ...(leavesBehind ? { force: true } : {}) }) as RequestOf<Name>}
     >
       {children}
       {outdated.length > 0 && (
@@ -250,25 +251,14 @@ function TakeOverDialog() {
   );
 }
 
-interface Founded {
-  readonly members_count: number;
-  readonly invite: string | null;
-  /** The lost leaders. */
-  readonly left_out: readonly { readonly label: string }[];
-  /** Members that a later version of the old grove had removed. */
-  readonly members_back: readonly { readonly label: string }[];
-  /** Secrets that the new grove lacks, or that some members cannot read in it. */
-  readonly secrets_to_set: readonly { readonly name: string }[];
-  /** The params of a trial that the new grove goes on without. */
-  readonly dropped_trial: readonly string[];
-}
+type Founded = ResultOf<'/grove/found-again'>;
 
 function FoundAgainDialog() {
   const [founded, setFounded] = useState<Founded | null>(null);
   if (founded !== null) return <FoundedDialog {...founded} />;
   return (
     <Dialog title="Found the grove again" close={closeDialog}>
-      <ActionForm<Founded>
+      <ActionForm
         method="/grove/found-again"
         params={() => ({})}
         submit="Found the grove again"

@@ -1,4 +1,5 @@
 /** Who leads the grove and who may when the leader is lost, with a button for each change of that. */
+import type { MethodName } from '../../contract.ts';
 import { can, isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import type { Membership } from '../grove/leader-only.tsx';
@@ -89,7 +90,7 @@ function Open({
   text,
 }: {
   readonly dialog: OpenDialog;
-  readonly method: string;
+  readonly method: MethodName;
   readonly text: string;
 }) {
   if (!can(method)) return null;

@@ -1,6 +1,5 @@
 /** The recovery key on the page: it is read and used in this browser, and no node ever gets it. */
 import { recoveryFileRule, seedInRecoveryFile, signerOfSeed, signRecovery } from '../../../protocol/index.ts';
-import type { Json } from '../../contract.ts';
 import { status, succession } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { useFileDrop } from '../parts/file-drop.ts';
@@ -77,7 +76,7 @@ export function recoveryProblem(text: string): string | null {
 
 // w[impl view.recovery-key]
 /** What the recovery key signs, as a param of the request; nothing for an empty field. */
-export function recoveryParams(text: string, leaderFingerprint: string): { readonly [name: string]: Json } {
+export function recoveryParams(text: string, leaderFingerprint: string) {
   const seed = seedInRecoveryFile(text);
   const known = status.value;
   if (seed === null || known?.is_member !== true) return {};

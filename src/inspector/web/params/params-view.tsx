@@ -4,7 +4,7 @@ import { useId, useState } from 'preact/hooks';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { membersQuery } from '../data/node.ts';
-import { query } from '../data/query.ts';
+import { type Query, query } from '../data/query.ts';
 import { showDialog } from '../grove/dialog-state.ts';
 import { Find, findText, foundCount, isFound } from '../grove/find.tsx';
 import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
@@ -29,7 +29,7 @@ function Params({ known }: { readonly known: Membership }) {
   const { on } = route.value.options;
   // The editors need all values, whichever are listed.
   const isLoaded = valuesQuery.value.value !== null;
-  const reading = on === undefined ? valuesQuery : query<readonly Value[]>('/grove/params', { on });
+  const reading: Query<readonly Value[]> = on === undefined ? valuesQuery : query('/grove/params', { on });
   const params = byName(reading.value.value ?? []);
   const found = params.filter(([name, values]) =>
     values.some(({ value, group, member }) => isFound(name, value, group ?? null, member?.label ?? null)),

@@ -1,6 +1,7 @@
 /** What every change of params can have: a message for the history, and a trial on some members first. */
+
 import { useId } from 'preact/hooks';
-import type { HistoryChange, Json } from '../../contract.ts';
+import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
@@ -36,7 +37,7 @@ export const plainPublish: PublishOptions = {
   promotes: false,
 };
 
-export function optionParams(options: PublishOptions): { readonly [name: string]: Json } {
+export function optionParams(options: PublishOptions) {
   const { message, isTried, who, count, chosen, bake, promotes } = options;
   const trial = {
     try_on: who === 'number' ? Number(count) : chosen,
@@ -55,11 +56,7 @@ export function submitText({ isTried }: PublishOptions, text = 'Publish'): strin
 }
 
 /** The answer of a method that publishes. */
-export interface Published {
-  readonly seq: number;
-  readonly changes: readonly HistoryChange[];
-  readonly trial?: number;
-}
+export type Published = ResultOf<'/grove/params/apply'>;
 
 /** Says no more than that it was published: the strip tells whether the change works. */
 export function announce({ seq, changes, trial }: Published, more = ''): void {

@@ -1,6 +1,8 @@
 /** Setting and unsetting one value of a param, on one level. */
+
 import { useState } from 'preact/hooks';
 import { isParamKind, paramKinds } from '../../../protocol/index.ts';
+import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
 import { useBasis } from '../grove/basis.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -13,7 +15,6 @@ import {
   announce,
   isIncomplete,
   optionParams,
-  type Published,
   PublishFields,
   plainPublish,
   submitText,
@@ -31,10 +32,7 @@ import {
   valuesNamed,
 } from './values.ts';
 
-interface SetAnswer extends Published {
-  readonly for_all?: boolean;
-  readonly reader_labels?: readonly string[];
-}
+type SetAnswer = ResultOf<'/grove/params/set'>;
 
 /** Without a name the dialog asks for one. */
 export function SetDialog({
@@ -63,7 +61,7 @@ export function SetDialog({
     chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
   return (
     <Dialog title={given === '' ? 'Set a param' : `Change ${given}`} close={closeDialog}>
-      <ActionForm<SetAnswer>
+      <ActionForm
         method="/grove/params/set"
         params={() => ({
           name,
@@ -161,7 +159,7 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
   const { name } = value;
   return (
     <Dialog title={`Unset ${name}${forLevel(value)}`} close={closeDialog}>
-      <ActionForm<Published>
+      <ActionForm
         method="/grove/params/unset"
         params={() => ({ name, ...levelParams(value), ...optionParams(options) })}
         {...useBasis([name])}

@@ -1,5 +1,7 @@
 /** The settings as a file: saving it, and applying one after a preview. */
+
 import { useState } from 'preact/hooks';
+import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { request } from '../data/request.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -15,7 +17,6 @@ import {
   announce,
   isIncomplete,
   optionParams,
-  type Published,
   PublishFields,
   plainPublish,
   submitText,
@@ -23,15 +24,12 @@ import {
 
 // w[impl view.files]
 export async function exportSettings(): Promise<void> {
-  const answer = await request<{ readonly seq: number; readonly text: string }>('/grove/export');
+  const answer = await request('/grove/export');
   if (answer.ok) download(answer.value.text, `grove-version-${answer.value.seq}.yaml`, 'application/yaml');
   else notify(sentence(answer.refusal.message), 'bad');
 }
 
-interface Preview extends Published {
-  readonly renamed: readonly { readonly from: string; readonly to: string }[];
-  readonly warnings: readonly string[];
-}
+type Preview = ResultOf<'/grove/apply-file'>;
 
 /** The text is in no draft: files from elsewhere hold passwords. */
 export function ApplyFileDialog() {
@@ -44,7 +42,7 @@ export function ApplyFileDialog() {
   const isReady = preview !== null && preview.changes.length > 0;
   return (
     <Dialog title="Apply a file" close={closeDialog}>
-      <ActionForm<Preview>
+      <ActionForm
         method="/grove/apply-file"
         params={() => ({ ...file, ...(isReady ? optionParams(options) : { dry_run: true }) })}
         {...(isReady ? { basis: { seq: preview.seq, changed: () => 'the preview is out of date' } } : {})}

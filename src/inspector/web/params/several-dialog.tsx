@@ -1,5 +1,4 @@
 /** The dialog for several changes in one version, which members receive together. */
-import type { Json } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
 import { useBasis } from '../grove/basis.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -12,7 +11,6 @@ import {
   announce,
   isIncomplete,
   optionParams,
-  type Published,
   PublishFields,
   plainPublish,
   submitText,
@@ -36,7 +34,7 @@ export function SeveralDialog() {
   const filled = rows.filter(isFilled);
   return (
     <Dialog title="Change several params" close={closeDialog}>
-      <ActionForm<Published>
+      <ActionForm
         method="/grove/params/apply"
         params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
         {...useBasis(filled.map(({ name }) => name.trim()))}
@@ -113,7 +111,7 @@ function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
   );
 }
 
-function changesOf(rows: readonly Row[]): { readonly [name: string]: Json } {
+function changesOf(rows: readonly Row[]) {
   const placeOf = ({ name, level }: Row) => ({ name: name.trim(), ...levelParams(level) });
   return {
     set: rows

@@ -50,7 +50,7 @@ const membersShown = 8;
 export function TrialPanel() {
   const known = status.value;
   if (known?.is_member !== true || known.role !== 'leader') return null;
-  const reading = query<{ readonly trial: TrialStatus | null }>('/grove/trial');
+  const reading = query('/grove/trial');
   const trial = reading.value.value?.trial ?? null;
   if (trial === null) return null;
   const isOld = trial.ended_seq !== null && trial.ended_seq < known.current_seq;

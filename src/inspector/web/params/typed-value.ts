@@ -1,5 +1,5 @@
 /** What an operator has typed for one value, and how it follows a change of its name, level or kind. */
-import { isParamKind, isSecretKind, kindOfValue } from '../../../protocol/index.ts';
+import { isParamKind, isSecretKind, kindOfValue, type ParamKind } from '../../../protocol/index.ts';
 import { secretIn } from '../../../text/index.ts';
 import { type Level, levelOf, valueOn, valuesNamed } from './values.ts';
 
@@ -52,8 +52,8 @@ export function withKind(typed: TypedValue, kind: string): TypedValue {
 }
 
 /** A value of several lines needs the kind that keeps them, whatever was chosen for one line. */
-export function kindFor({ kind, value }: TypedValue): string {
-  return kind === 'text' ? kindOfValue(value) : kind;
+export function kindFor({ kind, value }: TypedValue): ParamKind {
+  return kind === 'text' ? kindOfValue(value) : (kind as ParamKind);
 }
 
 /** What a closed dialog may remember: no secret, and no text that looks like one. */

@@ -1,35 +1,19 @@
 /** The values of params on all levels, as `/grove/values` lists them, and the words for a level. */
+import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
 
 /** Where a value stands. With neither field it is the grove's, for everybody. */
-export interface Level {
-  readonly group?: string;
-  readonly member?: { readonly fingerprint: string; readonly label: string };
-}
+export type Level = Pick<Value, 'group' | 'member'>;
 
-export interface Value extends Level {
-  readonly name: string;
-  readonly kind: string;
-  /** Empty for a secret. */
-  readonly value: string;
-  /** Only the members of the trial have it. */
-  readonly tried?: true;
-  /** The trial tries to do without the value. */
-  readonly unset?: true;
-  /** How many members have this value. */
-  readonly members_count?: number;
-  /** Fingerprints of the members that can open a secret. */
-  readonly readers?: readonly string[];
-  readonly for_all?: boolean;
-}
+type Listed = ResultOf<'/grove/values'>[number];
 
-export interface Group {
-  readonly name: string;
-  readonly members: readonly { readonly fingerprint: string; readonly label: string }[];
-}
+/** The values of one member or group have no count of members. */
+export type Value = Omit<Listed, 'members_count'> & Partial<Listed>;
 
-export const valuesQuery = query<readonly Value[]>('/grove/values');
-export const groupsQuery = query<readonly Group[]>('/grove/groups');
+export type Group = ResultOf<'/grove/groups'>[number];
+
+export const valuesQuery = query('/grove/values');
+export const groupsQuery = query('/grove/groups');
 
 /** All values of one param. Read in a component, it subscribes to them. */
 export function valuesNamed(name: string): readonly Value[] {

@@ -2,10 +2,11 @@
  * A form for one request to the node. It shows a refusal with its reason, prevents a second request at the same time, and
  * withdraws a request that still waits when the form is cancelled or its dialog closed.
  */
+
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../../protocol/index.ts';
-import type { Json, OperatorRefusal } from '../../contract.ts';
+import type { MethodName, OperatorRefusal, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
 import { loadAbout, refresh } from '../data/node.ts';
@@ -13,9 +14,9 @@ import { Advice } from '../grove/advice.tsx';
 import { Icon } from './icon.tsx';
 import { sentence } from './sentence.tsx';
 
-interface ActionFormProps<Result> {
-  readonly method: string;
-  readonly params: () => { readonly [name: string]: Json };
+interface ActionFormProps<Name extends MethodName> {
+  readonly method: Name;
+  readonly params: () => RequestOf<Name>;
   readonly submit: string;
   readonly dangerous?: boolean;
   readonly disabled?: boolean;
@@ -23,7 +24,7 @@ interface ActionFormProps<Result> {
   readonly basis?: Basis;
   /** Another change came first: the next try is made on top of it, which is version `current`. */
   readonly cameFirst?: (current: number) => void;
-  readonly done: (result: Result) => void;
+  readonly done: (result: ResultOf<Name>) => void;
   /** `isWaiting`: the request was already sent, so the typed text is kept for another attempt. */
   readonly cancel?: (isWaiting: boolean) => void;
   readonly children: ComponentChildren;
@@ -33,10 +34,10 @@ interface ActionFormProps<Result> {
 const patienceMs = 1_200;
 
 // w[impl view.withdraw]
-export function ActionForm<Result>(props: ActionFormProps<Result>) {
-  const [waiting, setWaiting] = useState<Waiting<Result> | null>(null);
+export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>) {
+  const [waiting, setWaiting] = useState<Waiting<ResultOf<Name>> | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
-  const underWay = useRef<Waiting<Result> | null>(null);
+  const underWay = useRef<Waiting<ResultOf<Name>> | null>(null);
   const isGone = useRef(false);
   useEffect(
     () => () => {
@@ -49,7 +50,7 @@ export function ActionForm<Result>(props: ActionFormProps<Result>) {
   async function send(event: Event, hurry: { readonly force?: true } = {}): Promise<void> {
     event.preventDefault();
     if (underWay.current !== null || props.disabled === true) return;
-    const asked = ask<Result>(props.method, { ...props.params(), ...hurry }, props.basis ?? null);
+    const asked = ask(props.method, { ...props.params(), ...hurry }, props.basis ?? null);
     underWay.current = asked;
     setWaiting(asked);
     setRefusal(null);
@@ -121,10 +122,7 @@ function bringIntoSight(element: HTMLElement | null): void {
 
 /** The answer to any change may have notes, and has advice when a reader of secrets lost its membership or its role. */
 function showAdvice(answer: unknown): void {
-  const { secret_advice = [], notes = [] } = (answer ?? {}) as {
-    secret_advice?: readonly { message: string }[];
-    notes?: readonly string[];
-  };
+  const { secret_advice = [], notes = [] } = (answer ?? {}) as Partial<ResultOf<'/grove/rename'>>;
   for (const text of new Set([...secret_advice.map(({ message }) => message), ...notes]))
     notify(sentence(text), 'bad');
 }
@@ -139,7 +137,7 @@ function endOf(refusal: OperatorRefusal): string {
 }
 
 interface PatienceProps {
-  readonly method: string;
+  readonly method: MethodName;
   readonly hurry: (event: Event) => void;
 }
 
