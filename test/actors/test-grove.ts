@@ -68,6 +68,8 @@ export interface NodeOptions {
   readonly strictTimestampWindow?: boolean;
   /** Changes the store as the node sees it. */
   readonly wrapStore?: (store: GroveStore) => GroveStore;
+  /** Default: the key of the node's number. */
+  readonly signer?: Signer;
   readonly wrapSigner?: (signer: Signer) => Signer;
   readonly wrapTransport?: (transport: LinkTransport) => LinkTransport;
   /** Before anything runs. */
@@ -161,7 +163,7 @@ export class TestNode {
     this.number = number;
     this.clock = new NodeClock(grove.manual);
     this.startedMs = this.clock.now();
-    const signer = signerOf(number);
+    const { signer = signerOf(number) } = options;
     this.signer = options.wrapSigner?.(signer) ?? signer;
     const { databaseBytesMax, flushFile = flushAtOnce } = options;
     this.store = openStore({

@@ -9,7 +9,6 @@ import { ctl } from './ctl.ts';
 let node: OperatorNode;
 beforeEach(async () => {
   node = await startNode();
-  node.control.apps.answer = { ok: true, value: { generation: 3, schedule: 'accepted', applied: true } };
 });
 afterEach(() => node.stop());
 
@@ -23,7 +22,14 @@ async function text(...argv: readonly string[]): Promise<string> {
   return stdout;
 }
 
-const asked = () => node.control.apps.asked.map(({ app, ask }) => ({ app, ...ask }));
+const apps = () => node.control.apps.list().map(({ app }) => app);
+
+/** Runs a command without quoted words, and lets the commands of the apps end. */
+async function done(words: string): Promise<string> {
+  const printed = await text(...words.split(' '));
+  node.grove.advance(500);
+  return printed;
+}
 
 describe('apps create', () => {
   it('takes params, kinds, defaults, secrets and commands from its options', async () => {
@@ -44,7 +50,7 @@ describe('apps create', () => {
       '--install',
       '["/bin/install","web"]',
     );
-    expect(printed).toBe('created web, generation 3\nnext: seedling-ctl apps install web\n');
+    expect(printed).toBe('created web, generation 1\nnext: seedling-ctl apps install web\n');
     const definition = appDefinitionSchema.parse({
       app: 'web',
       params: [
@@ -55,7 +61,7 @@ describe('apps create', () => {
       on_change: ['sh', '-c', 'echo "$PARAM_GREETING"'],
       install: ['/bin/install', 'web'],
     });
-    expect(asked()).toEqual([{ app: 'web', what: 'create', definition }]);
+    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
   });
 
   const yaml = `app: web
@@ -73,9 +79,11 @@ on_change: [/usr/local/bin/changed]
     await text('apps', 'create', 'web-2', '--from', file);
     const piped = await run(['apps', 'create', '--from', '-'], JSON.stringify({ app: 'mail' }));
     expect(piped.exitCode).toBe(0);
-    expect(asked().map(({ app }) => app)).toEqual(['web', 'web-2', 'mail']);
-    expect(asked()[1]).toMatchObject({
-      definition: { name: 'web-2', on_change: { command: ['/usr/local/bin/changed'] } },
+    expect(apps()).toEqual(['mail', 'web', 'web-2']);
+    expect(node.control.apps.show('web-2')).toMatchObject({
+      value: {
+        definition: { name: 'web-2', on_change: { command: ['/usr/local/bin/changed'] } },
+      },
     });
   });
 
@@ -87,7 +95,7 @@ on_change: [/usr/local/bin/changed]
     expect(exitCode).toBe(2);
     expect(stderr).toContain(`${file}:4: params[0].default_value must be text`);
     expect(stderr).toContain(`${file}:6: on_chnage no such field`);
-    expect(asked()).toEqual([]);
+    expect(apps()).toEqual([]);
   });
 
   it.each([
@@ -108,33 +116,31 @@ on_change: [/usr/local/bin/changed]
 });
 
 describe('a command of apps', () => {
-  it.each([
-    [
-      ['apps', 'param', 'set', 'web', 'greeting', 'kia ora'],
-      'set greeting of web, generation 3; on_change runs',
-    ],
-    [['apps', 'param', 'unset', 'web', 'greeting'], 'unset greeting of web, generation 3; on_change runs'],
-    [['apps', 'install', 'web'], 'installing web: seedling-ctl apps show web'],
-    [['apps', 'remove', 'web'], 'removed web'],
-    [
-      ['grove', 'map', 'web', 'greeting', 'hail'],
-      'greeting of web follows hail and has its value now; on_change runs',
-    ],
-    [
-      ['grove', 'unmap', 'web', 'greeting'],
-      'greeting of web no longer follows the grove, and keeps its value',
-    ],
-  ])('says what it did: %j', async (argv, line) => {
-    expect(await text(...argv)).toBe(`${line}\n`);
-    expect(asked()).toHaveLength(1);
+  it('says what it did', async () => {
+    await done('grove init');
+    await done('set hail hello');
+    await done('apps create web --param greeting --install /bin/install --on-change /bin/changed');
+    for (const [words, line] of [
+      ['apps install web', 'installing web: seedling-ctl apps show web'],
+      ['apps param set web greeting hei', 'set greeting of web, generation 2; on_change runs'],
+      ['apps param unset web greeting', 'unset greeting of web, generation 3; on_change runs'],
+      ['grove map web greeting hail', 'greeting of web follows hail and has its value now; on_change runs'],
+      ['grove unmap web greeting', 'greeting of web no longer follows the grove, and keeps its value'],
+      ['apps remove web', 'removed web'],
+    ] as const)
+      expect(await done(words)).toBe(`${line}\n`);
+    expect(apps()).toEqual([]);
   });
 
   // g[verify mapping.key-awaited]
   it('says that a mapped secret gets its value with the key of the leader', async () => {
-    node.control.apps.answer = {
-      ok: true,
-      value: { applied: false, seq: null, schedule: 'not_scheduled', generation: 1 },
-    };
+    const leader = await node.addLeader();
+    await leader.change(
+      { kind: 'settings', secrets: [{ name: 'smtp-password', kind: 'password' }] },
+      { secretValues: ['hunter2'] },
+    );
+    await node.own.join(leader);
+    await done('apps create web --param key:password');
     expect(await text('grove', 'map', 'web', 'key', 'smtp-password')).toBe(
       'key of web follows smtp-password and gets its value as soon as the leader has sent this node the key\n',
     );
@@ -152,83 +158,53 @@ describe('a command of apps', () => {
       2,
       expect.stringMatching(/C\.YAML:1: app must be[\s\S]*b\.yaml is not UTF-8/),
     ]);
-    expect(asked()).toEqual([]);
+    expect(apps()).toEqual([]);
   });
 
-  it('passes a refusal on with exit code 1', async () => {
-    const message = 'greeting of web follows the grove param hail';
-    const reason = { code: 'requirements_invalid', message, details: { grove_param: 'hail' } } as const;
-    node.control.apps.answer = { ok: false, reason };
-    const { exitCode, stderr } = await run(['--json', 'apps', 'param', 'set', 'web', 'greeting', 'x']);
-    expect([exitCode, JSON.parse(stderr)]).toEqual([1, { error: reason }]);
-  });
-
-  it('shows apps and mappings as tables, safe for a terminal, secrets hidden', async () => {
-    node.control.apps.summaries = [
-      {
-        app: 'web',
-        state: 'retrying',
-        generation: 3,
-        params_count: 2,
-        bound_count: 1,
-        last_error: 'exited with 3',
-      },
-    ];
-    expect(await text('apps', 'list')).toBe(
-      'APP  STATE     GENERATION  PARAMS       REMARK\nweb  retrying  3           2 (1 bound)  exited with 3\n',
+  it('shows apps and mappings as tables, with secrets hidden', async () => {
+    await done('grove init');
+    await done('set hail hello');
+    await done(
+      'apps create web --param greeting --secret-param key --param port --require port --install /bin/install',
     );
-    const definition = appDefinitionSchema.parse({
-      app: 'web',
-      params: [{ name: 'greeting' }, { name: 'key', secret: true }, { name: 'port', required: true }],
-    });
-    const params = definition.params.map((param) => ({
-      ...param,
-      value: param.name === 'greeting' ? 'kia\u001b[31m ora' : null,
-      is_set: param.name !== 'port',
-      grove_param: param.name === 'greeting' ? 'hail' : null,
-    }));
-    const state = {
-      state: 'idle' as const,
-      generation: 3,
-      created_at: 'then',
-      failures: 0,
-      last_error: null,
-      difference: null,
-    };
-    node.control.apps.views = [{ definition, params, ...state, operations: [] }];
-    const shown = await text('apps', 'show', 'web');
-    expect(shown).toContain('greeting  text  kia\\u{1b}[31m ora  follows hail');
+    await done('apps param set web key hunter2');
+    await done('grove map web greeting hail');
+    expect(await done('apps list')).toMatch(
+      /^APP +STATE +GENERATION +PARAMS +REMARK\nweb +not-installed +3 +3 \(1 bound\)/,
+    );
+    const shown = await done('apps show web');
+    expect(shown).toMatch(/greeting +text +hello +follows hail/);
     expect(shown).toMatch(/key +text +\(secret\)/);
     expect(shown).toMatch(/port +text +- +required/);
-    const mapping = {
-      app: 'web',
-      app_param: 'greeting',
-      grove_param: 'hail',
-      applied_seq: 4,
-      last_error: null,
-    };
-    node.control.apps.bound = { ok: true, value: [{ ...mapping, state: 'in-sync' }] };
     expect(await text('grove', 'mappings')).toBe(
-      'APP  PARAM     FOLLOWS  STATE    VERSION  REMARK\nweb  greeting  hail     in-sync  4\n',
+      'APP  PARAM     FOLLOWS  STATE    VERSION  REMARK\nweb  greeting  hail     in-sync  2\n',
     );
   });
 });
 
 describe('apps hold', () => {
   it('asks for the hold with its time, and says how it ends', async () => {
+    await done('apps create web --param greeting --on-change /bin/changed');
+    await done('apps param set web greeting good');
+    node.own.hooks.manner = () => ({ exitCode: 3 });
+    await done('apps param set web greeting bad');
+    expect(await done('apps list')).toMatch(/retrying .* exited with 3/);
+    node.own.hooks.manner = () => ({});
     expect(await text('apps', 'hold', 'web', '--last-good', '--for', '6h')).toBe(
       'web goes back to its last good values\nweb is held for 6h, or until `apps resume web`\n',
     );
-    await text('apps', 'resume', 'web');
-    expect(asked()).toEqual([
-      { app: 'web', what: 'hold', lastGood: true, forMs: 21_600_000 },
-      { app: 'web', what: 'resume' },
-    ]);
+    expect(node.control.apps.show('web')).toHaveProperty(
+      'value.hold.until',
+      expect.stringContaining('T18:00'),
+    );
+    node.grove.advance(500);
+    await done('apps resume web');
+    expect(node.control.apps.show('web')).not.toHaveProperty('value.hold');
   });
 
   it.each(['6', '0', '400d'])('refuses --for %s before it asks the node', async (time) => {
     const { exitCode, stderr } = await run(['apps', 'hold', 'web', '--for', time]);
-    expect([exitCode, asked()]).toEqual([2, []]);
+    expect(exitCode).toBe(2);
     expect(stderr).toContain('give a time with its unit');
   });
 });

@@ -1,9 +1,9 @@
 /** Every command of the command line against a real operator interface. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { describePeers, type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlOptions, type CtlRun, ctl } from './ctl.ts';
 
 let node: OperatorNode;
@@ -47,7 +47,7 @@ async function lead(): Promise<void> {
 }
 
 describe('with --json', () => {
-  // i[verify ctl.json] i[verify ctl.exit-codes]
+  // i[verify ctl.json] i[verify ctl.exit-codes] i[verify server.ping]
   it('every reading command prints the node’s result and nothing else', async () => {
     await lead();
     expect(await json('ping')).toEqual({});
@@ -59,7 +59,7 @@ describe('with --json', () => {
     expect(await json('keys', 'list')).toEqual(await result('/keys/list'));
     expect(await json('grove', 'status')).toEqual(await result('/grove/status'));
     expect(await json('grove', 'members')).toEqual(await result('/grove/members'));
-    expect(await json('grove', 'peers')).toEqual([]);
+    expect(await json('grove', 'peers')).toEqual(await result('/grove/peers'));
     expect(await json('grove', 'params')).toEqual(await result('/grove/params'));
     expect(await json('grove', 'history', '--limit', '1', '--before', '3')).toEqual(
       await result('/grove/history', { limit: 1, before_seq: 3 }),
@@ -83,10 +83,18 @@ describe('with --json', () => {
     expect(await json('grove', 'param', 'unset', 'greeting')).toMatchObject({ seq: 4 });
     expect(await json('grove', 'revoke', other, '--expect-seq', '4')).toEqual({ seq: 5, members_count: 1 });
     expect(await json('grove', 'leave', '--force')).toEqual({});
-    const { invite } = invited as { invite: string };
-    expect(await json('grove', 'join', invite, '--accept-rollback')).toMatchObject({ seq: 7 });
-    expect(await json('grove', 'join', '192.0.2.7:7891', other, other)).toMatchObject({ leader_fp: other });
-    expect(node.control.executed.map(({ command }) => command.type).slice(-2)).toEqual(['join', 'join']);
+    const { transport, fingerprint } = await node.addLeader();
+    const execute = vi.spyOn(node.control, 'execute');
+    const joined = await json(
+      'grove',
+      'join',
+      transport.address,
+      fingerprint,
+      fingerprint,
+      '--accept-rollback',
+    );
+    expect(joined).toMatchObject({ seq: 2, leader_fp: fingerprint });
+    expect(execute.mock.lastCall?.[0]).toMatchObject({ acceptRollback: true });
   });
 
   // i[verify ctl.json] i[verify ctl.exit-codes]
@@ -117,12 +125,12 @@ describe('for a person', () => {
     expect(await text('ping')).toBe('the node answers\n');
     expect(await text('fingerprint')).toBe(`${node.identity.fingerprint}\n`);
     expect(await text('grove', 'params')).toBe(
-      'NAME      KIND  SINCE  VALUE\ngreeting  text  3      kia ora\n',
+      'NAME      KIND  SINCE  FOLLOWERS  VALUE\ngreeting  text  3      0          kia ora\n',
     );
     expect(await text('grove', 'param', 'set', 'greeting', 'hello')).toBe('set greeting, version 4\n');
     expect(await text('grove', 'param', 'unset', 'greeting')).toBe('unset greeting, version 5\n');
-    expect(await text('grove', 'history', '--limit', '2')).toBe(
-      'version 5  2026-05-07T12:34:56Z\n  - greeting\nversion 4  2026-05-07T12:34:56Z\n  ~ greeting: kia ora → hello\n',
+    expect(await text('grove', 'history', '--limit', '2')).toMatch(
+      /^version 5 {2}2026-05-07T\S+ {2}by .+\n {2}- greeting\nversion 4 .+\n {2}~ greeting: kia ora → hello\n$/,
     );
     expect(await text('status')).toContain('node         clinic-1, Grove 0.1.0, up 1d 1h\n');
     expect(await text('grove', 'status')).toContain('holds    2 members, 0 params\n');
@@ -205,41 +213,42 @@ describe('for a person', () => {
 
   // i[verify ctl.loopback]
   it('init, invite and join warn when nobody else can reach the node', async () => {
-    const message = 'this node listens on loopback only: start it with --listen ADDR:PORT';
-    node.control.problems = [
-      { code: 'no-links', message: 'no other member is linked' },
-      { code: 'loopback-only', message },
-    ];
-    const started = await run(['grove', 'init']);
-    expect(started.stdout).toContain('this node leads grove 0b0f6c1e-');
-    expect(started.stderr).toBe(`warning: ${message}\n`);
-    expect((await run(['grove', 'invite', other, 'clinic-7'])).stderr).toBe(`warning: ${message}\n`);
+    await node.stop();
+    node = await startNode({ loopbackOnly: true });
+    const warning = /^warning: .*loopback only.*\n$/;
+    expect((await run(['grove', 'init'])).stderr).toMatch(warning);
+    expect((await run(['grove', 'invite', other, 'clinic-7'])).stderr).toMatch(warning);
+    await json('grove', 'invite', 'clinic-7');
     await text('grove', 'leave', '--force');
-    const joined = await run(['grove', 'join', '192.0.2.7:7891', other, other]);
-    expect(joined.stderr).toBe(`warning: ${message}\n`);
-    expect((await run(['--json', 'grove', 'init', '--label', 'clinic-1'])).stderr).toBe('');
-    expect((await run(['grove', 'status'])).stderr).toContain('problem: no other member is linked\n');
+    const { transport, fingerprint } = await node.addLeader();
+    expect((await run(['grove', 'join', transport.address, fingerprint, fingerprint])).stderr).toMatch(
+      warning,
+    );
   });
 
   // i[verify ctl.advice]
   it('`status` and `grove status` end with the problems, and the advice below them', async () => {
+    await node.stop();
+    node = await startNode({ loopbackOnly: true });
     await lead();
-    node.control.problems = [{ code: 'no-links', message: 'no other member is linked' }];
-    node.control.advice = [{ code: 'no-standby', message: 'add a standby' }];
-    const expected = 'problem: no other member is linked\nadvice: add a standby\n';
-    expect((await run(['status'])).stderr).toBe(expected);
-    expect((await run(['grove', 'status'])).stderr).toBe(expected);
+    await node.addMember('clinic-2');
+    const expected = /^problem: .*loopback only.*\nadvice: .*standby.*\n$/;
+    expect((await run(['status'])).stderr).toMatch(expected);
+    expect((await run(['grove', 'status'])).stderr).toMatch(expected);
   });
 
-  // i[verify ctl.exit-codes]
+  // i[verify ctl.exit-codes] i[verify grove.not-leader]
   it('a refusal is printed to stderr with advice', async () => {
-    await lead();
-    node.control.leaderElsewhere = other;
+    const leader = await node.addLeader();
+    await node.own.join(leader);
     const refused = await run(['grove', 'param', 'unset', 'greeting']);
     expect(refused).toEqual({
       exitCode: 1,
       stdout: '',
-      stderr: `error: not the leader: run this on clinic-7 (${other.slice(0, 8)}…)\n`,
+      stderr: `error: not the leader: run this on node-2 (${leader.fingerprint.slice(0, 8)}…)\n`,
+    });
+    expect(await result('/grove/params/unset', { name: 'greeting' })).toMatchObject({
+      details: { leader_fp: leader.fingerprint },
     });
   });
 
@@ -261,15 +270,15 @@ describe('for a person', () => {
   it('nothing from the network reaches the terminal raw', async () => {
     await lead();
     const evil = '\u001b[2J\u202egnp';
-    node.control.linked = [{ ...peerNamed(`clinic${evil}`), last_error: `closed${evil}\nroot# ` }];
-    node.control.emit(`grove.${evil}`, { note: evil, [evil]: 1 }, { kind: 'web', id: 'x', display: evil });
+    describePeers(node, () => ({ label: `clinic${evil}`, last_error: `closed${evil}\nroot# ` }));
+    node.emit(`grove.${evil}`, { note: evil, [evil]: 1 }, { kind: 'web', id: 'x', display: evil });
     const shown = `${await text('grove', 'peers')}${await text('events')}`;
     expect(shown).toContain('clinic\\u{1b}[2J\\u{202e}gnp');
     // biome-ignore lint/suspicious/noControlCharactersInRegex: the characters that must not be there
     expect(shown).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/);
     const { stdout } = await run(['--json', 'grove', 'peers']);
     expect(stdout).not.toContain('\u202e');
-    expect(JSON.parse(stdout)).toEqual(node.control.linked);
+    expect(JSON.parse(stdout)).toEqual(await result('/grove/peers'));
   });
 
   // i[verify ctl.colours]
@@ -303,7 +312,7 @@ describe('grove param set', () => {
       { name: 'piped', kind: 'text', value: 'hei' },
     ]);
     await text('grove', 'param', 'set', 'contact', 'b@example.org');
-    expect(node.control.executed.at(-1)?.command).toMatchObject({ change: { set: [{ kind: 'email' }] } });
+    expect(await json('get', 'contact')).toMatchObject({ kind: 'email', value: 'b@example.org' });
   });
 
   // i[verify ctl.secret-warning]
@@ -333,9 +342,9 @@ describe('grove param set', () => {
     [['greeting', 'x', '--expect-seq', 'soon']],
   ])('refuses %j before anything is sent', async (argv) => {
     await lead();
-    const { length } = node.control.executed;
+    const { length } = node.own.settled;
     expect((await run(['grove', 'param', 'set', ...argv])).exitCode).toBe(2);
-    expect(node.control.executed).toHaveLength(length);
+    expect(node.own.settled).toHaveLength(length);
   });
 });
 
@@ -436,13 +445,13 @@ describe('grove apply', () => {
 describe('events', () => {
   // i[verify ctl.events-since]
   it('prints the stored events and ends', async () => {
-    node.control.emit('grove.member-revoked', { fp: 'abc' }, { kind: 'ctl', id: 'x', display: 'Ana' });
-    node.control.emit('grove.fork-detected', { seq: 4, hashes: ['a', 'b'] });
+    const first = node.emit('grove.member-revoked', { fp: 'abc' }, { kind: 'ctl', id: 'x', display: 'Ana' });
+    const id = node.emit('grove.fork-detected', { seq: 4, hashes: ['a', 'b'] });
     expect(await text('events')).toBe(
-      '2026-05-07T12:34:56Z  grove.member-revoked  fp=abc by Ana\n' +
-        '2026-05-07T12:34:56Z  grove.fork-detected  seq=4 hashes=["a","b"]\n',
+      '2026-05-07T12:00:00Z  grove.member-revoked  fp=abc by Ana\n' +
+        '2026-05-07T12:00:00Z  grove.fork-detected  seq=4 hashes=["a","b"]\n',
     );
-    expect(await json('events', '--since', '00000001')).toMatchObject({ id: '00000002', seq: 4 });
+    expect(await json('events', '--since', first)).toMatchObject({ id, seq: 4 });
     expect((await run(['events', '--since', 'yesterday'])).stderr).toContain('It must be the id of an event');
   });
 
@@ -452,9 +461,9 @@ describe('events', () => {
       signal: interrupt.signal,
       onStdout: (text) => text.split('\n').length > 2 && interrupt.abort(),
     });
-    await expect.poll(() => node.control.subscribers).toBe(1);
-    node.control.emit('grove.peer-connected', { fp: 'abc' });
-    node.control.emit('grove.peer-disconnected', { fp: 'abc' });
+    await expect.poll(() => node.subscribers()).toBe(1);
+    node.emit('grove.peer-connected', { fp: 'abc' });
+    node.emit('grove.peer-disconnected', { fp: 'abc' });
     const { exitCode, stdout } = await following;
     expect(exitCode).toBe(0);
     expect(
@@ -468,7 +477,7 @@ describe('events', () => {
   // i[verify ctl.exit-codes]
   it('ends with exit code 3 when the followed node stops and does not start again', async () => {
     const following = run(['events', '--follow', '--wait', '1']);
-    await expect.poll(() => node.control.subscribers).toBe(1);
+    await expect.poll(() => node.subscribers()).toBe(1);
     await node.endpoint.close();
     expect(await following).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('ended') });
   });
@@ -516,17 +525,3 @@ describe('help', () => {
     },
   );
 });
-
-function peerNamed(label: string) {
-  return {
-    fingerprint: other,
-    label,
-    connected: false,
-    direction: null,
-    seq: null,
-    addresses: ['192.0.2.8:7891'],
-    last_connected_at: null,
-    last_seen_at: null,
-    last_error: null,
-  };
-}

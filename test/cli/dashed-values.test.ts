@@ -18,14 +18,12 @@ describe('grove param set', () => {
     await client.request('/grove/init', { label: 'clinic-1' });
     const set = async (...argv: readonly string[]) => {
       const { exitCode, stdout } = await run(['grove', 'param', 'set', ...argv]);
-      const command = node.control.executed.at(-1)?.command;
-      return [exitCode, stdout.startsWith('Usage') ? 'help' : command];
+      return [exitCode, stdout.startsWith('Usage') ? 'help' : node.own.param('limit')];
     };
-    const setTo = (value: string) => ({ change: { set: [{ name: 'limit', value }] } });
-    expect(await set('limit', '-h')).toMatchObject([0, setTo('-h')]);
-    expect(await set('limit', '-5 °C', '--kind', 'text')).toMatchObject([0, setTo('-5 °C')]);
-    expect(await set('--kind', 'text', 'limit', '-x', '--force')).toMatchObject([0, setTo('-x')]);
-    expect(await set('limit', '--', '--json')).toMatchObject([0, setTo('--json')]);
+    expect(await set('limit', '-h')).toMatchObject([0, '-h']);
+    expect(await set('limit', '-5 °C', '--kind', 'text')).toMatchObject([0, '-5 °C']);
+    expect(await set('--kind', 'text', 'limit', '-x', '--force')).toMatchObject([0, '-x']);
+    expect(await set('limit', '--', '--json')).toMatchObject([0, '--json']);
     expect(await set('-h', 'limit')).toEqual([0, 'help']);
     expect(await set('limit', '--help')).toEqual([0, 'help']);
     expect(await set('limit', '-5', '--help')).toEqual([0, 'help']);
@@ -34,10 +32,10 @@ describe('grove param set', () => {
       stderr: expect.stringMatching(/--five is no option .* If it is the value, write -- before it/),
     });
     const certificate = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n';
-    expect(await set('limit', certificate, '--kind', 'multiline')).toMatchObject([0, setTo(certificate)]);
+    expect(await set('limit', certificate, '--kind', 'multiline')).toMatchObject([0, certificate]);
     expect(await set('limit', '-- closed today --', '--kind', 'text')).toMatchObject([
       0,
-      setTo('-- closed today --'),
+      '-- closed today --',
     ]);
     expect((await run(['--json', 'grove', 'param', 'set', 'limit', '-5'])).stdout).toMatch(/^\{"seq":/);
     expect((await run(['grove', 'param', '-h'])).stdout).toMatch(/^Usage/);

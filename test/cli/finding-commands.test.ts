@@ -5,7 +5,6 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeCtl } from '../../src/cli/index.ts';
 import { longSpellings, tasks } from '../../src/cli/overview.ts';
-import type { AppSummary } from '../../src/operator/app-control.ts';
 import { packageVersion } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
@@ -19,7 +18,7 @@ beforeAll(async () => {
   await run('grove', 'init', '--label', 'clinic-10');
   await run('grove', 'invite', createEphemeralIdentity().fingerprint, 'clinic-2');
   await run('set', 'frost', '-5 °C');
-  node.control.apps.summaries = [{ app: 'web' } as AppSummary];
+  await run('apps', 'create', 'web');
 });
 afterAll(() => node.stop());
 

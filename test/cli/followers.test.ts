@@ -24,6 +24,7 @@ afterEach(() => node.stop());
 
 // i[verify ctl.followers]
 it('the members that follow a param are counted in the list, and before it is unset', async () => {
+  listWith({ followers: undefined });
   expect((await run('grove params')).stdout).not.toContain('FOLLOWERS');
   listWith({ followers: 3, followers_unknown: 1 });
   expect((await run('grove params')).stdout).toMatch(/FOLLOWERS.*\n.*ntp-server .* 3 to 4 /);
@@ -38,5 +39,7 @@ it('the readers of a secret are named again for a node that would open it to all
   const readers = [node.identity.fingerprint];
   listWith({ kind: 'password', value: '', readers, for_all: false });
   await run('grove param set ntp-server hunter2');
-  expect(node.control.executed.at(-1)?.command).toMatchObject({ change: { secrets: [{ for: readers }] } });
+  expect(node.control.version()).toMatchObject({
+    value: { secrets: [{ for: readers.map((fp) => ({ fp })) }] },
+  });
 });

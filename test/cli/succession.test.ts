@@ -2,18 +2,16 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { PeerStatus } from '../../src/operator/control.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { describePeers, type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlOptions, ctl, temporaryDirectory } from './ctl.ts';
 
 let node: OperatorNode;
-const other = createEphemeralIdentity().fingerprint;
+let other: string;
 
 beforeEach(async () => {
   node = await startNode();
   await run('grove', 'init', '--label', 'clinic-1');
-  await run('grove', 'invite', other, 'clinic-7');
+  other = (await node.addMember('clinic-7')).fingerprint;
 });
 afterEach(() => node.stop());
 
@@ -45,8 +43,7 @@ describe('standbys', () => {
 
   // i[verify grove.outdated-members]
   it('are refused while a member runs a program that could not follow, unless that is forced', async () => {
-    const peer = { fingerprint: other, label: 'clinic-7', connected: true, protocol_version: 1 };
-    node.control.linked = [peer as unknown as PeerStatus];
+    describePeers(node, () => ({ protocol_version: 1 }));
     const refused = await run('--json', 'grove', 'standby', 'add', 'clinic-7');
     expect(refused.exitCode).toBe(1);
     expect(JSON.parse(refused.stderr)).toMatchObject({ error: { details: { outdated: [other] } } });
@@ -57,26 +54,18 @@ describe('standbys', () => {
 describe('taking over', () => {
   // i[verify ctl.take-over]
   it('a takeover names the leader, asks for confirmation on a terminal, and changes nothing without a yes', async () => {
-    const leader = {
-      fingerprint: other,
-      label: 'clinic-7',
-      connected: false,
-      last_seen_at: '2026-05-07T12:00:00Z',
-    };
-    const rest = { direction: null, seq: null, addresses: [], last_connected_at: null, last_error: null };
-    node.control.linked = [{ ...leader, ...rest }];
-    node.control.leaderElsewhere = other;
+    await run('grove', 'leave', '--force');
+    const leader = await node.addLeader();
+    await node.own.join(leader);
+    await leader.change({ kind: 'standby', add: true, fp: node.own.fingerprint });
+    node.grove.advance(5_000);
+    await leader.crash();
     const refused = await onTerminal({ stdin: 'no\n' }, 'grove', 'take-over');
     expect(refused.exitCode).toBe(1);
-    expect(refused.stdout).toMatch(/clinic-7 leads and is not linked .* 2026-05-07T12:00:00Z/);
-    expect(node.control.executed.map(({ command }) => command)).not.toContainEqual(
-      expect.objectContaining({ change: { kind: 'take-over' } }),
-    );
+    expect(refused.stdout).toMatch(/node-3 leads and is not linked .* 2026-05-07T12:0/);
+    expect(node.control.status()).toMatchObject({ role: 'follower' });
     await onTerminal({ stdin: 'yes\n' }, 'grove', 'take-over');
-    expect(node.control.executed.at(-1)?.command).toMatchObject({
-      change: { kind: 'take-over' },
-      force: true,
-    });
+    expect(node.control.status()).toMatchObject({ role: 'leader' });
   });
 });
 

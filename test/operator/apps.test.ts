@@ -1,9 +1,7 @@
-/** The operator methods for apps and mappings: their calls to the node and their answers. */
+/** The operator methods for apps and mappings: their answers and refusals. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema, definitionToJson } from '../../src/apps/index.ts';
-import type { AppView } from '../../src/operator/app-control.ts';
 import type { ClosableOperatorClient } from '../../src/operator/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
 import { type OperatorNode, startNode } from './fixture.ts';
 
 let node: OperatorNode;
@@ -24,64 +22,35 @@ const described = {
 };
 const definition = appDefinitionSchema.parse(described);
 
-function asked() {
-  return node.control.apps.asked.map(({ app, ask }) => ({ app, ...ask }));
-}
-
-/** An answer with every field that a node might send, to show that only the documented fields are passed on. */
-const chatty: { readonly [key: string]: Json } = {
-  app: 'web',
-  app_param: 'greeting',
-  grove_param: 'hail',
-  applied: true,
-  seq: 7,
-  schedule: 'accepted',
-  generation: 3,
-  more: 'than that',
-};
-const scheduled = { schedule: 'accepted', generation: 3 };
+const scheduled = (generation: number) => ({ schedule: 'accepted', generation });
 
 describe('a method of apps', () => {
   // i[verify apps.methods]
-  it.each([
-    ['/apps/create', described, { app: 'web', what: 'create', definition }, { generation: 3 }],
-    ['/apps/remove', { app: 'web' }, { app: 'web', what: 'remove' }, {}],
-    ['/apps/install/invoke', { app: 'web' }, { app: 'web', what: 'install' }, scheduled],
-    [
-      '/apps/params/set',
-      { app: 'web', name: 'greeting', value: 'a\nb' },
-      { app: 'web', what: 'set', name: 'greeting', value: 'a\nb' },
-      scheduled,
-    ],
-    [
-      '/apps/params/unset',
-      { app: 'web', name: 'greeting' },
-      { app: 'web', what: 'unset', name: 'greeting' },
-      scheduled,
-    ],
-    [
-      '/grove/map',
-      { app: 'web', app_param: 'greeting', grove_param: 'hail' },
-      { app: 'web', what: 'map', appParam: 'greeting', groveParam: 'hail' },
-      { app: 'web', app_param: 'greeting', grove_param: 'hail', applied: true, seq: 7, ...scheduled },
-    ],
-    [
-      '/grove/unmap',
-      { app: 'web', app_param: 'greeting' },
-      { app: 'web', what: 'unmap', appParam: 'greeting' },
-      {},
-    ],
-  ])(
-    'reaches the node as it was said, and answers with its own fields: %s',
-    async (method, params, ask, answer) => {
-      node.control.apps.answer = { ok: true, value: chatty };
-      expect(await client.request(method, params as never)).toEqual({ ok: true, value: answer });
-      expect(asked()).toEqual([ask]);
-      const refusal = { code: 'not_found', message: 'there is no app web', details: { app: 'web' } } as const;
-      node.control.apps.answer = { ok: false, reason: refusal };
-      expect(await client.request(method, params as never)).toEqual({ ok: false, reason: refusal });
-    },
-  );
+  it('answers with its documented fields only, or with the refusal of the node', async () => {
+    expect(await client.request('/grove/mappings')).toMatchObject({ reason: { code: 'not_found' } });
+    await node.own.found();
+    await node.own.set('hail', 'kia ora');
+    const mapping = { app: 'web', app_param: 'greeting', grove_param: 'hail' };
+    expect(await client.request('/apps/create', { ...described, install: ['/bin/install'] })).toEqual({
+      ok: true,
+      value: { generation: 1 },
+    });
+    const steps = [
+      ['/apps/install/invoke', {}, scheduled(1)],
+      ['/apps/params/set', { name: 'greeting', value: 'hei' }, scheduled(2)],
+      ['/apps/params/unset', { name: 'greeting' }, scheduled(3)],
+      ['/grove/map', mapping, { ...mapping, applied: true, seq: 2, ...scheduled(4) }],
+      ['/grove/unmap', { app_param: 'greeting' }, {}],
+      ['/apps/remove', {}, {}],
+    ] as const;
+    for (const [method, params, value] of steps) {
+      expect(await client.request(method, { ...params, app: 'web' }), method).toEqual({ ok: true, value });
+      expect(await client.request(method, { ...params, app: 'mail' }), method).toMatchObject({
+        reason: { code: 'not_found' },
+      });
+      node.grove.advance(500);
+    }
+  });
 
   it.each([
     ['/apps/create', { ...described, on_chnage: ['x'] }, 'on_chnage'],
@@ -96,21 +65,20 @@ describe('a method of apps', () => {
       ok: false,
       reason: { code: 'invalid_request', details: { field } },
     });
-    expect(asked()).toEqual([]);
+    expect(node.control.apps.list()).toEqual([]);
   });
 });
 
 describe('an app that is described by a text', () => {
   // i[verify app.definition-text]
   it('creates an app from its file, and reports every mistake with line and field', async () => {
-    node.control.apps.answer = { ok: true, value: chatty };
     const text =
       'app: web\nparams:\n  - name: greeting\n    default_value: hello\n  - {name: api-key, kind: password}\non_change: [/usr/local/bin/changed, --now]\n';
     expect(await client.request('/apps/create-from', { text })).toEqual({
       ok: true,
-      value: { app: 'web', generation: 3 },
+      value: { app: 'web', generation: 1 },
     });
-    expect(asked()).toEqual([{ app: 'web', what: 'create', definition }]);
+    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
     const wrong = await client.request('/apps/create-from', { text: `${text}on_chnage: [x]\nsignal: 7\n` });
     expect(wrong).toMatchObject({
       ok: false,
@@ -129,78 +97,28 @@ describe('an app that is described by a text', () => {
         },
       },
     });
-    expect(asked()).toHaveLength(1);
+    expect(node.control.apps.list()).toHaveLength(1);
   });
 });
 
 describe('what is shown of an app', () => {
-  const operation = {
-    id: 7,
-    kind: 'on_change' as const,
-    reason: 'changed',
-    attempt: 1,
-    generation: 3,
-    seq: 7,
-    changes: [{ name: 'greeting', seq: 7, sha256: 'aa' }],
-    actor: { kind: 'grove', id: 'g', display: 'grove:7' },
-    state: 'succeeded' as const,
-    started_at: '2026-05-07T12:00:00Z',
-    finished_at: '2026-05-07T12:00:01Z',
-    duration_ms: 12,
-    exit_code: 0,
-    signal: null,
-    detail: null,
-    output: 'done\n',
-  };
-  const view: AppView = {
-    definition,
-    params: definition.params.map((param) => ({
-      ...param,
-      value: 'kia ora',
-      is_set: true,
-      grove_param: 'hail',
-    })),
-    state: 'idle',
-    generation: 3,
-    created_at: '2026-05-07T12:00:00Z',
-    failures: 0,
-    last_error: null,
-    difference: null,
-    operations: Array.from({ length: 30 }, (_, index) => ({ ...operation, id: 40 - index })),
-  };
-
   // i[verify apps.round-trip]
   it('recreates the same app from the definition that it returned', async () => {
-    node.control.apps.views = [view];
+    await client.request('/apps/create', described);
+    for (let round = 0; round <= 20; round += 1) {
+      await node.own.askApp('web', { what: 'set', name: 'greeting', value: String(round) });
+      node.grove.advance(500);
+    }
     const shown = await client.request('/apps/show', { app: 'web' });
     expect(shown.ok && (shown.value as { operations: unknown[] }).operations).toHaveLength(20);
     if (!shown.ok) throw new Error('it is shown');
+    await client.request('/apps/remove', { app: 'web' });
     expect(await client.request('/apps/create', shown.value as never)).toMatchObject({ ok: true });
-    expect(asked()).toEqual([{ app: 'web', what: 'create', definition }]);
+    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
     expect(shown.value).toMatchObject({
       ...definitionToJson(definition),
       params: expect.anything(),
       state: 'idle',
-    });
-  });
-
-  it('lists apps and mappings, or gives the reason why they cannot be read', async () => {
-    const summary = {
-      app: 'web',
-      state: 'idle' as const,
-      generation: 3,
-      params_count: 2,
-      bound_count: 1,
-      last_error: null,
-    };
-    node.control.apps.summaries = [summary];
-    expect(await client.request('/apps/list')).toEqual({ ok: true, value: [summary] });
-    expect(await client.request('/grove/mappings')).toEqual({ ok: true, value: [] });
-    const reason = { code: 'not_found', message: 'this node is in no grove' } as const;
-    node.control.apps.bound = { ok: false, reason };
-    expect(await client.request('/grove/mappings')).toEqual({ ok: false, reason });
-    expect(await client.request('/apps/show', { app: 'mail' })).toMatchObject({
-      reason: { code: 'not_found' },
     });
   });
 });

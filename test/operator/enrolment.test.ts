@@ -90,7 +90,7 @@ describe('a token', () => {
         members: [{ fingerprint: machine.fingerprint, label: 'reception', host: 'reception' }],
       },
     ]);
-    const { actor } = node.control.executed.at(-1) ?? {};
+    const { actor } = node.control.audit(1)[0] ?? {};
     expect(actor).toMatchObject({ kind: 'token', id });
   });
 
@@ -159,7 +159,12 @@ describe('a token', () => {
       ok: false,
       reason: { code: 'not_found' },
     });
-    expect(node.control.recorded.map(({ method }) => method)).toContain('/grove/token/withdraw');
+    expect(
+      node.control
+        .audit(50)
+        .toReversed()
+        .map(({ method }) => method),
+    ).toContain('/grove/token/withdraw');
   });
 
   // g[verify enrolment.guesses]
@@ -209,10 +214,12 @@ describe('a token', () => {
         ok: false,
         reason: { code: 'invalid_request' },
       });
-    node.control.leaderElsewhere = 'ab'.repeat(32);
+    await done('/grove/leave', { force: true });
+    const leader = await node.addLeader();
+    await node.own.join(leader);
     expect(await client.request('/grove/token/create')).toMatchObject({
       ok: false,
-      reason: { code: 'requirements_invalid', details: { leader_fp: 'ab'.repeat(32) } },
+      reason: { code: 'requirements_invalid', details: { leader_fp: leader.fingerprint } },
     });
   });
 });
@@ -221,13 +228,13 @@ describe('machines that ask', () => {
   // g[verify enrolment.together]
   it('that enrol at the same time become members in few publishes, with distinct labels', async () => {
     const { decoded } = await createToken({ uses: 20, label_prefix: 'clinic-' });
-    const before = node.control.executed.length;
+    const before = node.own.seq;
     const asked = await Promise.all(Array.from({ length: 20 }, () => startMachine()));
     const outcomes = await Promise.all(asked.map((machine) => ask(decoded, 'vm', machine)));
     expect(outcomes.every(({ ok }) => ok)).toBe(true);
     expect(new Set(await members()).size).toBe(21);
     expect(await members()).toContain('clinic-20');
-    expect(node.control.executed.length - before).toBeLessThan(10);
+    expect(node.own.seq - before).toBeLessThan(10);
   });
 
   // g[verify enrolment.again]
@@ -266,7 +273,6 @@ describe('machines that ask', () => {
     await ask(decoded, 'vm', machine);
     await done('/grove/revoke', { fingerprint: 'vm' });
     expect(await ask(decoded, 'vm', machine)).toEqual(refused(/was revoked.*grove invite/));
-    node.control.revoked.add(machine.fingerprint);
     const { decoded: fresh } = await createToken();
     expect(await ask(fresh, 'vm', machine)).toEqual(refused(/was revoked/));
   });

@@ -18,41 +18,28 @@ afterEach(async () => {
 describe('an event stream', () => {
   // i[verify events.subscribe]
   it('starts with the next event when no id is given, and carries data beside the fixed fields', async () => {
-    node.control.emit('grove.member-revoked', { fp: 'old' });
+    node.emit('grove.member-revoked', { fp: 'old' });
     const client = await node.connect();
     const seen = collector();
     expect(await client.subscribe(null, seen.take)).toMatchObject({ ok: true });
-    await expect.poll(() => node.control.subscribers).toBe(1);
+    await expect.poll(() => node.subscribers()).toBe(1);
     const actor = { kind: 'ctl', id: 'x', display: 'Ana' };
-    node.control.emit(
-      'grove.member-revoked',
-      { fp: 'abc', id: 'forged', type: 'forged', actor: 'forged' },
-      actor,
-    );
-    node.control.emit('grove.peer-connected', { fp: 'def' });
+    const first = node.emit('grove.member-revoked', { fp: 'abc', id: 'forged', timestamp: 'forged' }, actor);
+    const second = node.emit('grove.peer-connected', { fp: 'def' });
     expect(await seen.until(2)).toEqual([
-      { id: '00000002', type: 'grove.member-revoked', timestamp: '2026-05-07T12:34:56Z', actor, fp: 'abc' },
-      { id: '00000003', type: 'grove.peer-connected', timestamp: '2026-05-07T12:34:56Z', fp: 'def' },
+      { id: first, type: 'grove.member-revoked', timestamp: '2026-05-07T12:00:00Z', actor, fp: 'abc' },
+      { id: second, type: 'grove.peer-connected', timestamp: '2026-05-07T12:00:00Z', fp: 'def' },
     ]);
   });
 
-  // i[verify events.subscribe] i[verify events.resume]
-  it('continues after the last event that a reader received', async () => {
-    for (let seq = 1; seq <= 5; seq += 1) node.control.emit('grove.payload-applied', { seq });
-    const client = await node.connect();
-    const seen = collector();
-    await client.subscribe('00000003', seen.take);
-    expect((await seen.until(2)).map(({ seq }) => seq)).toEqual([4, 5]);
-  });
-
-  // i[verify events.position]
+  // i[verify events.position] i[verify events.resume]
   it('returns its start id, so that a reader without any event can resume from that id', async () => {
-    node.control.emit('grove.payload-applied', { seq: 1 });
+    const since = node.emit('grove.payload-applied', { seq: 1 });
     const subscribed = await (await node.connect()).subscribe(null, () => {});
-    expect(subscribed).toMatchObject({ ok: true, value: { since: '00000001' } });
-    node.control.emit('grove.payload-applied', { seq: 2 });
+    expect(subscribed).toMatchObject({ ok: true, value: { since } });
+    node.emit('grove.payload-applied', { seq: 2 });
     const seen = collector();
-    await (await node.connect()).subscribe('00000001', seen.take);
+    await (await node.connect()).subscribe(since, seen.take);
     expect((await seen.until(1)).map(({ seq }) => seq)).toEqual([2]);
   });
 
@@ -60,7 +47,7 @@ describe('an event stream', () => {
   it('is one for each connection', async () => {
     const client = await node.connect();
     await client.subscribe(null, () => {});
-    await expect.poll(() => node.control.subscribers).toBe(1);
+    await expect.poll(() => node.subscribers()).toBe(1);
     expect(await client.request('/events/subscribe')).toMatchObject({
       ok: false,
       reason: { code: 'requirements_invalid' },
@@ -68,33 +55,19 @@ describe('an event stream', () => {
     expect(await (await node.connect()).subscribe(null, () => {})).toMatchObject({ ok: true });
   });
 
-  // i[verify events.gap]
-  it('tells a reader which events it missed because they were deleted', async () => {
-    node.control.keptEventsMax = 2;
-    for (let seq = 1; seq <= 5; seq += 1) node.control.emit('grove.payload-applied', { seq });
-    const client = await node.connect();
-    const seen = collector();
-    await client.subscribe('00000001', seen.take);
-    expect(await seen.until(3)).toMatchObject([
-      { type: 'gap', from: '00000001', to: '00000003' },
-      { seq: 4 },
-      { seq: 5 },
-    ]);
-  });
-
   // i[verify events.kept] i[verify events.resume]
   it('ends after the stored events when the reader does not follow new ones', async () => {
-    for (let seq = 1; seq <= 3; seq += 1) node.control.emit('grove.payload-applied', { seq });
+    for (let seq = 1; seq <= 3; seq += 1) node.emit('grove.payload-applied', { seq });
     const client = await node.connect();
     const seen = collector();
     const subscribed = await client.subscribe('', seen.take, { follow: false });
     if (!subscribed.ok) throw new Error(subscribed.reason.message);
     await subscribed.value.ended;
     expect(seen.lines.map(({ seq }) => seq)).toEqual([1, 2, 3]);
-    expect(node.control.subscribers).toBe(0);
+    expect(node.subscribers()).toBe(0);
   });
 
-  // i[verify events.stream]
+  // i[verify events.stream] i[verify events.gap]
   it('waits for a reader that stops, loses nothing that is kept, and gives a gap for the rest', async () => {
     const { connection, close } = await rawConnection(node, readLocalOperatorKey(node.directory));
     closers.push(close);
@@ -103,10 +76,13 @@ describe('an event stream', () => {
       result: { since: '' },
     });
     const padding = 'x'.repeat(60_000);
-    await expect.poll(() => node.control.subscribers).toBe(1);
+    await expect.poll(() => node.subscribers()).toBe(1);
     // Four times what stream and windows hold: most of it has to wait on the node's side.
-    node.control.keptEventsMax = 20;
-    for (let seq = 1; seq <= 160; seq += 1) node.control.emit('grove.payload-applied', { seq, padding });
+    for (let seq = 1; seq <= 160; seq += 1) node.emit('grove.payload-applied', { seq, padding });
+    // These push the waiting ones out of the store.
+    const last = 12_000;
+    for (let seq = 161; seq <= last; seq += 1) node.emit('grove.payload-applied', { seq });
+    node.own.system.events.flush();
 
     const chunks: Uint8Array[] = [];
     const opened = await stream;
@@ -117,25 +93,25 @@ describe('an event stream', () => {
         .filter((line) => line.endsWith('}'))
         .map((line) => JSON.parse(line) as EventLine);
     opened.open({ data: (bytes) => void chunks.push(bytes), end: () => {}, aborted: () => {} });
-    await expect.poll(() => seen().at(-1)?.seq, { timeout: 10_000 }).toBe(160);
+    await expect.poll(() => Buffer.concat(chunks).includes(`"seq":${last}}`)).toBe(true);
     const lines = seen();
     const gap = lines.findIndex(({ type }) => type === 'gap');
     const before = lines.slice(0, gap).map(({ seq }) => seq);
     expect(gap).toBeGreaterThan(0);
     expect(before).toEqual(before.map((_, index) => index + 1));
-    expect(lines[gap]).toEqual({ type: 'gap', from: String(gap).padStart(8, '0'), to: '00000140' });
-    expect(lines.slice(gap + 1).map(({ seq }) => seq)).toEqual(
-      Array.from({ length: 20 }, (_, index) => 141 + index),
-    );
+    expect(lines[gap]).toEqual({ type: 'gap', from: lines[gap - 1]?.id, to: lines[gap + 1]?.id });
+    expect(lines[gap + 1]?.id).toBe(node.own.store.eventBounds()?.oldest);
+    const after = lines.slice(gap + 1).map(({ seq }) => seq);
+    expect(after.toReversed()).toEqual(after.map((_, index) => last - index));
   });
 
   // i[verify events.stream]
   it('ends with its connection', async () => {
     const client = await node.connect();
     await client.subscribe(null, () => {});
-    await expect.poll(() => node.control.subscribers).toBe(1);
+    await expect.poll(() => node.subscribers()).toBe(1);
     client.close();
-    await expect.poll(() => node.control.subscribers).toBe(0);
+    await expect.poll(() => node.subscribers()).toBe(0);
   });
 });
 

@@ -1,14 +1,20 @@
-/** A node's operator interface over real QUIC on loopback, around a `MemoryControl`, in a directory of its own. */
+/**
+ * A real node with its operator interface over QUIC on loopback. Its database, its network of members and its clock are in memory:
+ * time passes while a request waits for the actors, and when a test calls `grove.advance`.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect, vi } from 'vitest';
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import { createNodeControl } from '../../src/daemon/control/node-control.ts';
+import type { NodeControl, PeerStatus } from '../../src/operator/index.ts';
 import {
   type AuthorisedKeys,
   type ClosableOperatorClient,
   connectOperator,
   ensureLocalOperatorKey,
-  type KeyLine,
-  type OperatorKeyStore,
   type OperatorLimits,
   type OperatorServer,
   openAuthorisedKeys,
@@ -16,22 +22,32 @@ import {
   serveOperators,
   type Timers,
 } from '../../src/operator/index.ts';
-import { openStore } from '../../src/store/index.ts';
+import type { Json, RequestActor } from '../../src/protocol/types.ts';
 import { createEndpoint, createNodeSigner, type Identity, loadIdentity } from '../../src/transport/index.ts';
 import type { Connection, Endpoint } from '../../src/transport/types.ts';
-import { MemoryControl } from './memory-control.ts';
+import { TestGrove, type TestNode, until } from '../actors/test-grove.ts';
 
 export interface OperatorNode {
   readonly directory: string;
   readonly endpoint: Endpoint;
   readonly identity: Identity;
   readonly address: string;
-  readonly control: MemoryControl;
+  readonly control: NodeControl;
+  readonly grove: TestGrove;
+  /** The actors, store and simulated commands of this node. */
+  readonly own: TestNode;
   readonly keys: AuthorisedKeys;
-  readonly store: MemoryKeyStore;
   readonly server: OperatorServer;
   readonly reports: string[];
   readonly faults: { readonly method: string; readonly error: unknown }[];
+  /** Open subscriptions to events. */
+  subscribers(): number;
+  /** Appends any event to the node's log, and returns its id. */
+  emit(type: string, data: { readonly [key: string]: Json }, actor?: RequestActor): string;
+  /** Starts another node, which joins the grove that this one leads. */
+  addMember(label: string): Promise<TestNode>;
+  /** Starts another node, which founds a grove and invites this one. Its label is `node-` and its number, from 2 on. */
+  addLeader(): Promise<TestNode>;
   /** Connects with the node's own local key, or another. */
   connect(identity?: Identity): Promise<ClosableOperatorClient>;
   stop(): Promise<void>;
@@ -42,23 +58,6 @@ const reloaded = {
   value: { applied: ['log_level'], after_restart: ['listen'], apps: [], refused: [], warnings: [] },
 };
 
-/** Stands for the table of the database. */
-export class MemoryKeyStore implements OperatorKeyStore {
-  readonly #keys = new Map<string, KeyLine>();
-
-  list(): readonly KeyLine[] {
-    return [...this.#keys.values()];
-  }
-
-  authorise(key: KeyLine): void {
-    this.#keys.set(key.fingerprint, key);
-  }
-
-  revoke(fingerprint: string): boolean {
-    return this.#keys.delete(fingerprint);
-  }
-}
-
 export interface NodeOptions {
   readonly limits?: Partial<OperatorLimits>;
   readonly timers?: Timers;
@@ -66,6 +65,7 @@ export interface NodeOptions {
   readonly now?: () => number;
   /** Default: the wall clock. */
   readonly elapsedMs?: () => number;
+  readonly loopbackOnly?: boolean;
   readonly authorizedKeys?: string | Uint8Array;
 }
 
@@ -79,16 +79,18 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
   writeFileSync(join(directory, 'oi.address'), `${address}\n`);
   const reports: string[] = [];
   const faults: { method: string; error: unknown }[] = [];
-  const store = new MemoryKeyStore();
+  const grove = new TestGrove();
+  const own = grove.node(1, { signer: createNodeSigner(identity) });
+  let nodes = 1;
   const keys = openAuthorisedKeys({
     dataDirectory: directory,
-    store,
+    store: own.store.operatorKeys,
     localFingerprint: ensureLocalOperatorKey(directory),
     report: (problem) => reports.push(problem),
     settleMs: 5,
   });
-  const control = new MemoryControl(createNodeSigner(identity));
-  const database = openStore({ directory: ':memory:' });
+  const subscriptions = new Set<unknown>();
+  const control = controlOf(own, options, subscriptions);
   const server = serveOperators({
     debug: async (seconds) => ({ seconds }),
     reload: async () => reloaded,
@@ -100,8 +102,9 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     uptimeSeconds: () => 90_061,
     surroundings: () => ({ carriers: { quic: null, tcp: null }, leader_clock_ahead_secs: null }),
     dialableAddresses: () => endpoint.listening,
-    enrolments: database.enrolments,
-    wasRevoked: (fingerprint) => control.revoked.has(fingerprint),
+    enrolments: own.store.enrolments,
+    wasRevoked: (fingerprint) =>
+      own.store.formerMembers().some((former) => former.fingerprint === fingerprint),
     now: () => options.now?.() ?? 0,
     reportFault: (method, error) => faults.push({ method, error }),
     ...(options.elapsedMs === undefined ? {} : { elapsedMs: options.elapsedMs }),
@@ -116,10 +119,26 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     address,
     control,
     keys,
-    store,
+    grove,
+    own,
     server,
     reports,
     faults,
+    subscribers: () => subscriptions.size,
+    emit: (type, data, actor) => own.system.events.append({ ...data, type, actor } as GroveEvent).id,
+    addMember: async (label) => {
+      const member = grove.node(++nodes);
+      await own.change({ kind: 'invite', member: { fp: member.fingerprint, label } });
+      expect(await member.join(own)).toMatchObject({ ok: true });
+      grove.advance(5_000);
+      return member;
+    },
+    addLeader: async () => {
+      const leader = grove.node(++nodes);
+      await leader.found();
+      await leader.change({ kind: 'invite', member: own.member });
+      return leader;
+    },
     connect: async (as = readLocalOperatorKey(directory)) => {
       const client = await connectOperator({ address, fingerprint: identity.fingerprint, identity: as });
       clients.push(client);
@@ -130,10 +149,52 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
       server.close();
       keys.close();
       await endpoint.close();
-      database.close();
+      await grove.close();
       rmSync(directory, { recursive: true, force: true });
     },
   };
+}
+
+/** The daemon's control of a node. Calls that wait for actors let the time pass. */
+function controlOf(
+  node: TestNode,
+  { loopbackOnly = false }: NodeOptions,
+  subscriptions: Set<unknown>,
+): NodeControl {
+  const { grove, system, store, clock, startedMs, fingerprint: ownFingerprint } = node;
+  const control = createNodeControl({ system, store, clock, startedMs, ownFingerprint, loopbackOnly });
+  const { apps } = control;
+  const timed =
+    <Given extends unknown[], Result>(call: (...given: Given) => Promise<Result>) =>
+    (...given: Given) =>
+      until(grove, call(...given));
+  return {
+    ...control,
+    execute: timed(control.execute),
+    isHeardSoon: timed(control.isHeardSoon),
+    olderMembers: timed(control.olderMembers),
+    apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },
+    subscribe: (since, deliver) => {
+      const subscription = control.subscribe(since, deliver);
+      subscriptions.add(subscription);
+      const close = () => {
+        subscriptions.delete(subscription);
+        subscription.close();
+      };
+      return { ...subscription, close };
+    },
+  };
+}
+
+/** Overwrites fields of the node's peers, for what no node of this release in memory would say or be. */
+export function describePeers(
+  { control }: OperatorNode,
+  fields: (index: number) => Partial<PeerStatus>,
+): void {
+  const peers = control.peers();
+  if (!peers.ok) throw new Error(peers.reason.message);
+  const value = peers.value.map((peer, index) => ({ ...peer, ...fields(index) }));
+  vi.spyOn(control, 'peers').mockReturnValue({ ok: true, value });
 }
 
 /** Sends raw bytes on a new stream and resolves with the answer. With `end` false the request stays unfinished. */

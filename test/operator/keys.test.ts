@@ -49,7 +49,7 @@ describe('an operator key', () => {
     const wanted = { fingerprint: ana.fingerprint, label: 'Ana' };
     expect(await local.request('/keys/authorise', wanted)).toEqual({ ok: true, value: {} });
     expect(await refusal(server)).toBe(null);
-    expect(server.store.list()).toEqual([wanted]);
+    expect(server.own.store.operatorKeys.list()).toMatchObject([wanted]);
     const expected = [
       { fingerprint: ana.fingerprint, label: 'Ana', role: 'admin', source: 'database' },
       { fingerprint: ben.fingerprint, label: 'Ben', role: 'admin', source: 'file' },
@@ -65,9 +65,12 @@ describe('an operator key', () => {
       ok: false,
       reason: { code: 'already_installed' },
     });
-    expect(server.control.recorded.map(({ method, actor }) => [method, actor.display])).toEqual([
-      ['/keys/authorise', 'local'],
-    ]);
+    expect(
+      server.control
+        .audit(50)
+        .toReversed()
+        .map(({ method, actor }) => [method, actor.display]),
+    ).toEqual([['/keys/authorise', 'local']]);
   });
 
   // i[verify keys.revoke] i[verify keys.audit]
@@ -88,7 +91,12 @@ describe('an operator key', () => {
       ok: false,
       reason: { code: 'not_found' },
     });
-    expect(server.control.recorded.map(({ method }) => method)).toEqual(['/keys/revoke']);
+    expect(
+      server.control
+        .audit(50)
+        .toReversed()
+        .map(({ method }) => method),
+    ).toEqual(['/keys/revoke']);
   });
 
   // i[verify keys.revoke]

@@ -1,8 +1,9 @@
 /** The rules that apply to requests of every method. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { connectOperator, type EventLine, readLocalOperatorKey } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import {
+  describePeers,
   ManualTimers,
   type NodeOptions,
   type OperatorNode,
@@ -126,9 +127,11 @@ describe('a request', () => {
   it('is answered with server_busy while 64 others are in flight on any connection, and not afterwards', async () => {
     const server = await node();
     let open = (): void => {};
-    server.control.gate = new Promise((resolve) => {
+    const gate = new Promise<void>((resolve) => {
       open = resolve;
     });
+    const { execute } = server.control;
+    vi.spyOn(server.control, 'execute').mockImplementation((...asked) => gate.then(() => execute(...asked)));
     const [first, second] = [await server.connect(), await server.connect()];
     const waiting = Array.from({ length: 64 }, (_, index) =>
       (index % 2 === 0 ? first : second).request('/grove/init', { label: 'clinic-1' }),
@@ -162,14 +165,15 @@ describe('a request', () => {
   // i[verify request.faults]
   it('that makes the node fail is answered with internal and nothing of the fault', async () => {
     const server = await node();
-    server.control.fault = new Error('SQLITE_CORRUPT at /secret/path');
+    const error = new Error('SQLITE_CORRUPT at /secret/path');
+    vi.spyOn(server.control, 'execute').mockRejectedValue(error);
     const client = await server.connect();
     const answer = await client.request('/grove/init', { label: 'clinic-1' });
     expect(answer).toEqual({
       ok: false,
       reason: { code: 'internal', message: 'the node could not do this: its log says why' },
     });
-    expect(server.faults).toEqual([{ method: '/grove/init', error: server.control.fault }]);
+    expect(server.faults).toEqual([{ method: '/grove/init', error }]);
   });
 
   // i[verify request.actor]
@@ -179,7 +183,7 @@ describe('a request', () => {
     server.keys.authorise({ fingerprint: ana.fingerprint, label: 'Ana, laptop' });
     const client = await server.connect(ana);
     await client.request('/grove/init', { label: 'clinic-1' });
-    expect(server.control.executed.map(({ actor }) => actor)).toEqual([
+    expect(server.control.audit(50).map(({ actor }) => actor)).toEqual([
       { kind: 'ctl', id: ana.fingerprint, display: 'Ana, laptop' },
     ]);
   });
@@ -211,6 +215,7 @@ describe('a request', () => {
       { actor: { ...stated, display: 'local' }, user: 'ana as root' },
       { actor: { ...stated, display: 'local' }, user: 'ana as root' },
     ]);
+    server.emit('grove.member-revoked', {}, server.control.audit(50).at(-1)?.actor);
     const events: EventLine[] = [];
     const followed = await local.subscribe('', (event) => events.push(event), { follow: false });
     if (followed.ok) await followed.value.ended;
@@ -223,7 +228,7 @@ describe('a request', () => {
     const client = await server.connect();
     const actor = { kind: 'web', id: 'ana', display: 'Ana', session: 's1' };
     await client.request('/grove/init', { label: 'clinic-1' }, actor);
-    expect(server.control.executed.map((one) => one.actor)).toEqual([actor]);
+    expect(server.control.audit(50).map((one) => one.actor)).toEqual([actor]);
   });
 
   // i[verify request.actor-grove]
@@ -236,7 +241,7 @@ describe('a request', () => {
       ok: false,
       reason: { code: 'invalid_request', details: { field: 'actor.kind' } },
     });
-    expect(server.control.executed).toEqual([]);
+    expect(server.control.audit(50)).toEqual([]);
   });
 });
 
@@ -247,19 +252,8 @@ describe('an answer', () => {
     const server = await node({ timers });
     await (await server.connect()).request('/grove/init', { label: 'clinic-1' });
     const huge = 'x'.repeat(4_000_000);
-    server.control.linked = [
-      {
-        fingerprint: 'a'.repeat(64),
-        label: null,
-        connected: false,
-        direction: null,
-        seq: null,
-        addresses: [],
-        last_connected_at: null,
-        last_seen_at: null,
-        last_error: huge,
-      },
-    ];
+    await server.addMember('clinic-7');
+    describePeers(server, () => ({ last_error: huge }));
     const stream = (await raw(server)).openStream('bidirectional');
     let reading = false;
     const dropped = new Promise<string>((resolve) => {

@@ -75,10 +75,13 @@ describe('the roles of keys', () => {
     expect(await client.request('/grove/params')).toMatchObject({ value: [greeting] });
     expect((await run('keys', 'list')).stdout).toContain(`${ci.fingerprint}  database  read   ci\n`);
     await run('keys', 'authorise', 'ci', '--role', 'read');
-    expect(node.control.recorded.map(({ summary }) => summary.split(' ').at(-1))).toEqual([
-      'publish',
-      'read',
-    ]);
+    expect(
+      node.control
+        .audit(50)
+        .toReversed()
+        .filter(({ method }) => method === '/keys/authorise')
+        .map(({ summary }) => summary.split(' ').at(-1)),
+    ).toEqual(['publish', 'read']);
   });
 
   // i[verify roles.change]
@@ -109,6 +112,6 @@ describe('the roles of keys', () => {
       Buffer.from(JSON.stringify({ method: '/grove/params/set', actor, params: greeting })),
     );
     await close();
-    expect(node.control.executed.at(-1)?.actor).toEqual({ kind: 'ctl', id: ci.fingerprint, display: 'ci' });
+    expect(node.control.audit(1)[0]?.actor).toEqual({ kind: 'ctl', id: ci.fingerprint, display: 'ci' });
   });
 });
