@@ -8,9 +8,11 @@ export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';
+export { storedKeyOrigin } from './payloads/leader-notes.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
+export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
 export {
   type AppAsked,

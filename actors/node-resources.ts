@@ -1,6 +1,6 @@
 /** The ports, caches and tables of one node. Each actor names the few that it uses with `Needs`. */
 
-import type { PreparedKeys } from '../src/protocol/index.ts';
+import type { KnownReport, PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
 import type { AppResources } from './apps/app-resources.ts';
 import type { Reporter } from './gossip/reporter.ts';
@@ -35,6 +35,7 @@ export interface NodeResources extends AppResources {
   readonly secretInputs: Map<string, SecretInput>;
   /** The public key in the newest report of a member; null without a report. */
   readonly reportedKey: (fingerprint: string) => string | null;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
 
   /** The node is on a metered line. */
   readonly metered: boolean;

@@ -160,6 +160,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     reporter,
     lost,
     reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
+    reportOf: (fingerprint) => notices().reports?.known.get(fingerprint),
     counters,
     log,
     ...kept,
@@ -295,6 +296,7 @@ function supervisorInput(
     ...storedGrove({ ports: options.ports, shelf, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
+    revocationVoices: store.notes().revocationVoices ?? [],
     wasInterrupted: store.wasInterrupted,
     // The clock may have been set back since a refusal was stored.
     refused: store.refused(at).map(({ hash, until }) => ({

@@ -342,3 +342,6 @@ export type RequestSettled = {
   readonly requestId: string;
   readonly verdict: Verdict<{ readonly [key: string]: Json }, Refusal>;
 };
+
+/** The bookkeeper stores which members say that this node was removed. */
+export type VoicesSave = { readonly type: 'voices.save'; readonly voices: readonly string[] };

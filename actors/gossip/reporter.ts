@@ -147,7 +147,15 @@ export class Reporter {
       () => ({ ...withoutApps, problems: ['store-unreadable'] }),
     );
     const payload = held?.signed.payload;
+    // g[impl removal.key-leads]
+    const followsRemoved =
+      payload?.terms !== undefined &&
+      whenStoreFails(
+        () => ports.store.notes().removedLeader != null,
+        () => false,
+      );
     const ofNode = [
+      ...(followsRemoved ? ['removed-key-leads'] : []),
       ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),
       ...(payload !== undefined && unknownParts(payload).length > 0 ? ['upgrade-needed'] : []),

@@ -1,6 +1,7 @@
 /** Writes a verified payload into the store and returns the differences to the previous one. */
+
 import type { Standing } from '../../machines/events.ts';
-import type { AuditEntry, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
+import type { AuditEntry, GroveNotes, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
 import {
   assert,
   branchedFrom,
@@ -15,6 +16,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { leaderNotes } from './leader-notes.ts';
 import { nextRows } from './own-values.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
@@ -38,6 +40,7 @@ export interface CommitOptions {
   readonly revokesUs: boolean;
   readonly replacesSameSeq: boolean;
   readonly audit?: AuditEntry;
+  readonly notes?: GroveNotes;
   readonly message?: string | undefined;
 }
 
@@ -101,6 +104,15 @@ function prepare(
   if (before !== null && membersRemoved.length > 0) commit.exposures = exposuresOf(before.payload, payload);
   if (before?.payload.groups !== undefined) commit.groupExposures = groupExposuresOf(before.payload, payload);
   if (before !== null) commit.roleExposures = roleExposuresOf(before.payload, payload);
+  const formerLabels = [
+    ...diff.membersRemoved.map(({ label }) => label),
+    ...diff.membersRelabelled.map(({ oldLabel }) => oldLabel),
+  ];
+  if (formerLabels.length > 0) commit.formerLabels = formerLabels;
+  commit.notes = {
+    ...leaderNotes(needs.ports.store, before?.payload ?? null, payload, membersRemoved.length > 0),
+    ...options.notes,
+  };
   const committed: Writable<Committed> = {
     standing,
     membersAdded: diff.membersAdded.map(({ fp }) => fp),

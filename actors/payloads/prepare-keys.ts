@@ -5,7 +5,7 @@
 import { type PreparedKeys, planKeys } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { createSealer } from './secret-sealer.ts';
+import { leaderSealer } from './secret-sealer.ts';
 
 /** One step takes some 20 ms. */
 const stepMembers = 100;
@@ -18,7 +18,7 @@ export function prepareKeys(
 ): Promise<PreparedKeys> | null {
   if (current === null || current.leader_fp !== ports.signer.fingerprint) return null;
   if (current.members.length <= stepMembers) return null;
-  const plan = planKeys(current, change, createSealer(ports, current), stepMembers);
+  const plan = planKeys(current, change, leaderSealer(ports, current), stepMembers);
   if (plan === null) return null;
   const { steps, prepared } = plan;
   return (async () => {

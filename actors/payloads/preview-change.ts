@@ -2,7 +2,7 @@
 import { draftPayload } from '../../src/protocol/index.ts';
 import type { Change, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
-import { createSealer } from './secret-sealer.ts';
+import { leaderSealer } from './secret-sealer.ts';
 
 // i[impl settings.dry-run]
 /** Null when the change has no effect. Any member can preview plain values, but only the leader can compare and seal secrets. */
@@ -17,7 +17,7 @@ export function previewChange(
     const details = { leader_fp: current.leader_fp };
     return { ok: false, reason: { code: 'requirements_invalid', message: 'not the leader', details } };
   }
-  const sealer = createSealer(ports, current, [], reportedKey);
+  const sealer = leaderSealer(ports, current, reportedKey);
   const draft = draftPayload(current, change, {
     now: clock.now(),
     signer,

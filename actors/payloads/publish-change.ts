@@ -2,7 +2,9 @@
  * Publishes one change of the grove: drafts, signs and stores the payload. The node sends it only after it is
  * stored.
  */
+
 import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher-machine.ts';
+import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   assert,
   draftPayload,
@@ -10,10 +12,12 @@ import {
   formatTimestamp,
   type InitChange,
   isLater,
+  newSecrets,
+  refuseUnaskedReaders,
   signPayload,
   versionOf,
 } from '../../src/protocol/index.ts';
-import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
+import type { Change, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -21,10 +25,11 @@ import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { commitPayload } from './commit.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
-import { createSealer } from './secret-sealer.ts';
+import { judgeByRollCall, rollCallOfTakeover } from './roll-call.ts';
+import { leaderSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
-  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs' | 'reportedKey',
+  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs' | 'reportedKey' | 'reportOf',
   'store' | 'clock' | 'signer' | 'random'
 >;
 
@@ -54,8 +59,9 @@ export function publishChange(needs: PublishNeeds) {
       signer: ports.signer,
       limits: needs.work.limits,
       leavesOut: base.leavesOut === true || isKeyExposed,
-      sealer: { prepared: keys, ...createSealer(ports, base.payload, [], needs.reportedKey) },
+      sealer: { prepared: keys, ...leaderSealer(ports, base.payload, needs.reportedKey) },
       secretValues: [value].flat(),
+      formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });
     if (!draft.ok) return { type: 'draft.refused', refusal: draft.reason };
@@ -67,10 +73,8 @@ export function publishChange(needs: PublishNeeds) {
     const withdrawsGrants = (payload.issue ?? 1) > (before?.payload.issue ?? 1);
     if (withdrawsGrants && request.isToldRemoved === true && !request.force)
       return { type: 'draft.refused', refusal: takesGroveBack };
-    const setsValues = change.kind === 'secret' || change.kind === 'settings' || change.kind === 'trial';
-    const leak =
-      setsValues && before !== null ? secretForReturned(ports.store, before.payload, payload) : null;
-    if (leak !== null) return { type: 'draft.refused', refusal: leak };
+    const notes = guardSecrets(needs, request, before?.payload ?? null, payload);
+    if (!notes.ok) return { type: 'draft.refused', refusal: notes.reason };
     const { signed, digest } = signPayload(json, ports.signer);
     const shelved = shelf.put(signed, digest);
     drafted = shelved;
@@ -92,6 +96,7 @@ export function publishChange(needs: PublishNeeds) {
           revokesUs: false,
           replacesSameSeq: false,
           audit,
+          notes: notes.value,
           message: change.kind === 'found' ? undefined : change.message,
         });
         return {
@@ -106,6 +111,32 @@ export function publishChange(needs: PublishNeeds) {
       }),
     );
   };
+}
+
+/** Refuses a draft that gives a secret to a member by accident. Otherwise: the notes that begin or end a roll call with this payload. */
+function guardSecrets(
+  { ports: { store, clock }, reportOf }: PublishNeeds,
+  { change, force }: PublishRequest,
+  before: Payload | null,
+  drafted: Payload,
+): Verdict<GroveNotes, Refusal> {
+  if (before === null || change.kind === 'found') return { ok: true, value: {} };
+  if (change.kind === 'take-over') {
+    const isNewLeader = before.leader_fp !== drafted.leader_fp;
+    return { ok: true, value: isNewLeader ? { rollCall: rollCallOfTakeover(before, drafted) } : {} };
+  }
+  const leak =
+    secretForReturned(store, before, drafted) ?? refuseUnaskedReaders(before, drafted, change, force);
+  if (leak !== null) return { ok: false, reason: leak };
+  const givesSecrets =
+    change.kind === 'secret' || (change.kind === 'settings' && (change.secrets ?? []).length > 0);
+  const rollCall = givesSecrets && newSecrets(before, drafted).length > 0 ? store.notes().rollCall : null;
+  if (rollCall == null) return { ok: true, value: {} };
+  const judged = force
+    ? 'over'
+    : judgeByRollCall(rollCall, before, drafted, { store, reportOf, nowMs: clock.monotonicMs() });
+  if (typeof judged === 'object') return { ok: false, reason: judged };
+  return { ok: true, value: judged === 'over' ? { rollCall: null } : {} };
 }
 
 const grantIsGone: Refusal = {

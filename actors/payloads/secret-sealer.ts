@@ -1,5 +1,10 @@
 /** What this node needs to open and to seal secrets: its own key and the public keys of members. */
-import { fingerprintOfKey, type OwnKey, type SecretSealer } from '../../src/protocol/index.ts';
+import {
+  allReturnedReaders,
+  fingerprintOfKey,
+  type OwnKey,
+  type SecretSealer,
+} from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
@@ -41,5 +46,24 @@ export function createSealer(
       return known.get(fingerprint) ?? null;
     },
     randomBytes: (length) => ports.random.bytes(length),
+  };
+}
+
+// g[impl undone.no-keys]
+/** The sealer for the payload that follows `current`. It wraps no key for a member whose removal was undone. */
+export function leaderSealer(
+  ports: Pick<GrovePorts, 'store' | 'signer' | 'random'>,
+  current: Payload | null,
+  reportedKey?: (fingerprint: string) => string | null,
+): SecretSealer {
+  return {
+    ...createSealer(ports, current, [], reportedKey),
+    withheldFrom: (secret) =>
+      ports.store
+        .replacedPayloads()
+        .flatMap(({ undone }) =>
+          undone === null || current === null ? [] : allReturnedReaders(undone, current, secret),
+        )
+        .flatMap(({ members }) => members.map(({ fp }) => fp)),
   };
 }

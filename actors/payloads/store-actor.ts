@@ -1,4 +1,5 @@
 /** Actors that write to the store. Each does one write in one step and reports the result. */
+
 import { fromCallback } from 'xstate';
 import type {
   KeepDone,
@@ -9,7 +10,7 @@ import type {
   StoreInput,
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
-import type { DepartDone } from '../../machines/events.ts';
+import type { DepartDone, VoicesSave } from '../../machines/events.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -129,20 +130,22 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
 }
 
 /**
- * Saves rows of the address book. A batch that cannot be written is dropped, because later batches repeat the
- * important rows.
+ * Saves what the node has heard from its peers: rows of the address book, and their word that it was removed. What cannot be written is
+ * dropped, because peers repeat it.
  */
 export function bookkeeperActor({ ports, log }: Needs<'log', 'store'>) {
-  return fromCallback<BookSave, Nothing>(({ receive }) => {
-    receive(({ rows }) => {
+  return fromCallback<BookSave | VoicesSave, Nothing>(({ receive }) => {
+    receive((event) => {
       const failure = whenStoreFails<string | null>(
         () => {
-          ports.store.savePeers(rows.map((row) => ({ label: null, ...row })));
+          if (event.type === 'voices.save') ports.store.keepNotes({ revocationVoices: event.voices });
+          else ports.store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           return null;
         },
         (detail) => detail,
       );
-      if (failure !== null) log.warn('the address book could not be saved', { detail: failure });
+      const what = event.type === 'voices.save' ? "the members' word of a removal" : 'the address book';
+      if (failure !== null) log.warn(`${what} could not be saved`, { detail: failure });
     });
   });
 }

@@ -5,6 +5,7 @@ import {
   createdMs,
   fingerprintOfKey,
   formatTimestamp,
+  gainedReaders,
   isLater,
   judgeDescent,
   lastSharedSeq,
@@ -210,7 +211,13 @@ function oldestFrom(store: GroveStore, seq: number): Payload | null {
 export function secretForReturned(store: GroveStore, before: Payload, drafted: Payload): Refusal | null {
   for (const { seq, hash, undone } of store.replacedPayloads()) {
     if (undone === null) continue;
-    for (const secret of newSecrets(before, drafted)) {
+    const isBack = (member: string) => undone.membersBack.some(({ fp }) => fp === member);
+    const gained = gainedReaders(before, drafted).filter(({ fingerprints }) => fingerprints.some(isBack));
+    // A value that only moved, as to a member's replacement, is not new.
+    const added = newSecrets(before, drafted).filter(
+      ({ value }) => !before.values?.some((old) => old.value === value),
+    );
+    for (const secret of [...added, ...gained.map((readers) => readers.secret)]) {
       const returned = returnedReaders(undone, drafted, secret);
       if (returned === null) continue;
       const readers = returned.members;

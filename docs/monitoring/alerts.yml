@@ -68,8 +68,15 @@ groups:
           summary: "{{ $labels.instance }} reports {{ $labels.code }}"
           description: "`seedling-ctl status` on it says what to do."
 
+      - alert: GroveRemovedKeyLeads
+        expr: grove_problem{code="removed-key-leads"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} follows a leader that was revoked"
+          description: "Take over with the recovery key. `seedling-ctl status` on it has the command."
+
       - alert: GroveProblem
-        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked|no-links|holding|trial-paused"} > 0
+        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked|removed-key-leads|no-links|holding|trial-paused"} > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -143,7 +143,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   }
   // g[impl gossip.suspicion]
   // Members greet a removed node too. If this one lists the node again, its payload comes next and withdraws every voice.
-  if (record.ahead !== undefined) return { changes: {}, effects };
+  if (record.ahead !== undefined || !context.revocationVoices.includes(fingerprint))
+    return { changes: {}, effects };
   const revocationVoices = context.revocationVoices.filter((voice) => voice !== fingerprint);
   return { changes: { revocationVoices }, effects };
 }
@@ -326,8 +327,14 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
 }
 
 /** A new payload lists this node, so earlier reports of its removal were about an older one. */
-export function forgetVoices({ revocationVoices, standing }: LinkFacts, { node }: NodeChanged): LinkStep {
-  if (revocationVoices.length === 0 || node.revoked || node.standing === standing) return nothing;
+export function forgetVoices(
+  { revocationVoices, standing, join, publishes }: LinkFacts,
+  { node }: NodeChanged,
+): LinkStep {
+  // This actor has just started, with the voices that were stored for this payload.
+  const isStarting = standing === null && join === null && !publishes;
+  if (isStarting || revocationVoices.length === 0 || node.revoked || node.standing === standing)
+    return nothing;
   return { changes: { revocationVoices: [] }, effects: [] };
 }
 

@@ -17,6 +17,7 @@ import type {
   RequestSettled,
   Standing,
   SupervisorToApplier,
+  VoicesSave,
   WorldChanged,
 } from '../events.ts';
 import type { ReportsInput, ToReports } from '../gossip-events.ts';
@@ -36,6 +37,8 @@ export interface SupervisorInput {
   readonly revoked: boolean;
   /** Of a node that was removed from a grove whose leader can change: the members of the last payload that listed it. */
   readonly companions?: readonly string[];
+  /** The members that had said that this node was removed, when it stopped. */
+  readonly revocationVoices?: readonly string[];
   /** The address book as it was saved. */
   readonly book: readonly SavedRow[];
   /** The newest report of each member, as it was saved. */
@@ -144,7 +147,7 @@ export type SupervisorEffect =
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'trial'; readonly event: SupervisorToTrial }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
-  | { readonly do: 'bookkeeper'; readonly event: BookSave }
+  | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
   /** A failure of a child, or of a link to the given peer. */
   | { readonly do: 'forgive-later'; readonly fingerprint?: string }
@@ -178,7 +181,7 @@ export function initialContext(input: SupervisorInput): SupervisorContext {
     linksMade: 0,
     boots: {},
     conflicts: {},
-    revocationVoices: [],
+    revocationVoices: input.revocationVoices ?? [],
     book: input.book,
     peerEntries: [],
     join: null,

@@ -11,9 +11,15 @@ import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supe
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;
   const isRunning = join != null && join.requestId === context.join?.requestId;
+  const { revocationVoices: voices } = changes;
+  // g[impl removal.no-take-over]
+  const saving: SupervisorEffect[] =
+    voices === undefined || context.standing === null
+      ? []
+      : [{ do: 'bookkeeper', event: { type: 'voices.save', voices } }];
   return {
     changes: isRunning ? { ...changes, join } : changes,
-    effects: event.events.map((happened) => ({ do: 'emit', event: happened })),
+    effects: saving.concat(event.events.map((happened) => ({ do: 'emit', event: happened }))),
   };
 }
 

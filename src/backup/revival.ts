@@ -1,7 +1,9 @@
 /** Prepares the database of a backup for its second life: a backup knows nothing of what was withdrawn or revoked after it. */
 import { afterRestore } from '../apps/rules/index.ts';
+
 import { keysFileName, parseKeysFile } from '../operator/index.ts';
-import { formatTimestamp } from '../protocol/index.ts';
+import type { GroveStore } from '../ports/index.ts';
+import { formatTimestamp, payloadView } from '../protocol/index.ts';
 import { openStore } from '../store/index.ts';
 import type { ArchivedFile } from './archive.ts';
 import { databaseFileName } from './node-files.ts';
@@ -28,6 +30,7 @@ export function revive(
     const actor = { kind: 'ctl', id: 'restore', display: 'restore' };
     store.appendAudit({ at, actor, method: 'restore', summary: 'restored from a backup' });
     const tokensEnded = store.enrolments.withdrawRestored(at);
+    beginRollCall(store);
     const listed = [...parseKeysFile(bytesOf(keysFileName)).keys, ...store.operatorKeys.list()];
     const labels = new Map(listed.map(({ fingerprint, label }) => [fingerprint, label]));
     store.operatorKeys.setUnconfirmed([...labels.keys()]);
@@ -53,4 +56,15 @@ export function revive(
   } finally {
     store.close();
   }
+}
+
+// g[impl secret.roll-call]
+/** The reports in the backup say nothing about the time since, so a leader waits for newer ones before it seals a secret. */
+function beginRollCall(store: GroveStore): void {
+  const membership = store.membership();
+  if (membership?.role !== 'leader') return;
+  const { seq, members, leader_fp } = payloadView(membership.signed.payload);
+  const stored = new Map(store.reports().map(({ fingerprint, report }) => [fingerprint, report.count]));
+  const counts = members.filter(({ fp }) => fp !== leader_fp).map(({ fp }) => [fp, stored.get(fp) ?? -1]);
+  store.keepNotes({ rollCall: { after: 'restore', seq, counts: Object.fromEntries(counts) } });
 }

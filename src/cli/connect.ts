@@ -1,4 +1,5 @@
 /** Finding the node a command is for, and making sure that it is that node. */
+
 import { join } from 'node:path';
 import {
   type ClosableOperatorClient,
@@ -21,6 +22,7 @@ import { fingerprintProblem, plainFingerprint } from '../text/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 import { usageError } from './exit.ts';
 import { dataDirectoryOf } from './local-files.ts';
+import { readsYes } from './read-input.ts';
 import { systemUser } from './system-user.ts';
 
 interface Timeouts {
@@ -124,17 +126,8 @@ async function askAbout(io: CtlIo, address: string, accept: boolean, timeouts: T
     );
   }
   io.stderr.write(`${first}Is it what seedling-ctl fingerprint prints on the node? [y/N] `);
-  if (/^y(es)?$/i.test((await readAnswer(io)).trim())) return fingerprint;
+  if (await readsYes(io)) return fingerprint;
   throw new OperatorError('unknown_host', 'not confirmed: nothing was sent');
-}
-
-async function readAnswer(io: CtlIo): Promise<string> {
-  let text = '';
-  for await (const chunk of io.stdin) {
-    text += Buffer.from(chunk).toString('utf8');
-    if (text.includes('\n') || text.length > 1_024) break;
-  }
-  return text.split('\n')[0] ?? '';
 }
 
 // i[impl hosts.mismatch]

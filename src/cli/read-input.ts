@@ -51,3 +51,13 @@ async function readStdin(stdin: CtlIo['stdin']): Promise<string> {
   if (!decoded.ok) throw usageError(`standard input ${decoded.problem}`);
   return decoded.text;
 }
+
+/** Reads one line at a terminal. Anything but a yes is a no. */
+export async function readsYes(io: CtlIo): Promise<boolean> {
+  let text = '';
+  for await (const chunk of io.stdin) {
+    text += Buffer.from(chunk).toString('utf8');
+    if (text.includes('\n') || text.length > 1_024) break;
+  }
+  return /^y(es)?$/i.test((text.split('\n')[0] ?? '').trim());
+}

@@ -260,6 +260,7 @@ function assemble(
   const own = {
     ownFingerprint: signer.fingerprint,
     startedMs: systemClock.now(),
+    dataDir,
     loopbackOnly,
     partProblems,
     carrierOf,

@@ -42,7 +42,7 @@ export async function change<Field extends string>(
   { expect_seq, force, request_id, message = '' }: ChangeOptions,
   answered: readonly Field[],
   secretValues: readonly string[] = [],
-): Promise<Verdict<SettledFields<Field> & Pick<Changed, 'secret_advice'>, Refusal>> {
+): Promise<Verdict<SettledFields<Field> & Omit<Changed, 'seq'>, Refusal>> {
   const command: GroveCommand = {
     type: 'change',
     change: message === '' ? wanted : { ...wanted, message },

@@ -90,8 +90,8 @@ export type { ProblemCode };
 
 export type Problem = Described<ProblemCode>;
 
-/** A recommendation for a healthy node. Monitoring needs no alert for it. */
-export interface Advice extends Described<AdviceCode> {
+/** A recommendation for a healthy node. Monitoring needs no alert for it. `no-standby` comes from earlier releases. */
+export interface Advice extends Described<AdviceCode | 'no-standby'> {
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
 }
@@ -305,6 +305,15 @@ export interface LeadingKey {
   readonly is_destroyed: boolean;
 }
 
+export interface RecoveryKeyControl {
+  /** The grove's recovery key, while it lies in this node's data directory. The seed must reach no event or log. */
+  kept(): { readonly path: string; readonly seed: string } | null;
+  /** Deletes that file. Idempotent. */
+  forget(): void;
+  /** Whether this member may have led when the grove got its recovery key. */
+  wasMadeUnder(fingerprint: string): boolean;
+}
+
 export interface NodeControl extends TrialControl {
   readonly ownFingerprint: string;
   /** Empty outside a grove. */
@@ -314,6 +323,8 @@ export interface NodeControl extends TrialControl {
   /** Whether the member ever had a link to any node. With `byReport`: whether it has reported. Waits a few seconds for that. */
   isHeardSoon(fingerprint: string, options?: { readonly byReport?: boolean }): Promise<boolean>;
   readonly apps: AppsControl;
+  /** Absent from controls that were written for an earlier release. */
+  readonly recoveryKey?: RecoveryKeyControl;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */
   members(): Verdict<readonly { fingerprint: string; label: string }[], Refusal>;

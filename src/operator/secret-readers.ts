@@ -1,28 +1,30 @@
-/** Tells an operator who reads a secret, and which secrets need a new value after a member has gone, has left a group, or no longer leads. */
+/** Tells an operator who reads a secret after a change, by the comparison in `readers-rule.ts`, and which secrets need a new value. */
 
 import {
   describePlace,
-  describeSecretKey,
-  groupExposuresOf,
+  describeReaders,
+  editedGroups,
+  gainedReaders,
   isSealed,
+  joining,
   levelSecrets,
+  lostReaders,
   newSecrets,
   secretsByKey,
   secretsOf,
+  someOf,
+  withLevels,
 } from '../protocol/index.ts';
 import type { Change, Payload, Secret } from '../protocol/types.ts';
 import type { Changed, SecretAdvice } from './contract/results.ts';
 import type { NodeControl } from './control.ts';
 
 /**
- * Call it before a change, and the result after it: that gives the field `secret_advice` of the answer, when the change
- * removed a member, ended the role of a leader or standby that could read secrets, or named a next leader.
+ * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.
+ * `publishChange` describes the changes of settings, also in a dry run.
  */
-export function watchReaders(control: NodeControl, change: Change): () => Pick<Changed, 'secret_advice'> {
-  const isReplacing = 'replace' in change && change.replace === true;
-  const mayDrop =
-    isReplacing || ['revoke', 'standby', 'no-standby', 'hand-over', 'take-over'].includes(change.kind);
-  const before = mayDrop ? payloadInForce(control) : null;
+export function watchReaders(control: NodeControl, change: Change): () => Omit<Changed, 'seq'> {
+  const before = change.kind === 'settings' || change.kind === 'trial' ? null : payloadInForce(control);
   // After a hand-over this node may be a follower already, whose status has no such advice.
   const forNext = before === null ? [] : forNextLeader(control, change, before);
   return () => {
@@ -34,7 +36,10 @@ export function watchReaders(control: NodeControl, change: Change): () => Pick<C
       ...ofFormerLeaders(change, before, after),
       ...forNext,
     ];
-    return advice.length === 0 ? {} : { secret_advice: advice };
+    return {
+      ...describeReaderChanges(before, after),
+      ...(advice.length === 0 ? {} : { secret_advice: advice }),
+    };
   };
 }
 
@@ -43,13 +48,41 @@ function payloadInForce(control: NodeControl): Payload | null {
   return held.ok ? held.value : null;
 }
 
-/** Members that one note names, and secrets that get a note. */
-const namedMax = 10;
-
-function someOf(labels: readonly string[]): string {
-  const more = labels.length > namedMax ? ` and ${labels.length - namedMax} more` : '';
-  return `${labels.toSorted().slice(0, namedMax).join(', ')}${more}`;
+// g[impl secret.new-readers]
+/** The members that became readers with `after`, and those that ceased to be. Each field is absent when it is empty. */
+export function describeReaderChanges(
+  before: Payload,
+  after: Payload,
+  isDryRun = false,
+): Pick<Changed, 'notes' | 'new_readers'> {
+  const gained = gainedReaders(before, after);
+  const notes = [
+    ...describeReaders(after, gained, isDryRun ? 'could then read' : 'can now read').map(
+      (text) => `${text}.`,
+    ),
+    ...formerReaderNotes(before, after),
+  ];
+  const names = new Map<string, Set<string>>();
+  for (const { secret, fingerprints } of gained)
+    for (const fp of fingerprints) names.set(fp, (names.get(fp) ?? new Set()).add(secret.name));
+  const new_readers = after.members
+    .filter(({ fp }) => names.has(fp))
+    .map(({ fp, label }) => ({ fingerprint: fp, label, secrets: [...(names.get(fp) ?? [])] }));
+  return { ...(notes.length === 0 ? {} : { notes }), ...(new_readers.length === 0 ? {} : { new_readers }) };
 }
+
+/** No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine will read. */
+export function tokenNotes(control: NodeControl, groups: readonly string[]): readonly string[] {
+  const held = payloadInForce(control);
+  if (held === null) return [];
+  const machine = { fp: '0'.repeat(64), label: 'Every machine with this token' };
+  const joined = editedGroups(held.groups, joining(machine.fp, groups));
+  const after = withLevels({ ...held, members: [machine, ...held.members] }, { ...held, groups: joined });
+  return describeReaders(after, gainedReaders(held, after), 'can read').map((text) => `${text}.`);
+}
+
+/** Secrets that get a note. */
+const namedMax = 10;
 
 // g[impl secret.readers-named]
 /** One sentence for each secret that the change sets, tries or promotes. A revert or a file may give it other readers. */
@@ -64,8 +97,7 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
   return secrets.length > namedMax ? [...notes, '`grove params --all` shows the other secrets.'] : notes;
 }
 
-// g[impl secret.first-for-all]
-/** A warning for each secret that may lack its `--on` by mistake. No refusal: the same command gives all other members a value. */
+/** @deprecated The leader refuses a secret that lacks its `--on`: see `refuseUnaskedReaders`. */
 export function firstForAllNotes(before: Payload, change: Change, isDryRun: boolean): readonly string[] {
   const secrets = change.kind === 'settings' ? (change.secrets ?? []) : [];
   const isFirstForAll = (name: string) =>
@@ -83,20 +115,10 @@ export function firstForAllNotes(before: Payload, change: Change, isDryRun: bool
 }
 
 // g[impl secret.left-group]
-/** One sentence for each set of secrets that members could read until they left a group with this change. */
+/** One sentence for each set of secrets that members could read until they left a group or lost a role with this change. */
 export function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
-  const secrets = secretsByKey(after);
-  const labels = new Map<string, string[]>();
-  for (const { fingerprint, label, couldRead } of groupExposuresOf(before, after)) {
-    const lost = couldRead.filter((key) =>
-      secrets.get(key)?.every((secret) => !isReader(secret, fingerprint)),
-    );
-    const names = lost.map((key) => describeSecretKey(after, key)).join(', ');
-    if (names !== '') labels.set(names, [...(labels.get(names) ?? []), label]);
-  }
-  return [...labels].map(
-    ([names, who]) =>
-      `${someOf(who)} could read ${names}: set new values, and change them where they are used.`,
+  return describeReaders(after, lostReaders(before, after), 'could read').map(
+    (text) => `${text}: set new values, and change them where they are used.`,
   );
 }
 

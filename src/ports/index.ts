@@ -4,6 +4,7 @@ export type * from './app-changes.ts';
 export type * from './app-store.ts';
 export type * from './clock.ts';
 export type * from './enrolment-store.ts';
+export type * from './grove-notes.ts';
 export type * from './hook-runner.ts';
 export type * from './host.ts';
 export type * from './random.ts';

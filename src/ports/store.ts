@@ -2,6 +2,7 @@
  * The port for persistent storage. Every method is one synchronous step: its effects are stored when it returns, and
  * a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
  */
+
 import type { Exposure } from '../protocol/secrets/exposure.ts';
 import type {
   Json,
@@ -14,6 +15,7 @@ import type {
   Version,
 } from '../protocol/types.ts';
 import type { AppStore } from './app-store.ts';
+import type { GroveNotes, NotesStore } from './grove-notes.ts';
 import type { ReplacedStore } from './replaced-store.ts';
 
 export type StoreErrorCode = 'disk_full' | 'busy' | 'corrupt' | 'newer_schema' | 'locked_by_process' | 'io';
@@ -76,6 +78,10 @@ export interface PayloadCommit extends FollowedRows {
   readonly groupExposures?: readonly Exposure[];
   /** The same for leaders and standbys whose role this payload ends. */
   readonly roleExposures?: readonly Exposure[];
+  /** The labels that this payload takes from members. */
+  readonly formerLabels?: readonly string[];
+  /** The notes that change with this payload. */
+  readonly notes?: GroveNotes;
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
   /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
@@ -230,7 +236,7 @@ export interface LeadingKeyRow {
   readonly isDestroyed: boolean;
 }
 
-export interface GroveStore extends ReplacedStore {
+export interface GroveStore extends ReplacedStore, NotesStore {
   membership(): Membership | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;

@@ -397,6 +397,11 @@ export interface SecretEdit extends Place {
 
 /** Changes of groups and values that make one version. */
 export interface SettingsEdit {
+  /**
+   * The edit is the difference to a state that may be outdated, so it does not ask for new readers of secrets: not by the groups of a
+   * `file`, and by no part of an earlier version from the `history`. Absent: the operator named each part.
+   */
+  readonly derivedFrom?: 'file' | 'history';
   readonly groups?: readonly GroupEdit[];
   readonly dropGroups?: readonly string[];
   readonly set?: readonly (Param & Place)[];
@@ -471,12 +476,17 @@ type ChangeOfKind =
 
 /** A change of the present or next leader. */
 export type SuccessionChange =
-  /** Adds or removes a standby. */
-  | { readonly kind: 'standby'; readonly add: boolean; readonly fp: string }
+  /** Adds or removes a standby. `recoveryKey`, here and below: a grove without one gets it in the same payload. */
+  | { readonly kind: 'standby'; readonly add: boolean; readonly fp: string; readonly recoveryKey?: string }
   /** Nobody is to follow the leader: an empty list says so. */
   | { readonly kind: 'no-standby' }
   /** Hands the leadership over to this member. */
-  | { readonly kind: 'hand-over'; readonly fp: string; readonly recovery?: Recovery }
+  | {
+      readonly kind: 'hand-over';
+      readonly fp: string;
+      readonly recovery?: Recovery;
+      readonly recoveryKey?: string;
+    }
   /**
    * Makes this node the leader. `from`: the version that a recovery goes on from, by number or hash. `after`: the stored payload that the
    * content is taken from, if it is not the one in force.

@@ -1,5 +1,7 @@
 /** Plain values that look like passwords: a file is often applied by a CI job, whose log more people read than the grove. */
+
 import { secretIn, secretWarnings } from '../text/index.ts';
+import { isChosen } from './choose-secrets.ts';
 
 interface ValueChange {
   readonly change: string;
@@ -28,10 +30,13 @@ export function withoutSecretLooks<Change extends ValueChange>(
   });
 }
 
-/** One warning for each param that gets such a value. */
-export function changeWarnings(changes: readonly ValueChange[]): readonly string[] {
+/** One warning for each param that gets such a value, unless the operator named it as `plain`. */
+export function changeWarnings(
+  changes: readonly ValueChange[],
+  plain: readonly string[] = [],
+): readonly string[] {
   const warnings = changes.flatMap(({ name = '', new_value }) =>
-    typeof new_value === 'string' ? secretWarnings(name, new_value) : [],
+    typeof new_value === 'string' && !isChosen(name, plain) ? secretWarnings(name, new_value) : [],
   );
   return [...new Set(warnings)];
 }

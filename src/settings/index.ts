@@ -1,4 +1,6 @@
 /** Exports of the settings file. */
+
+export { choicesProblem, isChosen, type SecretChoices } from './choose-secrets.ts';
 export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';
 export { parseSettingsFile } from './parse-settings-file.ts';
 export { emptyFileProblem, type PlannedRequest, planSettings, type SettingsPlan } from './plan-settings.ts';

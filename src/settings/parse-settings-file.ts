@@ -1,7 +1,13 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a settings file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
 import { paramsMax } from '../protocol/index.ts';
-import { secretIn, withLineFeeds, withoutByteOrderMark, withoutCodeFence } from '../text/index.ts';
+import {
+  secretIn,
+  withLineFeeds,
+  withoutByteOrderMark,
+  withoutCodeFence,
+  wrappingProblem,
+} from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
 import { isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, paramNameOf, readFlatMap } from './read-flat.ts';
@@ -18,6 +24,15 @@ const limitText = `a grove has at most ${paramsMax} params`;
 /** Returns the first 20 mistakes of the file, and never throws. */
 export function parseSettingsFile(given: string): ParsedSettings {
   const text = withoutCodeFence(withLineFeeds(withoutByteOrderMark(given)));
+  const parsed = parseText(text);
+  // An encrypted file has mistakes in most lines, and one cause.
+  const problem = parsed.problems.length === 0 ? null : wrappingProblem(text);
+  return problem === null
+    ? parsed
+    : { file: parsed.file, problems: [{ line: 1, field: 'file', problem }], warnings: [] };
+}
+
+function parseText(text: string): ParsedSettings {
   if (isEnvFile(text)) return flatSettings(readEnvFile(text));
   const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
   const { file, problems, warnings } = readYaml(yaml);

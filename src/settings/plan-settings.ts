@@ -2,6 +2,7 @@
  * Makes the request for `/grove/params/apply` of a settings file and the version in force. The leader decides what differs, and
  * refuses the same mistakes, but it knows no lines.
  */
+
 import {
   allValues,
   isParamKind,
@@ -13,13 +14,14 @@ import {
   printable,
 } from '../protocol/index.ts';
 import type { ParamKind, Payload, Value, Verdict } from '../protocol/types.ts';
-import { type Found, type Named, nameFinder } from '../text/index.ts';
+import { type Found, type Named, nameFinder, standInProblem } from '../text/index.ts';
 import { type FileProblem, problemsMax } from '../text/yaml/index.ts';
+import { becomesSecret, isChosen, type SecretChoices } from './choose-secrets.ts';
 import { unquoted } from './parse-settings-file.ts';
 import { inlineSecretProblem } from './read-levels.ts';
 import type { Level, NamedMember, ParsedSettings, ValueSource, WantedGroup, WantedParam } from './types.ts';
 
-export interface PlanOptions {
+export interface PlanOptions extends SecretChoices {
   readonly prune: boolean;
   /** The value, or why there is none, to end a sentence that begins with the param. */
   readSource(source: ValueSource): Verdict<string, string>;
@@ -33,6 +35,7 @@ export type PlannedValue = {
   on?: string;
   for?: string[];
   for_all?: true;
+  secret?: true;
 };
 
 export type PlannedRequest = {
@@ -50,6 +53,8 @@ export interface SettingsPlan {
   readonly renamed: readonly { readonly from: string; readonly to: string }[];
   /** The names of the file that are secrets. */
   readonly secrets: readonly string[];
+  /** Those of them that a flat file makes secrets. */
+  readonly sealed: readonly string[];
   /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
   readonly prunesAll: boolean;
   /** Files and variables that give no value. */
@@ -80,6 +85,7 @@ class Planner {
   readonly #renamed: { from: string; to: string }[] = [];
   readonly #secretLines = new Set<number>();
   readonly #secrets = new Set<string>();
+  readonly #sealed: string[] = [];
   readonly #unreadable: FileProblem[] = [];
   readonly #problems: FileProblem[] = [];
   readonly #warnings: FileProblem[] = [];
@@ -111,6 +117,7 @@ class Planner {
       request: this.#request,
       renamed: this.#renamed,
       secrets: [...this.#secrets],
+      sealed: this.#sealed,
       prunesAll: this.#options.prune && isEmpty && (hasPlain || this.#hasGroupToPrune()),
       unreadable: this.#unreadable.slice(0, problemsMax),
       problems: this.#problems.slice(0, problemsMax),
@@ -149,7 +156,8 @@ class Planner {
     for (const param of set) {
       const isFlat = this.#parsed.file.isFlat === true;
       const field = isFlat ? shown(param.writtenName ?? param.name) : `${prefix}set.${param.name}`;
-      this.#addValue({ ...param, name: this.#nameInGrove(param) }, on, field);
+      const named = { ...param, name: this.#nameInGrove(param) };
+      this.#addValue(isFlat ? this.#withChosenKind(named, field) : named, on, field);
     }
     for (const name of unset) this.#request.unset.push(on === undefined ? name : { name, on });
   }
@@ -164,6 +172,31 @@ class Planner {
       name;
     if (to !== from) this.#renamed.push({ from, to });
     return to;
+  }
+
+  /** Gives a param of a flat file the kind `password` if it becomes a secret. */
+  #withChosenKind(param: WantedParam, field: string): WantedParam {
+    const { name, line } = param;
+    const kind = this.#kinds.get(name);
+    if (kind !== undefined && isParamKind(kind) && isSecretKind(kind)) {
+      const problem = `is a secret in the grove: leave out --plain, or run \`grove param unset ${name}\` first`;
+      if (isChosen(name, this.#options.plain)) this.#problems.push({ line, field, problem });
+      return param;
+    }
+    const value = 'value' in param ? param.value : '';
+    const isPublished =
+      kind !== undefined && this.#holds({ name, kind, value: plainValue(kind, value) }, undefined);
+    if (!becomesSecret({ name, value, isPublished }, this.#options)) return param;
+    this.#sealed.push(name);
+    if (this.#payload.values?.some((other) => other.name === name) === true) {
+      const problem = `would become a secret, but groups or members have plain values of it: unset those, or use --plain ${name}`;
+      this.#problems.push({ line, field, problem });
+    } else if (kind !== undefined) {
+      const problem =
+        'was plain text, which stays in the history. From now on only app params that are secret can follow it';
+      this.#warnings.push({ line, field, problem });
+    }
+    return { ...param, kind: 'password' };
   }
 
   #addValue(param: WantedParam, on: string | undefined, field: string): void {
@@ -193,6 +226,7 @@ class Planner {
       value: read.value,
       // Without a kind the leader takes the one in force, also when the param has just become a secret.
       ...(param.kind === null ? {} : { kind: param.kind }),
+      ...(this.#sealed.includes(name) ? { secret: true } : {}),
       ...(on === undefined ? {} : { on }),
       ...(param.for === undefined ? {} : { for: this.#fingerprints(param.for, `${field}.for`) }),
       ...(param.forAll === true ? { for_all: true } : {}),
@@ -205,7 +239,7 @@ class Planner {
     // CI systems give an empty variable for a secret that they do not have.
     if (value.trim() === '')
       return 'is a secret, and its value is empty: give the value, or delete the line to leave the secret as it is';
-    return paramValueProblem('multiline', value);
+    return standInProblem(value) ?? paramValueProblem('multiline', value);
   }
 
   // i[impl ctl.apply-unfit]

@@ -1,4 +1,5 @@
 /** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
+
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
@@ -9,6 +10,7 @@ import { hexToBytes, type PayloadCells } from './encoding.ts';
 import type { FloorsTable } from './floors.ts';
 import type { ForkEvidenceTable } from './fork-evidence.ts';
 import type { FormerMembersTable } from './former-members.ts';
+import type { NotesTable } from './grove-notes.ts';
 import type { HistoryTable } from './history.ts';
 import type { LeadingKeysTable } from './leading-keys.ts';
 import type { MappingsTable } from './mappings.ts';
@@ -31,6 +33,7 @@ export interface GroveTables {
   readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
+  readonly notes: NotesTable;
   readonly peers: PeersTable;
   readonly reports: ReportsTable;
   readonly parked: ParkedPayloadsTable;
@@ -69,6 +72,8 @@ export function writePayload(
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
     followParams(tables, commit, commit.version.seq);
     followMembers(tables, commit);
+    if (commit.notes !== undefined) tables.notes.put(commit.notes);
+    if (commit.formerLabels !== undefined) tables.notes.putLabels(commit.formerLabels);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
       tables.replaced.put({
@@ -144,7 +149,10 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
 /** Ends the membership. What belonged to the grove goes; the floor, the events and the audit log stay. */
 // g[impl store.leave]
 export function leave(connection: Connection, tables: GroveTables, floor: GroveFloor): void {
-  connection.write(() => forgetGrove(tables, floor));
+  connection.write(() => {
+    forgetGrove(tables, floor);
+    tables.notes.clearLabels();
+  });
 }
 
 function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
@@ -173,6 +181,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.messages.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
+  tables.notes.clear();
   tables.peers.clear();
   tables.reports.clear();
   tables.parked.clear();
@@ -190,6 +199,7 @@ export function noteReplaced(
 ): void {
   connection.write(() => {
     tables.replaced.put(row);
+    if (row.undone !== null) tables.notes.putLabels(row.undone.membersLost.map(({ label }) => label));
     const untilSeq = tables.membership.current()?.seq;
     if (payload !== undefined && untilSeq !== undefined)
       tables.history.putAside(row.seq, payload, row.noticedAt, untilSeq);

@@ -1,4 +1,5 @@
 /** Opens a node's database: takes the directory, checks and migrates the schema, and hands out the store port. */
+
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnrolmentStore } from '../ports/enrolment-store.ts';
@@ -15,6 +16,7 @@ import { eventsTable } from './events.ts';
 import { floorsTable } from './floors.ts';
 import { forkEvidenceTable } from './fork-evidence.ts';
 import { formerMembersTable } from './former-members.ts';
+import { notesTable } from './grove-notes.ts';
 import { type HistoryReading, historyTable } from './history.ts';
 import { leadingKeysTable } from './leading-keys.ts';
 import { type DirectoryLock, lockDirectory } from './lock.ts';
@@ -168,6 +170,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     mappings: mappingsTable({ durable, relaxed }),
     formerMembers: formerMembersTable(durable),
     leadingKeys: leadingKeysTable(durable),
+    notes: notesTable(durable, damage),
     peers: peersTable({ durable, relaxed }),
     reports: reportsTable({ durable, relaxed }, damage),
     parked: parkedPayloadsTable(durable, damage),
@@ -203,6 +206,9 @@ function assemble(
     membership: membership.membership,
     leadingKeys: tables.leadingKeys.leadingKeys,
     markDestroyed: tables.leadingKeys.markDestroyed,
+    notes: tables.notes.notes,
+    keepNotes: (notes) => durable.write(() => tables.notes.put(notes)),
+    formerLabels: tables.notes.formerLabels,
     // g[impl store.durable]
     commitPayload: (commit) => writePayload(durable, tables, commit, true),
     // g[impl store.flush-later]

@@ -14,3 +14,4 @@ export { plainLabel } from './labels.ts';
 export { isTimeZone, momentText, spanText } from './moments.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
+export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';

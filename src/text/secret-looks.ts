@@ -1,11 +1,24 @@
 /** Recognises values that are probably secrets, by the name of the param or by their content, before every member can read them. */
 
-/** The last word of a name that stands for a secret, as in `smtp-password`. `password-length` is none. */
+/** The last word of a name that stands for a secret, as in `smtp-password` and `pgpassword`. `password-length` is none. */
 const secretNames =
-  /(?:^|[-_.])(?:pass|passwd|password|passphrase|pwd|secret|token|credentials?|(?:api|private|secret|access|auth|signing|encryption)-?key)(?:[-_.]?\d+)?$/;
+  /(?:password|passwd|passphrase|secret|token|(?:api|app|private|secret|access|auth|signing|encryption|master|preshared)key|(?:^|-)(?:(?:db|ssh|smtp)?pass|pwd?|psk|salt|pepper|credentials?|key))$/;
 
-/** Settings, whatever the name says. */
-const plainValues = /^(?:true|false|yes|no|on|off|none|\d{1,3})$/i;
+/** Words after such a name that only say which one it is, or in which form: `secret-key-base`, `db-password-prod`. */
+const qualifiers =
+  /(?:-(?:base|base64|b64|hex|pem|hash|old|new|previous|prod|production|staging|dev|test|live|v\d)|-?\d{1,4}){1,3}$/;
+
+/** Keys that are public, or that are no keys of a cipher. */
+const harmlessKeys =
+  /(?:^|-)(?:public|pub|publishable|authori[sz]ed|host|sort|partition|primary|foreign|cache|routing|object|project|hot)-key$|^key$/;
+
+/** Settings and paths, whatever the name says. */
+const plainValues =
+  /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})$|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|ssh-(?:rsa|ed25519) )/i;
+
+/** A line of a configuration file, such as `DB_PASSWORD=…`. */
+const assignments =
+  /^[ \t]{0,32}(?:export )?["']?([\w.-]{1,64})["']?[ \t]{0,32}[:=][ \t]{0,9}["']?([^\s"'][^\n"']{3,99})/gm;
 
 /** What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its length. */
 const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
@@ -15,16 +28,25 @@ const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/\b(xox[abeoprs]-[\w-]{10}|sk[-_][\w-]{20})/, 'an access token'],
   [/\beyJ[\w-]{10,500}\.eyJ[\w-]{10,5000}\.[\w-]{10}/, 'a signed token'],
   [/\b[a-z][a-z0-9+.-]{0,20}:\/\/[^\s/:@]{0,99}:[^\s/@]{1,200}@/i, 'an address with a password in it'],
-  [/(^|[\s;,{"'])(password|passwd|secret|token)["']?\s{0,9}[:=]\s{0,9}["']?[^\s"']{4}/i, 'a password'],
+  [/(^|[\s;,{"'?&])(password|passwd|secret|token)["']?\s{0,9}[:=]\s{0,9}["']?[^\s"']{4}/i, 'a password'],
 ];
 
 /** Names the kind of secret that the value seems to contain; null if it looks harmless. */
 export function secretIn(name: string, value: string): string | null {
   const content = secretContents.find(([pattern]) => pattern.test(value));
   if (content !== undefined) return content[1];
-  const words = name.replaceAll(/([a-z])([A-Z])/g, '$1-$2').toLowerCase();
-  const isNamed = secretNames.test(words) && !plainValues.test(value.trim());
-  return isNamed ? `a secret, by its name ${name}` : null;
+  for (const [, inner = '', text = ''] of value.matchAll(assignments))
+    if (isNamedSecret(inner, text)) return 'a password';
+  return isNamedSecret(name, value) ? `a secret, by its name ${name}` : null;
+}
+
+function isNamedSecret(name: string, value: string): boolean {
+  const words = name
+    .replaceAll(/([a-z])([A-Z])/g, '$1-$2')
+    .replaceAll(/[_.]/g, '-')
+    .toLowerCase()
+    .replace(qualifiers, '');
+  return secretNames.test(words) && !harmlessKeys.test(words) && !plainValues.test(value.trim());
 }
 
 // i[impl ctl.secret-warning]

@@ -52,7 +52,7 @@ it('a leader that its standby removed takes the grove back only when told that i
 });
 
 // g[verify removal.no-take-over] g[verify gossip.suspicion]
-it('a removed leader that lacks its removal refuses a takeover, and revokes a standby only with force', async () => {
+it('a removed leader that lacks its removal remembers the word of it, refuses a takeover, and revokes a standby only with force', async () => {
   const [first, other] = [grove.directory(), grove.directory()];
   const nodes = await grove.formed(
     3,
@@ -74,7 +74,11 @@ it('a removed leader that lacks its removal refuses a takeover, and revokes a st
   grove.advance(20_000);
   await second.stop();
 
+  const told = grove.node(1, { directory: first });
+  grove.advance(35_000);
+  await told.stop();
   const old = grove.node(1, { directory: first });
+  expect(old.context.revocationVoices).toEqual([witness.fingerprint]);
   grove.advance(35_000);
   expect(old.state).toEqual({ member: 'leading' });
   const refused = { reason: { details: { removed: true } } };

@@ -38,19 +38,27 @@ const press = (page: Page, name: string) =>
 
 describe('the page of a grove whose leader changes', () => {
   // w[verify view.actions] w[verify view.advice] w[verify view.dangerous]
-  it('advises a standby, which takes over with the keyboard when the leader is killed, and the others follow', async ({
+  it('adds a standby and moves the recovery key out; the standby takes over with the keyboard when the leader is killed, and the others follow', async ({
     place,
     browser,
   }) => {
     const [leader, standby, member] = await growGrove(place, ['clinic-1', 'clinic-2', 'clinic-3']);
     const page = await browser.open(leader);
-    const advice = page.locator('[data-advice="no-standby"]');
+    const advice = page.locator('[data-advice="no-recovery-key"]');
     await advice.waitFor();
     expect(await page.locator('.problems').getByText('nobody can publish').count()).toBe(0);
-    await advice.getByRole('button', { name: 'Choose a standby…' }).click();
+    await lead(page, 'Choose a standby…');
     await press(page, 'clinic-2');
     await press(page, 'Add the standby');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await goTo(page, 'overview');
     await advice.waitFor({ state: 'detached' });
+    const save = page.getByRole('button', { name: 'Save the recovery key…' });
+    await save.click();
+    await press(page, 'Save the key as a file');
+    await page.getByRole('dialog').getByRole('checkbox').check();
+    await press(page, 'Delete it on this node');
+    await save.waitFor({ state: 'detached' });
     await page.close();
 
     const next = await browser.open(standby, { view: 'members' });
@@ -75,10 +83,9 @@ describe('the page of a grove whose leader changes', () => {
     await act(page, 'clinic-2', 'Remove the standby clinic-2');
     await press(page, 'Remove the standby');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await goTo(page, 'overview');
-    await page.getByRole('button', { name: 'Have no standby…' }).click();
+    await lead(page, 'Have no standby…');
     await press(page, 'Have no standby');
-    await page.locator('[data-advice="no-standby"]').waitFor({ state: 'detached' });
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await act(page, 'clinic-2', 'Hand over to clinic-2');
     await press(page, 'Hand over to clinic-2');
     await becomes(page, 'member');

@@ -207,7 +207,7 @@ describe('for a person', () => {
   // i[verify ctl.what-to-keep]
   it('`grove init` ends with the backup and recovery key commands', async () => {
     const printed = await text('grove', 'init');
-    for (const command of ['backup FILE', 'grove recovery-key create FILE', 'grove standby add MEMBER'])
+    for (const command of ['backup FILE', 'grove recovery-key create FILE'])
       expect(printed).toContain(`seedling-ctl ${command}`);
   });
 

@@ -62,7 +62,7 @@ it('after a recovery the advice covers a secret that the stolen leader had unset
   await stolen.run('grove', 'param', 'unset', 'own-key', '--on', 'clinic-2');
   const last = await stolen.json('grove', 'param', 'unset', 'group-key', '--on', 'north');
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: last.seq });
-  await next.run('grove', 'take-over', '--recovery-key', key, '--from', String(seq + 1));
+  await next.run('grove', 'take-over', '--recovery-key', key, '--from', String(seq));
   expect(await next.run('grove', 'revoke', 'office')).toContain(
     'office was revoked and could read group-key on north, own-key on clinic-2',
   );
@@ -84,9 +84,9 @@ it('standby add and hand-over print the advice that a member which joined after 
 });
 
 // g[verify secret.first-for-all]
-it('a first value for every member of a secret of groups or members is pointed out, unless the request is explicit', async () => {
+it('a first value for every member of a secret of groups or members is refused, unless the request is explicit', async () => {
   const [leader] = (await groveWithLevelSecrets()).nodes;
-  const warning = 'group-key had values only for some members';
+  const warning = 'group-key is only for some members';
   const preview = (...options: readonly string[]) =>
     setSecret(leader, 'group-key', 'two', '--dry-run', ...options);
   expect(await preview()).toContain(warning);
@@ -101,8 +101,11 @@ it('a first value for every member of a secret of groups or members is pointed o
     return leader.run('grove', 'apply', file, '--dry-run');
   };
   expect(await apply({ set })).toContain(warning);
-  expect(await apply({ set, groups: { north: { members: ['clinic-2'], set } } })).not.toContain(warning);
 
-  expect(await setSecret(leader, 'group-key', 'two')).toContain(warning);
+  expect(await leader.attempt('set', 'group-key', 'two', '--force')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(warning),
+  });
+  await setSecret(leader, 'group-key', 'two', '--for-all');
   expect(await setSecret(leader, 'group-key', 'three')).not.toContain(warning);
 });

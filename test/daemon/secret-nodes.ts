@@ -1,6 +1,7 @@
 /** Real nodes in this process, operated through the command line, for the tests about secrets and levels. */
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { type Payload, secretsByKey } from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 
 export type OperatedNode = Awaited<ReturnType<typeof operatedNode>>;
@@ -40,4 +41,37 @@ export async function groveOf(...labels: readonly string[]): Promise<OperatedNod
     nodes.push(member);
   }
   return nodes;
+}
+
+/** The node again, with its data directory and its address. */
+export async function restarted({ close, dataDir, listening }: OperatedNode): Promise<OperatedNode> {
+  await close();
+  return operatedNode({ dataDir, listen: listening });
+}
+
+export function payloadOf({ control }: OperatedNode): Payload {
+  const held = control.version();
+  if (!held.ok) throw new Error(held.reason.message);
+  return held.value;
+}
+
+export async function expectToFollow(
+  leader: OperatedNode,
+  ...members: readonly OperatedNode[]
+): Promise<void> {
+  await vi.waitFor(() => {
+    for (const member of members) expect(payloadOf(member)).toEqual(payloadOf(leader));
+  }, 30_000);
+}
+
+export function codesOf({ control }: OperatedNode): readonly string[] {
+  return control.status().problems.map(({ code }) => code);
+}
+
+/** The values that `reader` can open with its key in the payload of `holder`. */
+export function openedBy(reader: OperatedNode, holder = reader): readonly string[] {
+  const payload = payloadOf(holder);
+  return [...secretsByKey(payload).values()]
+    .flat()
+    .flatMap((secret) => reader.control.openSecret(payload, secret) ?? []);
 }

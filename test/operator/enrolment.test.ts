@@ -271,7 +271,7 @@ describe('machines that ask', () => {
     const { decoded } = await createToken({ uses: 5 });
     const machine = await startMachine();
     await ask(decoded, 'vm', machine);
-    await done('/grove/revoke', { fingerprint: 'vm' });
+    await done('/grove/revoke', { fingerprint: 'vm', keep_token: true });
     expect(await ask(decoded, 'vm', machine)).toEqual(refused(/was revoked.*grove invite/));
     const { decoded: fresh } = await createToken();
     expect(await ask(fresh, 'vm', machine)).toEqual(refused(/was revoked/));

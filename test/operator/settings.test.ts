@@ -160,7 +160,7 @@ describe('a group', () => {
     for (const [method, params] of [
       ['/grove/params/apply', apply('clinic-3')],
       ['/grove/params/apply', { set: [{ name: 'ntp', value: 'g' }], prune: true }],
-      ['/grove/revert', { seq: 4 }],
+      ['/grove/revert', { seq: 4, groups: true }],
     ] as const)
       expect(await refused(method, params, job)).toMatchObject({ code: 'unauthorized' });
     await job.dispose();
@@ -459,7 +459,10 @@ describe('/grove/revert', () => {
       set: ['south', 'clinic-4'].map((on) => ({ name: 'ntp', value: on, on })),
       prune: true,
     });
-    expect(await done('/grove/revert', { seq: good })).toMatchObject({
+    expect(await done('/grove/revert', { seq: good, dry_run: true })).toMatchObject({
+      notes: expect.arrayContaining([expect.stringContaining('stay as they are: north, south')]),
+    });
+    expect(await done('/grove/revert', { seq: good, groups: true })).toMatchObject({
       notes: [expect.stringMatching(/keep their groups and own values: clinic-4\.$/)],
     });
     expect(await settings()).toEqual([
@@ -515,8 +518,14 @@ describe('/grove/revert', () => {
     expect(await set('token', 'second', { for: ['office'], dry_run: true })).toMatchObject(named);
     const entry = { name: 'token', value: 'second', for: ['office'] };
     expect(await done('/grove/params/apply', { set: [entry] })).toMatchObject(named);
-    expect(await done('/grove/revert', { seq: good, secrets: true })).toMatchObject({
-      notes: ['token can be read by every member.'],
+    expect(await refused('/grove/revert', { seq: good, secrets: true })).toMatchObject({
+      details: { needs_force: true },
+    });
+    expect(await done('/grove/revert', { seq: good, secrets: true, force: true })).toMatchObject({
+      new_readers: expect.arrayContaining([
+        expect.objectContaining({ label: 'clinic-1', secrets: ['token'] }),
+      ]),
+      notes: ['token can be read by every member.', expect.stringContaining('can now read token')],
     });
   });
 

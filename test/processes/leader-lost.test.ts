@@ -44,7 +44,7 @@ describe('a grove whose leader is lost', () => {
   it('continues with one command on a standby, and the old leader follows and reports its discarded versions', async () => {
     const [a, b, c] = await grove('a', 'b', 'c');
     if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
-    expect((await statusOf(a)).advice).toMatchObject([{ code: 'no-standby' }]);
+    expect((await statusOf(a)).advice).toMatchObject([{ code: 'no-recovery-key' }]);
     await a.ask('grove', 'standby', 'add', 'b');
     expect((await statusOf(a)).advice).toEqual([]);
     await a.ask('grove', 'param', 'set', 'greeting', 'kia ora');

@@ -1,5 +1,5 @@
 /**
- * The procedures of docs/operating/leaders.md for a lost and a stolen leader, with the commands read from the page. clinic-8
+ * The procedures of docs/operating/leaders.md and standbys.md, with the commands read from the pages. clinic-8
  * runs version 0.1.0, and the stolen key does its worst before and after.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -8,7 +8,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { unpackReleased } from '../released/program.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
-const page = readFileSync(new URL('../../docs/operating/leaders.md', import.meta.url), 'utf8');
+const page = ['leaders', 'standbys']
+  .map((name) => readFileSync(new URL(`../../docs/operating/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
+const procedure = 'Take over, revoke, renew';
 
 interface Status {
   readonly leader_fp: string;
@@ -67,7 +70,7 @@ async function admit(leader: Daemon, member: Daemon, label: string): Promise<voi
 
 /** The commands under each `# on MACHINE` of a section. */
 function stepsUnder(heading: string): readonly (readonly string[])[] {
-  const [, section = ''] = page.split(`\n### ${heading}\n`);
+  const [, section = ''] = page.split(`\n## ${heading}\n`);
   const [, block = ''] = /^```\n([\s\S]*?)^```$/m.exec(section) ?? [];
   return block
     .split(/^# on .*\n/m)
@@ -123,8 +126,11 @@ describe('a lost leader is replaced', () => {
   }
 
   // g[verify terms.take-over]
-  it.each(['With a standby', 'With the recovery key'])('%s', async (heading) => {
-    const [before, after] = stepsUnder(heading);
+  it.each([
+    ['by a standby', ['A standby']],
+    ['with the recovery key', ['Prepare', procedure]],
+  ])('%s', async (_way, headings) => {
+    const [before, after] = headings.flatMap(stepsUnder);
     await follow(office, before);
     await expectToFollow(office, seven, eight);
     await office.stop();
@@ -136,8 +142,8 @@ describe('a lost leader is replaced', () => {
   });
 
   // g[verify membership.found-again] g[verify membership.instead]
-  it('With neither', async () => {
-    const [found, move] = stepsUnder('With neither');
+  it('by founding the grove again', async () => {
+    const [found, move] = stepsUnder('Founding again');
     await expectToFollow(office, seven, eight);
     expect(await seven.ctl('grove', 'found-again')).toMatchObject({
       stderr: expect.stringMatching(/--force/),
@@ -228,7 +234,7 @@ describe('a stolen leader is ended', () => {
 
   // i[verify grove.recovery-answer] i[verify grove.undone]
   it('with the recovery key', async () => {
-    await follow(office, stepsUnder('With the recovery key')[0]);
+    await follow(office, stepsUnder('Prepare')[0]);
     await steal();
     const key = words['/media/stick/grove.key'] ?? '';
     expect(await seven.ask('grove', 'take-over', '--recovery-key', key)).toMatchObject({
@@ -239,7 +245,8 @@ describe('a stolen leader is ended', () => {
       ]),
     });
     await expectToFollow(seven, eight);
-    const printed = await follow(seven, stepsUnder('Stolen, with the recovery key')[0]);
+    const [takeOver, ...rest] = stepsUnder(procedure)[0] ?? [];
+    const printed = await follow(seven, [`${takeOver} --from VERSION`, ...rest]);
     expect(printed).toContain(`goes on from version ${words.VERSION}`);
     await expectPowerless();
 
@@ -260,8 +267,8 @@ describe('a stolen leader is ended', () => {
     const set = 'grove param set till-key one --kind password --for clinic-8'.split(' ');
     await expect.poll(async () => (await office.ctl(...set)).exitCode, { timeout: 30_000 }).toBe(0);
     await steal();
-    const [found, move, renew] = stepsUnder('Stolen, without it');
-    const printed = await follow(seven, found);
+    const [found, move, renew] = stepsUnder('Founding again');
+    const printed = await follow(seven, [`${found?.[0]} --force --from VERSION`]);
     expect(printed).toContain('left out: head-office');
     words.INVITE = /grove1:\S+/.exec(printed)?.[0] ?? '';
     await follow(eight, move);

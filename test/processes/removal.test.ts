@@ -58,9 +58,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   expect((await run(founder, 'standby', 'add', 'unborn')).stderr).toContain('has never had a link');
   expect((await run(founder, 'hand-over', 'unborn')).stderr).toContain('has never had a link');
   await founder.ask('grove', 'standby', 'add', 'unborn', '--force');
-  expect(await codesOf(founder)).toContain('no-standby');
   await founder.ask('grove', 'standby', 'add', standby.fingerprint);
-  expect(await codesOf(founder)).not.toContain('no-standby');
   await founder.ask('grove', 'revoke', 'unborn');
   await founder.ask('grove', 'recovery-key', 'create', key);
   await agreeOn(founder, standby, old);

@@ -136,9 +136,9 @@ it('a secret of the grove stays one in a .env file, and no password is repeated'
   await leader.run('grove', 'param', 'set', 'Door-Code', 'old', '--kind', 'password');
   const text = 'DOOR_CODE=hunter2\nSMTP_PASSWORD=hunter3\nEMPTY=\n';
   for (const flags of [['--dry-run', '--json'], ['--dry-run'], []]) {
-    const { exitCode, stdout, stderr } = await leader.apply(text, ...flags);
+    const { exitCode, stdout, stderr } = await leader.apply(text, '--plain', 'SMTP_PASSWORD', ...flags);
     expect(exitCode).toBe(0);
-    expect(stdout + stderr).toMatch(/EMPTY is empty.*smtp-password looks like a secret/s);
+    expect(stdout + stderr).toMatch(/EMPTY is empty/);
     expect(stdout + stderr).not.toContain('hunter');
   }
   expect(await leader.json('grove', 'params')).toMatchObject([
@@ -181,8 +181,10 @@ it('the node exports and applies a file for the page, and reads no file or varia
   expect(await request('/grove/apply-file', { text: 'DB_HOST=a\r\nAPI_TOKEN=hunter2' })).toMatchObject({
     seq: 2,
     renamed: [{ from: 'DB_HOST', to: 'db-host' }, { to: 'api-token' }],
-    changes: [{ name: 'api-token', new_value: '', hidden: true }, { new_value: 'a' }],
-    warnings: [expect.stringContaining('api-token looks like')],
+    changes: expect.arrayContaining([
+      expect.objectContaining({ name: 'api-token', kind: 'password', new_value: null }),
+    ]),
+    sealed: ['api-token'],
   });
   expect(await request('/grove/export', {})).toEqual({ seq: 2, text: await leader.run('grove', 'export') });
   const text = `set: {key: {kind: text, file: ${leader.write('local.txt', 'local')}}}`;

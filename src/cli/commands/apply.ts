@@ -5,10 +5,12 @@ import { allValues, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import {
   changeWarnings,
+  choicesProblem,
   emptyFileProblem,
   type ParsedSettings,
   parseSettingsFile,
   planSettings,
+  type SecretChoices,
   type SettingsPlan,
   withoutSecretLooks,
 } from '../../settings/index.ts';
@@ -29,7 +31,7 @@ import { finishPublish } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
-interface ApplyOptions extends PublishOptions {
+interface ApplyOptions extends PublishOptions, SecretChoices {
   readonly dryRun?: true;
   readonly exitCode?: true;
   readonly prune?: true;
@@ -48,7 +50,7 @@ The file is YAML or JSON, as grove export writes it:
     clinic-7: { set: { greeting: hello } }
 
 A .env file, or a flat map in YAML or JSON, sets values for the whole grove: DB_HOST becomes db-host. With --prune such a
-file unsets the grove's other values, and leaves those of groups and members alone.
+file unsets the grove's other values, and leaves those of groups and members alone. Values that look like passwords become secrets.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
@@ -57,6 +59,8 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .description('publish the groups, values and secrets of a file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
+    .option('--secret <name>', 'in a .env or flat file: make this name a secret; once for each', withName)
+    .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
     .option('--dry-run', 'show what would change and publish nothing')
     .option('--exit-code', `with --dry-run: end with ${exitCodes.differs} when something would change`)
     .addHelpText(
@@ -69,6 +73,10 @@ export function addApplyCommand(grove: Command, run: Run): void {
         ),
     );
   addPublishOptions(apply).action(run(applyFile));
+}
+
+function withName(name: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, name];
 }
 
 // i[impl ctl.apply-once]
@@ -89,10 +97,12 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const shown = withoutSecretLooks(changes, plan.secrets);
   const warnings = [
     ...plan.warnings.map((doubt) => describeProblems([doubt], inputName(path))),
-    ...changeWarnings(changes),
+    ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
   ];
   for (const { from, to } of plan.renamed) output.line(`${safe(from)} becomes ${to}`);
+  for (const name of plan.sealed)
+    output.line(`${name} becomes a secret; --plain ${name} would publish it as text`);
   const isStart = ({ change }: ChangeAnswer) => change === 'trial-started';
   const settingsChanges = shown.filter((change) => !isStart(change));
   showApplied(output, settingsChanges, allValues(payload));
@@ -101,7 +111,12 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
     );
   const amount = count(settingsChanges.length, 'change');
-  const result = { ...answer, changes: shown, ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}) };
+  const result = {
+    ...answer,
+    changes: shown,
+    ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
+    ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
+  };
   if (options.dryRun !== true) {
     output.line(
       changes.length === 0 ? 'nothing differs: nothing published' : `published ${amount} as version ${seq}`,
@@ -130,10 +145,14 @@ function parseFile(name: string, text: string): ParsedSettings {
 function planFile(
   { io }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
-  { prune }: ApplyOptions,
+  { prune, secret, plain }: ApplyOptions,
 ): SettingsPlan {
   const name = inputName(path);
+  const misnamed = choicesProblem(parsed.file, { secret, plain });
+  if (misnamed !== null) throw usageError(misnamed);
   const plan = planSettings(parsed, payload, {
+    secret,
+    plain,
     prune: prune === true,
     readSource: (source) => readSource(io, path, source),
   });

@@ -117,6 +117,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
     .addOption(groupOption('put the new member into this group'))
     .option('--replace', 'revoke the member that has this label now, in the same publish')
+    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member came with')
     .addHelpText(
       'after',
       example(
@@ -134,6 +135,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .argument('<member>', memberHelp)
     .argument('<label>', 'what members will call it')
     .option('--replace', 'revoke the member that has this label now, in the same publish')
+    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member came with')
     .addHelpText('after', example('seedling-ctl grove rename clinic-7 "Clinic 7, Nelson"'));
   addChangeOptions(rename).action(run(renameMember));
 
@@ -180,7 +182,6 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.line('keep these away from this machine, so that the grove outlives it:');
   output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
   output.line('  the recovery key, made once          seedling-ctl grove recovery-key create FILE');
-  output.line('and let another member take over, once there is one: seedling-ctl grove standby add MEMBER');
   await warnIfUnreachable(context);
 }
 
@@ -261,6 +262,7 @@ async function addPeerAddress(
 
 interface LabelOptions extends ChangeOptions {
   readonly replace?: true;
+  readonly keepToken?: true;
 }
 
 async function inviteMember(
@@ -273,7 +275,15 @@ async function inviteMember(
   const { replace, at } = options;
   const problem = at === undefined ? null : peerAddressProblem(at);
   if (problem !== null) throw usageError(`--at: ${at} ${problem}`);
-  const wanted = { fingerprint: member, label, at, replace, groups: options.group, ...changeParams(options) };
+  const wanted = {
+    fingerprint: member,
+    label,
+    at,
+    replace,
+    keep_token: options.keepToken,
+    groups: options.group,
+    ...changeParams(options),
+  };
   const answer = await request('/grove/invite', wanted);
   output.result(answer);
   if (output.json) return;
@@ -301,7 +311,13 @@ async function renameMember(
   options: LabelOptions,
 ): Promise<void> {
   const { replace } = options;
-  const wanted = { fingerprint: member, label, replace, ...changeParams(options) };
+  const wanted = {
+    fingerprint: member,
+    label,
+    replace,
+    keep_token: options.keepToken,
+    ...changeParams(options),
+  };
   const answer = await request('/grove/rename', wanted);
   output.result(answer);
   if (output.json) return;

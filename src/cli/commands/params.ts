@@ -13,7 +13,7 @@ import {
   valuesOf,
 } from '../../protocol/index.ts';
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
-import { plainLabel, secretWarnings } from '../../text/index.ts';
+import { plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answers.ts';
 import { isOfGrove, showChanges, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
@@ -33,7 +33,7 @@ import {
   withWarnings,
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
-import { readValue } from '../read-input.ts';
+import { readsYes, readValue } from '../read-input.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { finishPublish } from './rollout.ts';
 
@@ -362,6 +362,8 @@ async function setParam(
   const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
   if (flag !== null && !isSecret)
     throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
+  if (!isSecret && options.kind === undefined && dryRun !== true)
+    await confirmPlainText(context, name, value);
   const answer = await request('/grove/params/set', {
     name,
     // A kind that only a newer node knows goes back to that node unchanged.
@@ -384,6 +386,19 @@ async function setParam(
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   showWarnings(output, warnings);
   await finishPublish(context, answer, seq, options, warnings);
+}
+
+// i[impl ctl.secret-warning]
+/** Asks at a terminal, because no later command takes a password out of the members' histories. */
+async function confirmPlainText({ io, output }: CommandContext, name: string, value: string): Promise<void> {
+  const what = io.stdin.isTTY === true && !output.json ? secretIn(name, value) : null;
+  if (what === null) return;
+  io.stderr.write(
+    `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read? [y/N] `,
+  );
+  if (await readsYes(io)) return;
+  const message = `nothing was published: add --kind password for a secret, or --kind ${kindOfValue(value)} for plain text`;
+  throw new CtlError(exitCodes.refused, 'cancelled', message);
 }
 
 function onLevel(on: string | undefined): string {

@@ -21,7 +21,9 @@ export function addRecoveryKeyCommands(grove: Command, run: Run): void {
     .command('recovery-key')
     .description('a key with which any member can become the leader, also without a standby')
     .command('create')
-    .description('make the recovery key, once for each grove (leader only)')
+    .description(
+      'make the recovery key, once for each grove (leader only), or move out the one that this node made',
+    )
     .argument('<file>', 'where to write it; take it off the machine afterwards')
     .addHelpText('after', example('seedling-ctl grove recovery-key create /media/stick/grove.key'));
   addChangeOptions(recovery).action(run(createRecoveryKey));
@@ -69,7 +71,8 @@ async function createRecoveryKey(
   const { request, output, io } = context;
   const path = expandHome(file, io.env);
   const { recoveryFileText, signerOfSeed } = await import('../../protocol/index.ts');
-  const seed = randomBytes(32).toString('hex');
+  const kept = await keptSeed(context);
+  const seed = kept ?? randomBytes(32).toString('hex');
   // Writes the key file before the grove names the key. A named key without a file would be useless and can never be
   // replaced.
   try {
@@ -79,10 +82,14 @@ async function createRecoveryKey(
   }
   try {
     const { publicKey: recovery_key } = signerOfSeed(seed);
-    const answer = await request('/grove/recovery-key/create', { recovery_key, ...changeParams(options) });
+    const answer = await (kept === null
+      ? request('/grove/recovery-key/create', { recovery_key, ...changeParams(options) })
+      : request('/grove/recovery-key/forget', { seed }));
     output.result(answer);
   } catch (error) {
-    if (error instanceof CtlError && error.exitCode === exitCodes.refused) rmSync(path, { force: true });
+    // A node that fails while it deletes its copy may have none left.
+    if (kept === null && error instanceof CtlError && error.exitCode === exitCodes.refused)
+      rmSync(path, { force: true });
     throw error;
   }
   if (output.json) return;
@@ -90,6 +97,16 @@ async function createRecoveryKey(
     `the recovery key is in ${safe(path, 4_096)}: take it off this machine, and keep it on paper or on a stick`,
   );
   await tellUnheard(context, 'the key protects them once they have heard of it');
+}
+
+/** The key that the node made for a standby or a hand-over. Nodes of earlier releases make none. */
+async function keptSeed({ request }: CommandContext): Promise<string | null> {
+  try {
+    return (await request('/grove/recovery-key/read')).seed;
+  } catch (error) {
+    if (error instanceof CtlError && error.code === 'unknown_method') return null;
+    throw error;
+  }
 }
 
 /** Warns about members without a link to this node, and adds `what` they may have done meanwhile. */

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, named, safe } from '../output.ts';
+import { count, named, safe, showNotes } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
@@ -17,6 +17,7 @@ export function addRevokeCommand(grove: Command, run: Run): void {
       '--recovery-key <file>',
       'also end the right of its key to lead, if it was a leader or an earlier standby',
     )
+    .option('--keep-token', 'do not withdraw the token that it came with')
     .option('--destroyed', 'its machine is destroyed, so that nobody can lead with its key')
     .addHelpText(
       'after',
@@ -32,13 +33,14 @@ export function addRevokeCommand(grove: Command, run: Run): void {
 async function revokeMember(
   context: CommandContext,
   member: string,
-  options: ChangeOptions & RecoveryOption & { readonly destroyed?: true },
+  options: ChangeOptions & RecoveryOption & { readonly destroyed?: true; readonly keepToken?: true },
 ): Promise<void> {
   const { request, output } = context;
   const recovery = await recoveryFor(context, options, null);
   const answer = await request('/grove/revoke', {
     fingerprint: member,
     recovery,
+    keep_token: options.keepToken,
     destroyed: options.destroyed,
     ...changeParams(options),
   });
@@ -46,6 +48,7 @@ async function revokeMember(
   if (output.json) return;
   const { seq, members_count, recovered, can_still_lead, is_destroyed, older_members = [] } = answer;
   output.line(`revoked ${named(member)}: ${count(members_count, 'member')} left, version ${seq}`);
+  showNotes(output, answer.notes ?? []);
   if (recovered)
     output.line('recovered the grove: no former leader and no earlier standby can lead it any more');
   if (can_still_lead !== undefined && !is_destroyed) {

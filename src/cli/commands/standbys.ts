@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { safe, short, table } from '../output.ts';
+import { safe, short, showNotes, table } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
@@ -55,6 +55,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   if (output.json) return;
   output.line(`${safe(member)} may take over: version ${answer.seq}`);
   output.line('if this machine is lost, run there: seedling-ctl grove take-over');
+  showNotes(output, answer.notes ?? []);
 }
 
 async function removeStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
@@ -63,11 +64,14 @@ async function removeStandby(context: CommandContext, member: string, options: C
   output.result(answer);
   if (output.json) return;
   output.line(`${safe(member)} cannot take over any more: version ${answer.seq}`);
+  showNotes(output, answer.notes ?? []);
   await tellUnheard(context, 'if it took over among them meanwhile, what it published there is undone');
 }
 
 async function noStandby({ request, output }: CommandContext, options: ChangeOptions): Promise<void> {
-  output.result(await request('/grove/standby/none', changeParams(options)));
+  const answer = await request('/grove/standby/none', changeParams(options));
+  output.result(answer);
+  showNotes(output, answer.notes ?? []);
   output.line('nobody takes over: without this machine nothing can be published');
 }
 
@@ -109,6 +113,7 @@ async function handOverTo(
   output.result(answer);
   if (output.json) return;
   output.line(`${safe(member)} leads as soon as it has heard of it: version ${answer.seq}`);
+  showNotes(output, answer.notes ?? []);
   if (recovery === undefined)
     output.line(
       'the key of this node can still take the grove back; if it may be stolen, use --recovery-key FILE',

@@ -6,7 +6,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, short } from '../output.ts';
+import { count, safe, short, showNotes } from '../output.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
 import { allValues } from './params.ts';
@@ -81,7 +81,10 @@ async function takeOver(
   output.line(`this node leads grove ${safe(grove_id)} from version ${seq} on`);
   showTrusted(output, answer);
   showUnreviewed(output, answer);
-  output.line('next: seedling-ctl grove standby add MEMBER, so that another one can take over from it');
+  showNotes(output, answer.notes ?? []);
+  output.line(
+    'next, if the old leader is lost or stolen: seedling-ctl grove revoke MEMBER, and renew the secrets that it names',
+  );
 }
 
 async function isMeant({ request, output, io }: CommandContext): Promise<boolean> {

@@ -21,6 +21,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
       versionName,
     )
     .argument('[param...]', 'only these (default: all; params that came later are unset)')
+    .option('--groups', 'put back the lists of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
     .addHelpText(
@@ -48,6 +49,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
 }
 
 interface RevertOptions extends PublishOptions {
+  readonly groups?: true;
   readonly secrets?: true;
   readonly dryRun?: true;
 }
@@ -65,6 +67,7 @@ async function revertParams(
     names: names.length === 0 ? undefined : names,
     dry_run: options.dryRun,
     secrets: options.secrets,
+    groups: options.groups,
     ...(await publishParams(context, options)),
   });
   const { seq, set, unset, changes } = answer;

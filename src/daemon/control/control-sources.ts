@@ -12,6 +12,8 @@ export interface ControlSources {
   readonly ownFingerprint: string;
   /** By the node's wall clock, in milliseconds. */
   readonly startedMs: number;
+  /** Absent where the disk is simulated. */
+  readonly dataDir?: string;
   /** Copies of what people had written into files of apps. */
   readonly kept?: KeptFiles;
   /** Repeats the dial of `grove invite --at`. */

@@ -19,6 +19,7 @@ import { reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
+import { awaitMembers } from './await-members.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
 import {
@@ -29,6 +30,7 @@ import {
   spokenOver,
   stateOf,
 } from './grove-view.ts';
+import { recoveryKeyControl, withRecoveryKey } from './kept-recovery-key.ts';
 import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';
 import { ownParams } from './own-values.ts';
@@ -55,6 +57,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
   return {
     ownFingerprint: parts.ownFingerprint,
     apps: createAppsControl(parts),
+    recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),
     isHeardSoon: (fingerprint, options) => isHeardSoon(parts, fingerprint, options),
@@ -157,18 +160,23 @@ async function execute(
   switch (command.type) {
     case 'init':
       return system.request({ type: 'found', requestId, label: command.label, actor });
-    case 'change':
+    case 'change': {
+      const change = withRecoveryKey(parts, command.change);
+      if (!change.ok) return change;
+      if ((command.secretValues ?? command.secretValue) !== undefined && command.force !== true)
+        await awaitMembers(parts);
       return system.request(
         {
           type: 'publish',
           requestId,
-          change: command.change,
+          change: change.value,
           expectSeq: command.expectSeq ?? null,
           force: command.force ?? false,
           actor,
         },
         command.secretValues ?? command.secretValue,
       );
+    }
     case 'join': {
       const addresses = invitersOf(command.invite)
         .map(({ address }) => address)

@@ -7,34 +7,23 @@ import {
   problemOf,
   shortFingerprint,
 } from '../../protocol/index.ts';
-import type { Member } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
-import { connectedPeers, spokenOver } from '../control/grove-view.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
-import { unheardStandbys } from './removals.ts';
+import { recoveryKeyNeeded } from './removals.ts';
 import { roomAdvice } from './room.ts';
 import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
 
 // i[impl daemon.advice]
 export function findAdvice(parts: ControlSources): readonly Advice[] {
-  const { system, store, clock, ownFingerprint } = parts;
+  const { system, store, clock } = parts;
   const { standing } = system.supervisor.getSnapshot().context;
   const payload = standing === null ? undefined : system.shelf.get(standing.version)?.payload;
   if (standing === null || payload === undefined) return [];
   const advice: Advice[] = [];
-  const others = payload.members.filter(({ fp }) => fp !== ownFingerprint);
-  const links = connectedPeers(parts);
-  // A member that never joined, is off or runs an earlier program could not take over.
-  const canFollow = others.find(({ fp }) => {
-    const link = links.get(fp);
-    return link !== undefined && (spokenOver(parts, link.linkId) ?? 1) > 1;
-  });
-  const other = canFollow ?? others[0];
-  if (standing.role === 'leader' && other !== undefined && payload.standby === undefined) {
-    advice.push(problemOf('no-standby', { candidate: wordOf(other) }));
-  }
-  if (standing.role === 'leader') advice.push(...unheardStandbys(parts, payload));
+  const lacksKey =
+    standing.role === 'leader' && payload.members.length > 1 && payload.recovery_key === undefined;
+  if (lacksKey && recoveryKeyNeeded(parts).length === 0) advice.push(problemOf('no-recovery-key'));
   const [next] = payload.standby ?? [];
   if (standing.role === 'leader' && payload.now === true && next !== undefined) {
     const label = payload.members.find(({ fp }) => fp === next.leader_fp)?.label;
@@ -67,9 +56,4 @@ function ownSetAside({ store, ownFingerprint }: ControlSources, payload: object)
     store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint).length;
   setAsideCounts.set(payload, count);
   return count;
-}
-
-/** A label as a word of a command, or the beginning of the fingerprint where a shell would cut the label. */
-function wordOf({ label, fp }: Member): string {
-  return /^[\w.-]+$/.test(label) ? label : shortFingerprint(fp);
 }

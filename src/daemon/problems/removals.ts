@@ -1,17 +1,25 @@
-/** What a leader has to know about keys that could lead in its place, for `grove status` and the page. */
+/** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
+
 import type { Advice, Problem } from '../../operator/index.ts';
 import { problemOf, shortFingerprint } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
-import { leadingKeys, wasHeard } from '../control/next-leaders.ts';
+import { currentPayload } from '../control/grove-view.ts';
+import { keptRecoveryKey } from '../control/kept-recovery-key.ts';
+import { leadingKeys } from '../control/next-leaders.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
   const { standing, revoked, revocationVoices } = parts.system.supervisor.getSnapshot().context;
-  if (standing?.role !== 'leader' || revoked) return [];
-  const replaced = problemOf('suspected-revoked', { leads: true });
+  const replaced = revocationVoices.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
   try {
-    return [...(revocationVoices.length > 0 ? [replaced] : []), ...removedKeys(parts)];
+    const leads = standing?.role === 'leader' && !revoked;
+    const kept = keptRecoveryKey(parts);
+    return [
+      ...removedLeader(parts),
+      ...(leads ? [...replaced, ...removedKeys(parts), ...recoveryKeyNeeded(parts)] : []),
+      ...(kept === null ? [] : [problemOf('recovery-key-on-node', kept.path)]),
+    ];
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return [problemOf('store-unreadable', { part: 'the keys of former leaders', error: error.message })];
@@ -33,14 +41,30 @@ function removedKeys(parts: ControlSources): readonly Problem[] {
     });
 }
 
-// g[impl terms.heard]
-/** A standby that never had a link does not hold its grant, so the grove is as unprotected as without one. */
-export function unheardStandbys(
-  parts: ControlSources,
-  { standby = [], members }: Payload,
-): readonly Advice[] {
-  const named = standby.filter(({ rank }) => rank > 0).map(({ leader_fp }) => leader_fp);
-  if (named.length === 0 || named.some((fingerprint) => wasHeard(parts, fingerprint))) return [];
-  const labels = members.filter(({ fp }) => named.includes(fp)).map(({ label }) => label);
-  return [problemOf('no-standby', { unheard: labels })];
+// g[impl removal.key-leads]
+function removedLeader({ store }: ControlSources): readonly Problem[] {
+  const { removedLeader: alarm } = store.notes();
+  if (alarm == null) return [];
+  const { fingerprint, label, removedAtSeq: seq, mayHaveRecoveryKey } = alarm;
+  return [
+    problemOf('removed-key-leads', { name: label ?? shortFingerprint(fingerprint), seq, mayHaveRecoveryKey }),
+  ];
+}
+
+// g[impl terms.key-before-grant]
+/** Only an earlier release lets a second key lead a grove without a recovery key. */
+export function recoveryKeyNeeded(parts: ControlSources): readonly Problem[] {
+  const payload = currentPayload(parts);
+  if (payload?.terms === undefined || payload.recovery_key !== undefined) return [];
+  const keys = new Set([
+    ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp),
+    ...leadingKeys(parts).map(({ fingerprint }) => fingerprint),
+  ]);
+  const labels = payload.members.filter(({ fp }) => keys.has(fp)).map(({ label }) => label);
+  return labels.length === 0 ? [] : [problemOf('recovery-key-needed', labels)];
+}
+
+/** @deprecated `status` advises the recovery key, and no standby. */
+export function unheardStandbys(_parts: ControlSources, _payload: Payload): readonly Advice[] {
+  return [];
 }

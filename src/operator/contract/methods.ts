@@ -8,7 +8,7 @@
 import * as z from 'zod';
 import { appDefinitionSchema } from '../../apps/definition-schema.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
-import { pastedCharactersMax } from '../../protocol/index.ts';
+import { paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
@@ -267,6 +267,7 @@ export const contract = {
         label: labelSchema.optional(),
         at: peerAddressSchema.optional(),
         replace: z.boolean().optional(),
+        keep_token: z.boolean().optional(),
         groups: groupsSchema.optional(),
         ...changeOptions,
       }),
@@ -280,6 +281,7 @@ export const contract = {
         fingerprint: nameSchema,
         label: labelSchema,
         replace: z.boolean().optional(),
+        keep_token: z.boolean().optional(),
         ...changeOptions,
       }),
     result: result<Renamed>(),
@@ -292,6 +294,7 @@ export const contract = {
         fingerprint: nameSchema,
         recovery: recoverySchema.optional(),
         destroyed: z.boolean().optional(),
+        keep_token: z.boolean().optional(),
         ...changeOptions,
       }),
     result: result<Revoked>(),
@@ -351,6 +354,8 @@ export const contract = {
       z.strictObject({
         text: z.string(),
         prune: z.boolean().default(false),
+        secret: z.array(nameSchema).max(paramsMax).optional(),
+        plain: z.array(nameSchema).max(paramsMax).optional(),
         ...settingsOptions,
       }),
     result: result<FileApplied>(),
@@ -428,6 +433,18 @@ export const contract = {
   '/grove/recovery-key/create': {
     role: 'admin',
     params: () => z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
+    result: result<Changed>(),
+  },
+  /** The recovery key that `standby add` or `hand-over` left in this node's data directory, as 64 hex digits; null without one. */
+  '/grove/recovery-key/read': {
+    role: 'admin',
+    params: none,
+    result: result<{ readonly seed: string | null }>(),
+  },
+  /** Deletes that key from the data directory. Its seed proves that the caller has a copy. */
+  '/grove/recovery-key/forget': {
+    role: 'admin',
+    params: () => z.strictObject({ seed: z.string().max(64) }),
     result: result<Changed>(),
   },
   /** Founds a new grove with the members and params of one that nobody can lead. */

@@ -110,6 +110,7 @@ export const revertParams = () =>
     hash: hashSchema.optional(),
     names: z.array(paramNameSchema).min(1).max(applyChangesMax).optional(),
     secrets: z.boolean().optional(),
+    groups: z.boolean().optional(),
     ...settingsOptions,
   });
 

@@ -98,7 +98,7 @@ export type SecretAdvice = {
   readonly commands: readonly string[];
 };
 
-export interface Changed {
+export interface Changed extends Pick<Published, 'notes' | 'new_readers'> {
   /** The new version. */
   readonly seq: number;
   readonly secret_advice?: readonly SecretAdvice[];
@@ -108,8 +108,15 @@ export interface MembersChanged extends Changed {
   readonly members_count: number;
 }
 
+export interface AfterRemoval {
+  /** Ids of the tokens that the removed member came with. */
+  readonly tokens_withdrawn?: readonly string[];
+  /** The recovery key was made while the removed member led. */
+  readonly made_recovery_key?: true;
+}
+
 /** The fields of `Published` are there when the change also concerns groups or own values. */
-export interface Renamed extends MembersChanged, Partial<Omit<Published, 'seq'>> {}
+export interface Renamed extends MembersChanged, AfterRemoval, Partial<Omit<Published, 'seq'>> {}
 
 export interface Invited extends Renamed {
   /** The text for `/grove/join`; null when the node has no address that others can dial. */
@@ -117,7 +124,7 @@ export interface Invited extends Renamed {
   readonly already_member?: boolean;
 }
 
-export interface Revoked extends MembersChanged {
+export interface Revoked extends MembersChanged, AfterRemoval {
   /** The recovery key has ended every earlier right to lead. */
   readonly recovered?: boolean;
   /** Why the removed key can still take the grove. */
@@ -167,6 +174,8 @@ export interface StoredPayload {
 export interface FileApplied extends Published {
   /** `hidden`: the values look like a secret, and are emptied. */
   readonly changes: readonly (HistoryChange & { readonly hidden?: true })[];
+  /** Names of a flat file that became secrets. */
+  readonly sealed?: readonly string[];
   /** Names in the file that stand for a param of another spelling. */
   readonly renamed: readonly { readonly from: string; readonly to: string }[];
   readonly warnings: readonly string[];

@@ -194,6 +194,24 @@ export class EnrolmentDesk {
     this.#options.store.withdraw(hash, formatTimestamp(this.#options.now()));
   }
 
+  /** The tokens with which this key came, unless they are withdrawn. */
+  tokensOf(
+    fingerprint: string,
+  ): readonly { readonly id: string; readonly hash: string; readonly isValid: boolean }[] {
+    return this.#ends.tokens().flatMap((token) => {
+      const use = token.withdrawnAt === null ? this.#useOf(token) : null;
+      if (use === null || !use.enrolments.some((enrolment) => enrolment.fingerprint === fingerprint))
+        return [];
+      return [
+        {
+          id: enrolmentTokenId(token.hash),
+          hash: token.hash,
+          isValid: stateOfToken(use, this.#options.now()) === 'valid',
+        },
+      ];
+    });
+  }
+
   /** Tokens by their short names. */
   ids(): readonly { readonly id: string; readonly hash: string }[] {
     return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));

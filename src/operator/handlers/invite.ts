@@ -1,7 +1,9 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
+
 import { encodeInvite, printable, usesLevels } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
-import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
+import type { Member, Refusal, Verdict } from '../../protocol/types.ts';
+import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
+import { afterRemoval } from '../after-removal.ts';
 import { change, counted, execute } from '../change.ts';
 import { refuse } from '../errors.ts';
 import { findMember, findRevoked } from '../find-member.ts';
@@ -13,7 +15,10 @@ import { publishChange } from '../settings/publish.ts';
 // i[impl settings.invite]
 const inviteMethod = implement(
   '/grove/invite',
-  async (call, { fingerprint: name, label, at, replace, groups: named = [], ...options }) => {
+  async (
+    call,
+    { fingerprint: name, label, at, replace, keep_token: keepsToken = false, groups: named = [], ...options },
+  ) => {
     const held = call.control.version();
     const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
     const member = findMember(call.control, name);
@@ -53,14 +58,20 @@ const inviteMethod = implement(
     }
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
-    const leading = leadingMembers(call);
+    const replaced = holdersOf(call, invited, replace);
     const outcome =
       groups.length === 0
         ? await change(call, wanted, options, counted)
         : await publishChange(call, { ...wanted, groups }, options, { answered: counted });
     if (!outcome.ok) return outcome;
     const invite = await inviteText(call, fingerprint, at);
-    return { ok: true, value: { ...withKeyNotes(call, leading, outcome.value), invite } };
+    return {
+      ok: true,
+      value: {
+        ...afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
+        invite,
+      },
+    };
   },
 );
 
@@ -83,21 +94,26 @@ function replacing(replace: boolean | undefined): { readonly replace?: true } {
   return replace === true ? { replace } : {};
 }
 
-/** The members whose key can take the grove without a grant of its leader. */
-function leadingMembers({ control }: MethodCall): readonly string[] {
-  return control.leadingKeys().flatMap(({ fingerprint, is_member }) => (is_member ? [fingerprint] : []));
+/** The members that `replace` revokes, because they have this label. */
+function holdersOf({ control }: MethodCall, { fp, label }: Member, replace = false): readonly Named[] {
+  const members = replace ? control.members() : null;
+  return members?.ok === true
+    ? members.value.filter(
+        (other) => other.fingerprint !== fp && other.label.toLowerCase() === label.toLowerCase(),
+      )
+    : [];
 }
 
 // g[impl removal.replace]
-/** Adds a note for each of `leading` that the change has revoked. */
+/** Adds a note for each replaced member whose key can still lead. */
 function withKeyNotes<Answer extends object>(
   { control }: MethodCall,
-  leading: readonly string[],
+  replaced: readonly Named[],
   answer: Answer & { readonly notes?: readonly string[] },
 ): Answer {
   const notes = control
     .leadingKeys()
-    .filter(({ fingerprint, is_member }) => !is_member && leading.includes(fingerprint))
+    .filter((key) => replaced.some(({ fingerprint }) => fingerprint === key.fingerprint))
     .map(
       ({ fingerprint }) =>
         `the key of the replaced machine can still take the grove: run \`grove revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
@@ -105,19 +121,27 @@ function withKeyNotes<Answer extends object>(
   return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
 }
 
-const renameMethod = implement('/grove/rename', async (call, { fingerprint, label, replace, ...options }) => {
-  const member = findMember(call.control, fingerprint);
-  if (!member.ok) return member;
-  const { fingerprint: fp } = member.value;
-  const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
-  const held = call.control.version();
-  // The member gets the groups and own values of the one that it replaces.
-  const mayInherit = replace === true && held.ok && usesLevels(held.value);
-  const leading = leadingMembers(call);
-  const outcome = mayInherit
-    ? await publishChange(call, wanted, options, { answered: counted })
-    : await change(call, wanted, options, counted);
-  return outcome.ok ? { ok: true, value: withKeyNotes(call, leading, outcome.value) } : outcome;
-});
+const renameMethod = implement(
+  '/grove/rename',
+  async (call, { fingerprint, label, replace, keep_token: keepsToken = false, ...options }) => {
+    const member = findMember(call.control, fingerprint);
+    if (!member.ok) return member;
+    const { fingerprint: fp } = member.value;
+    const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
+    const held = call.control.version();
+    // The member gets the groups and own values of the one that it replaces.
+    const mayInherit = replace === true && held.ok && usesLevels(held.value);
+    const replaced = holdersOf(call, wanted, replace);
+    const outcome = mayInherit
+      ? await publishChange(call, wanted, options, { answered: counted })
+      : await change(call, wanted, options, counted);
+    return outcome.ok
+      ? {
+          ok: true,
+          value: afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
+        }
+      : outcome;
+  },
+);
 
 export const inviteMethods = [inviteMethod, renameMethod] satisfies Method[];

@@ -2,6 +2,7 @@
 
 import { shortFingerprint } from '../../protocol/index.ts';
 import type { Named } from '../../text/index.ts';
+import { afterRemoval } from '../after-removal.ts';
 import { change, counted, numbered } from '../change.ts';
 import type { Revoked } from '../contract/results.ts';
 import { refuse } from '../errors.ts';
@@ -13,7 +14,10 @@ import { findNamed } from '../schemas.ts';
 // g[impl removal.revoke]
 export const revokeMethod = implement(
   '/grove/revoke',
-  async (call, { fingerprint: name, recovery, destroyed = false, ...options }) => {
+  async (
+    call,
+    { fingerprint: name, recovery, destroyed = false, keep_token: keepsToken = false, ...options },
+  ) => {
     const member = findMember(call.control, name);
     const key =
       member.ok || (recovery === undefined && !destroyed) ? member : findRemovedKey(call, name, member);
@@ -43,6 +47,7 @@ export const revokeMethod = implement(
       if (!revoked.ok) return revoked;
       answer = { ...answer, ...revoked.value };
     }
+    answer = afterRemoval(call, [key.value], { keepsToken }, answer);
     if (destroyed) noteDestroyed(call, key.value);
     return { ok: true, value: { ...answer, ...whatRemains(call, fingerprint) } };
   },

@@ -2,6 +2,7 @@
 import type { Verdict } from '../../protocol/types.ts';
 import {
   changeWarnings,
+  choicesProblem,
   emptyFileProblem,
   exportSettings,
   parseSettingsFile,
@@ -20,13 +21,15 @@ export const settingsFileMethods = [
     if (!version.ok) return version;
     return { ok: true, value: { seq: version.value.seq, text: exportSettings(version.value).text } };
   }),
-  implement('/grove/apply-file', async (call, { text, prune, expect_seq, ...options }) => {
+  implement('/grove/apply-file', async (call, { text, prune, secret, plain, expect_seq, ...options }) => {
     const parsed = parseSettingsFile(text);
     if (parsed.problems.length > 0)
       return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
+    const misnamed = choicesProblem(parsed.file, { secret, plain });
+    if (misnamed !== null) return refuse('invalid_request', misnamed);
     const version = call.control.version();
     if (!version.ok) return version;
-    const plan = planSettings(parsed, version.value, { prune, readSource: refuseSource });
+    const plan = planSettings(parsed, version.value, { prune, secret, plain, readSource: refuseSource });
     if (plan.unreadable.length > 0) return refuseFile('invalid_request', plan.unreadable);
     if (plan.problems.length > 0) return refuseFile('requirements_invalid', plan.problems);
     if (plan.prunesAll) return refuse('invalid_request', `the file ${emptyFileProblem}`, { field: 'text' });
@@ -42,7 +45,8 @@ export const settingsFileMethods = [
       ...outcome.value,
       changes: withoutSecretLooks(changes, plan.secrets),
       renamed: plan.renamed,
-      warnings: [...doubts, ...changeWarnings(changes)],
+      ...(plan.sealed.length === 0 ? {} : { sealed: plan.sealed }),
+      warnings: [...doubts, ...changeWarnings(changes, plain)],
     };
     return { ok: true, value: value };
   }),

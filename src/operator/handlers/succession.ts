@@ -45,6 +45,25 @@ export const successionMethods = [
       outdatedMembers(call, options.force === true, 'follow another leader') ??
       change(call, { kind: 'recovery-key', key }, options, numbered),
   ),
+  // g[impl terms.key-before-grant]
+  implement('/grove/recovery-key/read', ({ control, actor }) => {
+    const seed = control.recoveryKey?.kept()?.seed ?? null;
+    if (seed !== null)
+      control.record({ method: '/grove/recovery-key/read', summary: 'read the recovery key', actor });
+    return { ok: true, value: { seed } };
+  }),
+  implement('/grove/recovery-key/forget', ({ control, actor }, { seed }) => {
+    const held = control.version();
+    if (!held.ok) return held;
+    if ((control.recoveryKey?.kept()?.seed ?? seed) !== seed)
+      return refuse(
+        'requirements_invalid',
+        'this is not the recovery key that the node keeps: save that key first',
+      );
+    control.recoveryKey?.forget();
+    control.record({ method: '/grove/recovery-key/forget', summary: 'moved the recovery key out', actor });
+    return { ok: true, value: { seq: held.value.seq } };
+  }),
   implement('/grove/found-again', async (call, { from, keep_leader: keepsLeader, force }) => {
     // The history ends with the old grove.
     const recent = from === undefined ? await recentVersions(call) : [];

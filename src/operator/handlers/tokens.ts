@@ -1,4 +1,5 @@
 /** The methods `/grove/token/…`: tokens with which new machines join without a typed fingerprint. */
+
 import {
   decodeEnrolmentToken,
   enrolmentTokenId,
@@ -9,6 +10,7 @@ import {
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { refuse } from '../errors.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
+import { tokenNotes } from '../secret-readers.ts';
 import { Names } from '../settings/names.ts';
 import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
 
@@ -20,7 +22,8 @@ export const tokenMethods = [
       const { desk, server } = call.enrolment;
       const checked = await checkGroups(call, named, force);
       if (!checked.ok) return checked;
-      const { groups, notes } = checked.value;
+      const { groups } = checked.value;
+      const notes = [...checked.value.notes, ...tokenNotes(call.control, groups)];
       const created = desk.create({
         usesMax: uses,
         expiresSeconds: expires_secs,

@@ -11,9 +11,10 @@ import {
   placeOf,
 } from '../../protocol/index.ts';
 import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import { standInProblem } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
-import { refuse } from '../errors.ts';
+import { type Refused, refuse } from '../errors.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
 import { type PlannedEdit, publishSettings, type SettingsOptions } from './publish.ts';
@@ -61,7 +62,7 @@ export async function applySettings(
 export async function setParam(call: Caller, request: SetRequest): Promise<Verdict<ParamPublished, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
-  const planned = planEdit(held.value, { set: [request] });
+  const planned = planEdit(held.value, { set: [request], force: request.force });
   if (!planned.ok) return planned;
   const published = await publishOne(call, held.value, planned.value, {
     ...request,
@@ -126,6 +127,7 @@ function planEdit(
     groups = [],
     prune = false,
     dry_run,
+    force = false,
   }: Omit<SettingsRequest, 'set'> & { readonly set?: readonly GivenValue[] | undefined },
 ): Verdict<PlannedEdit, Refusal> {
   const names = new Names(held);
@@ -140,6 +142,8 @@ function planEdit(
   }
   const values = planValues(held, names, set);
   if (!values.ok) return values;
+  const standIn = force ? null : refuseStandIns(values.value);
+  if (standIn !== null) return standIn;
   const places: Place[] = [];
   for (const given of unset) {
     const { name, on } = typeof given === 'string' ? { name: given, on: undefined } : given;
@@ -149,7 +153,12 @@ function planEdit(
   }
   const present = dry_run === undefined ? null : byPlace(allValues(held));
   const removed = places.filter((place) => present?.has(placeKey(place)) ?? true);
-  const listed = { ...values.value.edit, unset: removed, groups: editGroups(held, lists) };
+  const listed = {
+    ...values.value.edit,
+    unset: removed,
+    groups: editGroups(held, lists),
+    ...(lists.size === 0 ? {} : { derivedFrom: 'file' as const }),
+  };
   const edit = prune ? withPruned(held, listed, lists) : listed;
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
   if (dropsAny && set.length + groups.length === 0)
@@ -200,6 +209,20 @@ function planValues(
     secretValues.push(value.value);
   }
   return { ok: true, value: { edit: { set, secrets }, secretValues } };
+}
+
+// i[impl settings.stand-ins]
+function refuseStandIns({ edit: { secrets = [] }, secretValues }: PlannedEdit): Refused | null {
+  for (const [index, { name }] of secrets.entries()) {
+    const problem = standInProblem(secretValues[index] ?? '');
+    if (problem !== null)
+      return refuse(
+        'requirements_invalid',
+        `the value of ${name} ${problem}. If apps need this very text, use --force`,
+        { name, needs_force: true },
+      );
+  }
+  return null;
 }
 
 /** For values without a kind: the kind that the request gives the param on another level, or its present one, or one that fits. */

@@ -3,8 +3,8 @@
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
 
-import { diffPayloads, listChanges, secretsOf } from '../../protocol/index.ts';
-import type { Change, HistoryChange, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import { diffPayloads, listChanges, refuseUnaskedReaders, secretsOf } from '../../protocol/index.ts';
+import type { Change, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import {
   type Caller,
   type ChangeOptions,
@@ -18,7 +18,7 @@ import { type Refused, refuse } from '../errors.ts';
 import { bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
-import { firstForAllNotes, formerReaderNotes, readerNotes } from '../secret-readers.ts';
+import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
@@ -154,16 +154,18 @@ function describe(
   before: Payload,
   after: Payload,
   older: readonly NamedMember[],
-  { showsReaders = false, dry_run = false }: PublishOptions,
-): { readonly changes: readonly HistoryChange[]; readonly notes?: readonly string[] } {
+  { showsReaders = false, dry_run = false, force = false }: PublishOptions,
+): Pick<Published, 'changes' | 'notes' | 'new_readers'> {
+  const readers = describeReaderChanges(before, after, dry_run);
+  const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
-    ...firstForAllNotes(before, wanted, dry_run),
-    ...formerReaderNotes(before, after),
+    ...(readers.notes ?? []).filter((note) => refusal?.message.includes(note) !== true),
+    ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
-  return notes.length === 0 ? { changes } : { changes, notes };
+  return notes.length === 0 ? { changes } : { changes, ...readers, notes };
 }
 
 // i[impl roles.preview]

@@ -1,7 +1,8 @@
-/** Puts the settings of an earlier version back, as a new version. The members stay. */
+/** Puts the settings of an earlier version back, as a new version. The members stay, and so do the groups unless they are asked for. */
 
-import { allValues, isFingerprint, isSealed, placeKey, placeOf } from '../../protocol/index.ts';
+import { allValues, isFingerprint, isSealed, placeKey, placeOf, someOf } from '../../protocol/index.ts';
 import type {
+  GroupEdit,
   Payload,
   Place,
   Refusal,
@@ -44,7 +45,7 @@ export async function revertSettings(
   request: RevertRequest,
 ): Promise<Verdict<Reverted, Refusal>> {
   const { control } = call;
-  const { names, hash, seq: number } = request;
+  const { names, hash, seq: number, groups: withGroups = false } = request;
   const seq = hash ?? number;
   if (seq === undefined) return refuse('invalid_request', 'seq: name the version', { field: 'seq' });
   const earlier = control.version(seq);
@@ -74,7 +75,7 @@ export async function revertSettings(
     (difference) => !isOfSecret(difference) && !kept.has(difference.place.name),
   );
   const values = editValues(versions, [...plain, ...restored]);
-  const edit = { ...values, ...restoreGroups(versions, values, names === undefined) };
+  const edit = { ...values, ...restoreGroups(versions, values, withGroups) };
   const secretValues = restored.flatMap((secret) => opened.get(secret) ?? []);
 
   const isEmpty = Object.values(edit).every((list) => list.length === 0);
@@ -88,11 +89,17 @@ export async function revertSettings(
     expect_seq: request.expect_seq ?? held.value.seq,
     ...(isEmpty ? { dry_run: true } : {}),
   };
-  const published = await publishSettings(call, held.value, { edit, secretValues }, options);
+  const published = await publishSettings(
+    call,
+    held.value,
+    { edit: { ...edit, derivedFrom: 'history' }, secretValues },
+    options,
+  );
   if (!published.ok) return published;
   const notes = [
     ...(published.value.notes ?? []),
-    ...newcomerNotes(versions, wanted, names === undefined),
+    ...newcomerNotes(versions, wanted, withGroups),
+    ...(withGroups || names !== undefined ? [] : groupNotes(versions, values, edit.groups)),
     ...trialNotes(held.value),
   ];
   const shown = (secrets: readonly Difference[]) =>
@@ -210,6 +217,23 @@ function restoreGroups(
   const later = isWhole ? [...present.keys()].filter((name) => !lists.has(name) && !inUse.has(name)) : [];
   for (const name of later) if (newcomersOf(name).length > 0) lists.set(name, newcomersOf(name));
   return { groups: editGroups(held, lists), dropGroups: later.filter((name) => !lists.has(name)) };
+}
+
+/** Names the groups that `--groups` would change. `remade`: those that this revert makes again. */
+function groupNotes(
+  versions: Versions,
+  values: ReturnType<typeof editValues>,
+  remade: readonly GroupEdit[],
+): readonly string[] {
+  const { groups, dropGroups } = restoreGroups(versions, values, true);
+  const names = [...groups.map(({ name }) => name), ...dropGroups].filter(
+    (name) => !remade.some((group) => group.name === name),
+  );
+  return names.length === 0
+    ? []
+    : [
+        `These groups changed since version ${versions.earlier.seq} and stay as they are: ${someOf(names)}. --groups reverts them too.`,
+      ];
 }
 
 /** Newcomers that one note names. */

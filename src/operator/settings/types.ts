@@ -59,6 +59,8 @@ export interface Published {
   readonly changes: readonly HistoryChange[];
   /** The id of the trial that the change began. */
   readonly trial?: number;
+  /** The members that this change makes readers of existing secrets. */
+  readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
   /** Sentences to show unchanged. */
   readonly notes?: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** Adds machines that came with an enrolment token to the members, each under a label that no member or group has. */
+/** Adds machines that came with an enrolment token to the members, each under a label that no group has and no member ever had. */
 import { labelCharactersMax } from '../limits.ts';
 import { labelProblem } from '../payload/names.ts';
 import type { Member, Newcomer } from '../types.ts';
@@ -6,22 +6,28 @@ import type { Member, Newcomer } from '../types.ts';
 const fallbackLabel = 'node';
 
 // g[impl enrolment.labels] g[impl enrolment.together]
-/** All members afterwards. Newcomers beyond `membersMax` are left out, and those who are members already keep their label. */
+/**
+ * All members afterwards. Newcomers beyond `membersMax` are left out, and those who are members already keep their label. `reserved`: names
+ * of groups, and former labels. `skipsGaps`: that list may be incomplete, so a number below the highest one in use counts as reserved.
+ */
 export function withNewcomers(
   members: readonly Member[],
   newcomers: readonly Newcomer[],
   membersMax: number,
-  groupNames: readonly string[] = [],
+  reserved: readonly string[] = [],
+  skipsGaps = false,
 ): readonly Member[] {
   const known = new Set(members.map(({ fp }) => fp));
   const taken = new Set(
-    [...members.map(({ label }) => label), ...groupNames].map((name) => name.toLowerCase()),
+    [...members.map(({ label }) => label), ...reserved].map((name) => name.toLowerCase()),
   );
   const after = [...members];
   for (const { fp, wanted, isNumbered } of newcomers) {
     if (after.length >= membersMax) break;
     if (known.has(fp)) continue;
-    const label = freeLabel(labelProblem(wanted) === null ? wanted : fallbackLabel, isNumbered, taken);
+    const stem = labelProblem(wanted) === null ? wanted : fallbackLabel;
+    const from = skipsGaps && isNumbered ? highestNumber(stem, taken) + 1 : 1;
+    const label = freeLabel(stem, isNumbered, taken, from);
     known.add(fp);
     taken.add(label.toLowerCase());
     after.push({ fp, label });
@@ -30,10 +36,20 @@ export function withNewcomers(
 }
 
 /** `clinic-` numbered: clinic-1, clinic-2, …; `web` not numbered: web, web-2, web-3, … */
-function freeLabel(wanted: string, isNumbered: boolean, taken: ReadonlySet<string>): string {
-  for (let number = 1; ; number += 1) {
+function freeLabel(wanted: string, isNumbered: boolean, taken: ReadonlySet<string>, from: number): string {
+  for (let number = from; ; number += 1) {
     const ending = isNumbered ? String(number) : number === 1 ? '' : `-${number}`;
     const label = [...wanted].slice(0, labelCharactersMax - ending.length).join('') + ending;
     if (!taken.has(label.toLowerCase())) return label;
   }
+}
+
+function highestNumber(stem: string, taken: ReadonlySet<string>): number {
+  const prefix = stem.toLowerCase();
+  let highest = 0;
+  for (const label of taken) {
+    const ending = label.startsWith(prefix) ? label.slice(prefix.length) : '';
+    if (/^\d{1,6}$/.test(ending)) highest = Math.max(highest, Number(ending));
+  }
+  return highest;
 }

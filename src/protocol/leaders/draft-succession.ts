@@ -45,6 +45,12 @@ export function draftSuccession(
   change: SuccessionChange,
   { signer, now }: { readonly signer: TermsSigner; readonly now: number },
 ): SuccessionVerdict {
+  if ('recoveryKey' in change && current.recovery_key === undefined) {
+    const { now: _pending, standby: _granted, ...rest } = current;
+    const succession = withRecoveryKey(current, change.recoveryKey, signer);
+    const draft = draftSuccession({ ...rest, ...succession }, change, { signer, now });
+    return draft.ok && draft.value === null ? kept(current, succession) : draft;
+  }
   switch (change.kind) {
     case 'standby':
       return change.add ? addStandby(current, change.fp, signer) : removeStandby(current, change.fp, signer);
@@ -127,20 +133,24 @@ function handingOver(current: Payload, standby: readonly Standby[], signer: Term
   return { ...successionOf(current), terms: chainOf(current, signer), standby, now: true };
 }
 
-/**
- * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because members
- * that know it refuse their payloads.
- */
 // g[impl terms.recovery-key]
 function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): SuccessionVerdict {
   if (current.recovery_key === key) return { ok: true, value: null };
   if (current.recovery_key !== undefined) {
     return refuse(
       'already_installed',
-      'this grove has a recovery key, and it is never replaced: members refuse every other one',
+      'this grove has a recovery key, and it is never replaced: members refuse every other one. If `standby add` or `hand-over` made it, run this command on the node that led then',
     );
   }
-  return kept(current, { ...reissued(current, current.standby ?? [], signer), recovery_key: key });
+  return kept(current, withRecoveryKey(current, key, signer));
+}
+
+/**
+ * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because members
+ * that know it refuse their payloads.
+ */
+function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
+  return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
 }
 
 function takeOver(

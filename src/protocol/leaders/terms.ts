@@ -1,7 +1,15 @@
 /**
- * The terms of a grove: its successive leaders, and the signatures that prove each change. A leader grants members
- * the right to begin the next term, and the recovery key can start a new chain. A node verifies the whole chain from
- * the founder's key or the recovery key alone, after any time offline.
+ * Proves who leads a grove.
+ *
+ * A member may be off for months while the leader changes several times, and when it returns it may reach only one peer. There is no vote
+ * that it could ask. So every payload carries its own proof: a chain of terms. A term is one leader's time in office, and holds a grant,
+ * the signature with which the leader before allowed this key to follow. The first term is the founder's, or is signed by the recovery key,
+ * which thereby begins a new chain and ends every older one. A leader numbers its grants with an issue, and withdraws them all by raising
+ * that number; the rank says which of two grants of one issue wins. `lineOf` writes these numbers into one text, the line, by which
+ * `payload-order.ts` orders payloads before it looks at their versions.
+ *
+ * What must always hold: a chain verifies from the founder's key or the recovery key alone, and a grant is valid only in the grove and on
+ * the chain for which it was signed.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';

@@ -1,7 +1,16 @@
 /**
- * Whether a newer payload builds on the one that it replaces, and which changes are lost if it does not. Payloads do
- * not name their predecessors, so only their terms, numbers and dates can tell.
+ * Finds the changes that a grove has lost.
+ *
+ * A payload is the whole state, and the newest one wins. A standby that takes over while it is behind, or a leader from an old backup,
+ * therefore publishes a state without the last changes. If one of them was a removal, the removed member is back, and nobody was told.
+ * Payloads do not name their predecessors, so a member judges by terms, numbers and dates whether a new payload builds on its own
+ * (`judgeDescent`), and hands the replaced one to the leader if it does not. The leader compares three payloads, as a merge does: the
+ * common base, the replaced one, and the one in force (`undoneChanges`).
+ *
+ * What must always hold: nothing is merged by itself, because the replaced payload may be a thief's. Each lost change is named until the
+ * operator repeats or dismisses it, and until then a member that came back gets no new secret and no key.
  */
+
 import { sha256Hex } from '../crypto/hash.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -9,8 +18,10 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { allValues, byPlace, isSealed, placeKey, placeOf } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { diffPayloads } from '../payload/payload-diff.ts';
+import { leaderAndStandbys } from '../secrets/exposure.ts';
+import { meantReaders } from '../secrets/readers-rule.ts';
 import { wrappedFor } from '../secrets/secrets.ts';
-import type { Member, Payload, Place, Secret, Trial, Value } from '../types.ts';
+import type { Member, Payload, Place, Trial, Value } from '../types.ts';
 import { branchedFrom, lineOf } from './terms.ts';
 
 /** `doubted`: the two payloads alone do not tell. The leader's history may. */
@@ -141,10 +152,6 @@ function undoneStandbys(sides: Sides): Pick<UndoneChanges, 'standbysBack' | 'sta
     standbysBack: removed.filter(({ fp }) => present.includes(fp)),
     standbysLost: added.filter(({ fp }) => !earlier.some(({ leader_fp }) => leader_fp === fp)),
   };
-}
-
-function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
-  return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 
 /** Fingerprints of the leaders whose terms `to` has and `from` does not, oldest first. */
@@ -284,7 +291,16 @@ export function returnedReaders(
   payload: Payload,
   secret: Value,
 ): ReturnedReaders | null {
-  if (!isSealed(secret) || !undone.blocksSecrets) return null;
+  return allReturnedReaders(undone, payload, secret)[0] ?? null;
+}
+
+/** As `returnedReaders`, of every kind. */
+export function allReturnedReaders(
+  undone: UndoneChanges,
+  payload: Payload,
+  secret: Value,
+): readonly ReturnedReaders[] {
+  if (!isSealed(secret) || !undone.blocksSecrets) return [];
   const { on } = secret;
   const standbys = (payload.standby ?? []).map(({ leader_fp }) => leader_fp);
   const meant = meantReaders(payload, secret);
@@ -299,18 +315,13 @@ export function returnedReaders(
   const backAsStandby = undone.standbysBack.filter(({ fp }) => standbys.includes(fp) && !readsAsMember(fp));
   const reading = (to: ReturnedReaders['to'], back: readonly Member[]) => {
     const members = back.filter(({ fp }) => fp !== payload.leader_fp && readers.has(fp));
-    return members.length === 0 ? null : { to, members };
+    return members.length === 0 ? [] : [{ to, members }];
   };
-  return (
-    reading('grove', undone.membersBack) ??
-    reading('group', backInGroup) ??
-    reading('standbys', backAsStandby)
-  );
-}
-
-function meantReaders({ members, groups = [] }: Payload, secret: Secret & Place): readonly string[] {
-  if (secret.on === undefined) return (secret.for ?? members).map(({ fp }) => fp);
-  return groups.find(({ name }) => name === secret.on)?.members ?? [secret.on];
+  return [
+    ...reading('grove', undone.membersBack),
+    ...reading('group', backInGroup),
+    ...reading('standbys', backAsStandby),
+  ];
 }
 
 function notListed(members: readonly Member[], payload: Payload): readonly Member[] {

@@ -5,9 +5,23 @@
 import { assert } from '../assert.ts';
 import { isListed } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
-import { type NextGrove, type SecretSealer, type SecretToSet, wrapFor } from '../secrets/draft-secrets.ts';
+import {
+  type NextGrove,
+  type SecretSealer,
+  type SecretToSet,
+  servable,
+  wrapFor,
+} from '../secrets/draft-secrets.ts';
 import { sealSecretValue, valueKeyBytes } from '../secrets/secret-values.ts';
-import { isKeyAwaited, keyIsAwaited, type OwnKey, openKey, openSecret } from '../secrets/secrets.ts';
+import {
+  isKeyAwaited,
+  keyIsAwaited,
+  type OwnKey,
+  openKey,
+  openSecret,
+  pendingKey,
+  secretsOf,
+} from '../secrets/secrets.ts';
 import type { Payload, SealedValue, Value, Verdict, WrappedKey } from '../types.ts';
 import { valuesOf } from './member-values.ts';
 import { isSealed, placeKey, placeOf, withLevels } from './places.ts';
@@ -35,7 +49,7 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
     if (!isSealed(secret)) return secret;
     const readers = entitledTo(payload, secret);
     const kept = (secret.for ?? []).filter(({ fp }) => readers.has(fp));
-    const lacking = lackingOf(readers, kept).filter((fp) => sealer.keyOf(fp) !== null);
+    const lacking = servable(lackingOf(readers, kept), secret, sealer);
     // A leader that came by a recovery may be unable to open the secret. It passes the secret on as it is.
     const key = lacking.length === 0 ? null : ownKeyOf(groveId, secret, sealer.own);
     const added = key === null ? [] : wrapFor(lacking, key, { groveId, secret: secret.name }, sealer);
@@ -86,9 +100,12 @@ export function awaitedKeys(payload: Payload): readonly { readonly fp: string; r
   );
 }
 
-/** Fingerprints of the members that await a key of one of `levelSecrets`. */
+/** Fingerprints of the members that await the key of a secret that is not for every member. */
 export function awaitedReaders(payload: Payload): readonly string[] {
-  return [...new Set(awaitedKeys(payload).map(({ fp }) => fp))];
+  const named = secretsOf(payload).flatMap(
+    (secret) => secret.for?.filter(({ key }) => key === pendingKey) ?? [],
+  );
+  return [...new Set([...named, ...awaitedKeys(payload)].map(({ fp }) => fp))];
 }
 
 /** Fingerprints of the members whose own value of some param is a secret whose key they await. */
@@ -102,8 +119,8 @@ export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
 
 /** Whether the member is a reader of this secret, and its key is still on its way. */
 export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: string): boolean {
-  if (secret.for === undefined) return isKeyAwaited(payload, secret.name, fingerprint);
-  if (secret.on === undefined && !isUnderTrial(payload, secret)) return false;
+  if (secret.for === undefined || (secret.on === undefined && !isUnderTrial(payload, secret)))
+    return isKeyAwaited(payload, secret.name, fingerprint);
   return !secret.for.some(({ fp }) => fp === fingerprint) && entitledTo(payload, secret).has(fingerprint);
 }
 

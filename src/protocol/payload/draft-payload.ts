@@ -90,6 +90,8 @@ export interface DraftOptions {
   readonly seqAbove?: number;
   /** Nodes that `current` does not list may have its grove key, so the payload gets a new one. */
   readonly leavesOut?: boolean | undefined;
+  /** Labels that members had. A settings file may still name them, so no enrolment gives them out. */
+  readonly formerLabels?: readonly string[];
 }
 /** The changed content; null when the change has no effect. */
 type ContentVerdict = Verdict<Content | null, Refusal>;
@@ -269,7 +271,7 @@ function changeMembers(
 function enrol(
   current: Payload,
   newcomers: readonly Newcomer[],
-  { limits: { membersMax } = payloadLimits }: DraftOptions,
+  { limits: { membersMax } = payloadLimits, formerLabels = [] }: DraftOptions,
 ): Content | null {
   const fitting: Newcomer[] = [];
   // Has the groups that the batch makes, which count towards the limit on groups.
@@ -282,7 +284,15 @@ function enrol(
     if (made.length > 0) grown = withLevels(grown, inGroups(grown, made));
   }
   const groupNames = (grown.groups ?? []).map(({ name }) => name);
-  const members = withNewcomers(current.members, fitting, membersMax, groupNames);
+  // Only the founder has seen every member.
+  const isLaterLeader = current.terms?.at(-1)?.grant !== undefined;
+  const members = withNewcomers(
+    current.members,
+    fitting,
+    membersMax,
+    [...groupNames, ...formerLabels],
+    isLaterLeader,
+  );
   const added = members.slice(current.members.length).map(({ fp }) => fp);
   if (added.length === 0) return null;
   const edits = added.flatMap((fp) => joining(fp, fitting.find((newcomer) => newcomer.fp === fp)?.groups));

@@ -101,6 +101,29 @@ export const problemTable = {
       next: say`${runOn(member, 'grove status')}, which names the command that takes the version`,
     }),
   },
+  'removed-key-leads': {
+    gravity: 'grave',
+    title: 'A revoked key has taken the grove',
+    words: ({
+      name,
+      seq,
+      mayHaveRecoveryKey,
+    }: {
+      name: string;
+      seq: number;
+      mayHaveRecoveryKey: boolean;
+    }) => {
+      const way = mayHaveRecoveryKey
+        ? say`It may have the recovery key, or make one: on a member that you trust, ${run(step('grove found-again', '--force', '--from', String(seq)))}`
+        : say`On a member that you trust, ${run(step('grove take-over', '--recovery-key', 'FILE', '--from', String(seq)))}`;
+      return say`${name} was revoked in version ${seq}, and its key has taken the grove since: the settings may be a thief's. ${way}`;
+    },
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'it follows a key that was revoked',
+      next: runOn(member, 'grove status'),
+    }),
+  },
   'store-unreadable': {
     gravity: 'grave',
     title: 'The database cannot be read',
@@ -333,6 +356,18 @@ export const problemTable = {
       return say`${name} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: ${steps} here. If the machine is destroyed, ${run(step('grove revoke', short, '--destroyed'))}`;
     },
   },
+  'recovery-key-needed': {
+    gravity: 'warning',
+    title: 'A second key can lead, and there is no recovery key',
+    words: (names: readonly string[]) =>
+      say`${listed(names)} can take over, and the grove has no recovery key: a thief of such a machine could make one, and keep the grove for good. Here, ${run(ctlStep('grove recovery-key create', 'FILE'))}`,
+  },
+  'recovery-key-on-node': {
+    gravity: 'warning',
+    title: 'The recovery key is still on this machine',
+    words: (path: string) =>
+      say`the grove's recovery key is in ${path} and in no backup, so it would be lost or stolen with this machine. To move it out, ${run(ctlStep('grove recovery-key create', 'FILE'))}`,
+  },
   'changes-undone': {
     gravity: 'warning',
     title: 'The grove went on without some changes',
@@ -457,13 +492,11 @@ export const problemTable = {
   },
 
   // Advice
-  'no-standby': {
+  'no-recovery-key': {
     gravity: 'advice',
-    title: 'Nobody could take over',
-    words: (facts: { candidate: string } | { unheard: readonly string[] }) =>
-      'candidate' in facts
-        ? say`if this machine is lost, nobody can publish: ${run(ctlStep('grove standby add', facts.candidate))}, or ${step('grove standby none')} if that is meant`
-        : say`if this machine is lost, nobody can publish: no standby (${facts.unheard.join(', ')}) has ever had a link. Let one join, or ${run(ctlStep('grove standby add', 'MEMBER'))} for a member that runs`,
+    title: 'The grove has no recovery key',
+    words: () =>
+      say`if this machine is lost, nobody can publish: ${run(ctlStep('grove recovery-key create', 'FILE'))}, and keep the file off the machines`,
   },
   'handed-over': {
     gravity: 'advice',

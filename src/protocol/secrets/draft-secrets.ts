@@ -18,6 +18,7 @@ import type {
   Payload,
   Place,
   Refusal,
+  SealedValue,
   Secret,
   SecretEntry,
   Standby,
@@ -25,7 +26,17 @@ import type {
   WrappedKey,
 } from '../types.ts';
 import { groveKeyName, type KeyPlace, sealSecretValue, valueKeyBytes, wrapKeys } from './secret-values.ts';
-import { groveKeyOf, type OwnKey, openKey, openSecret, openWith, secretsOf, wrappedFor } from './secrets.ts';
+import {
+  groveKeyOf,
+  type OwnKey,
+  openKey,
+  openSecret,
+  openWith,
+  pendingKey,
+  readersOf,
+  secretsOf,
+  wrappedFor,
+} from './secrets.ts';
 
 /** What sealing needs: the leader's key, the known keys of members, and randomness. */
 export interface SecretSealer {
@@ -33,6 +44,8 @@ export interface SecretSealer {
   /** 64 hex digits; null for a member that was not heard with a program that knows secrets. */
   keyOf(fingerprint: string): string | null;
   randomBytes(length: number): Uint8Array;
+  /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. */
+  withheldFrom?(secret: SealedValue): readonly string[];
   /** Keys that were wrapped before the change, see `planKeys`. */
   readonly prepared?: PreparedKeys | undefined;
 }
@@ -126,23 +139,32 @@ class SecretDraft {
       return { ok: true, value: true };
     }
     const readers = this.#withLeaders(named);
-    const unknown = named.filter((fp) => this.#sealer.keyOf(fp) === null);
+    // A new leader lacks the public keys of members that are off. Those that were readers get their keys when they are heard.
+    const earlier = new Set(before === undefined ? [] : readersOf(this.#current, before));
+    const unknown = named.filter((fp) => this.#sealer.keyOf(fp) === null && !earlier.has(fp));
     if (unknown.length > 0) return keysUnknown(unknown.map((fp) => labelOf(this.#next.members, fp)));
     const hasReaders = before?.for?.map(({ fp }) => fp).join() === readers.join();
     if (before !== undefined && before.kind === kind && hasReaders && this.#valueOf(before) === value)
       return null;
     const key = this.#sealer.randomBytes(valueKeyBytes);
-    const secret = { name, kind, seq, for: this.#wrapFor(readers, key, name) };
+    const known = readers.filter((fp) => this.#sealer.keyOf(fp) !== null);
+    const pending = readers.map((fp) => ({ fp, key: pendingKey }));
+    const secret = { name, kind, seq, for: withKeys(pending, this.#wrapFor(known, key, name)) };
     this.#put({ ...secret, value: this.#seal(secret, value, key) });
     return { ok: true, value: true };
   }
 
   // g[impl secret.keys]
   entries(): readonly SecretEntry[] {
-    const secrets = this.#secrets.map((secret) => this.#forLeaders(secret));
-    if (secrets.every((secret) => secret.for !== undefined)) return secrets;
+    const secrets = this.#secrets.map((secret) => this.#withMissingKeys(secret));
+    const shared = secrets.find((secret) => secret.for === undefined);
+    if (shared === undefined) return secrets;
     const members = this.#next.members.map(({ fp }) => fp);
-    const lacking = members.filter((fp) => !this.#wrapped.has(fp) && this.#sealer.keyOf(fp) !== null);
+    const lacking = servable(
+      members.filter((fp) => !this.#wrapped.has(fp)),
+      shared,
+      this.#sealer,
+    );
     const added = this.#groveKey === null ? [] : this.#wrapFor(lacking, this.#groveKey, groveKeyName);
     const wrapped = new Map([...this.#wrapped, ...added.map(({ fp, key }) => [fp, key] as const)]);
     return [{ name: groveKeyName, keys: members.map((fp) => wrapped.get(fp) ?? null) }, ...secrets];
@@ -184,19 +206,38 @@ class SecretDraft {
     return [...new Set([...named, ...known])].sort();
   }
 
-  #forLeaders(secret: Secret): Secret {
+  /** Adds the keys of new standbys, and of named readers that have been heard since. */
+  #withMissingKeys(secret: Secret): Secret {
     if (secret.for === undefined) return secret;
-    const present = secret.for.map(({ fp }) => fp);
-    const missing = this.#withLeaders(present).filter((fp) => !present.includes(fp));
+    const served = new Set(secret.for.flatMap(({ fp, key }) => (key === pendingKey ? [] : [fp])));
+    const lacking = this.#withLeaders(secret.for.map(({ fp }) => fp)).filter((fp) => !served.has(fp));
+    const missing = servable(lacking, secret, this.#sealer);
     const key = missing.length === 0 ? null : this.#ownKeyOf(secret);
-    if (key === null) return secret;
-    const added = this.#wrapFor(missing, key, secret.name);
-    return { ...secret, for: [...secret.for, ...added].sort((left, right) => (left.fp < right.fp ? -1 : 1)) };
+    return key === null
+      ? secret
+      : { ...secret, for: withKeys(secret.for, this.#wrapFor(missing, key, secret.name)) };
   }
 
   #wrapFor(members: readonly string[], key: Uint8Array, secret: string): readonly WrappedKey[] {
     return wrapFor(members, key, { groveId: this.#current.grove_id, secret }, this.#sealer);
   }
+}
+
+// g[impl undone.no-keys]
+/** The readers among `lacking` that can get their key to this value now. */
+export function servable(
+  lacking: readonly string[],
+  secret: SealedValue,
+  sealer: SecretSealer,
+): readonly string[] {
+  const known = lacking.filter((fp) => sealer.keyOf(fp) !== null);
+  const withheld = new Set(known.length === 0 ? [] : sealer.withheldFrom?.(secret));
+  return known.filter((fp) => !withheld.has(fp));
+}
+
+function withKeys(present: readonly WrappedKey[], added: readonly WrappedKey[]): readonly WrappedKey[] {
+  const keys = new Map([...present, ...added].map((wrapped) => [wrapped.fp, wrapped]));
+  return [...keys.values()].sort((left, right) => (left.fp < right.fp ? -1 : 1));
 }
 
 /** `members`: fingerprints whose keys are known. */
@@ -233,10 +274,13 @@ export function planKeys(
   const isFirst = keys === null && setsSecretForAll(current, change);
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
+  const shared = secretsOf(current).find((secret) => secret.for === undefined);
+  const withheld = new Set(shared && sealer.withheldFrom?.(shared));
   const lacking = current.members.filter(
     ({ fp }, index) =>
       (isNew || keys?.keys[index] === null) &&
       !(change.kind === 'revoke' && change.fp === fp) &&
+      !withheld.has(fp) &&
       sealer.keyOf(fp) !== null,
   );
   if (lacking.length <= stepMembers) return null;

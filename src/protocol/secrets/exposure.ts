@@ -83,7 +83,8 @@ export function roleExposuresOf(before: Payload, after: Payload): readonly Expos
     .map(({ fp, label }) => ({ fingerprint: fp, label, couldRead: [], mayHaveRead: [], role }));
 }
 
-function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
+/** Fingerprints of the members that read every secret. */
+export function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
   return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 

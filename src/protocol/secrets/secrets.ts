@@ -119,6 +119,12 @@ export function changedSecrets(
   return [...new Set(changed.map(({ name }) => name))];
 }
 
+/**
+ * Stands in `for` in place of a wrapped key while the leader lacks the reader's public key. It has the form of one, so that released
+ * programs keep the reader too.
+ */
+export const pendingKey = 'A'.repeat(wrappedKeyCharacters);
+
 export const keyIsAwaited =
   'is a secret whose key this node has not received yet: the leader sends it within a minute of hearing this node';
 
@@ -128,6 +134,7 @@ export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict
   const secret = secretsOf(payload).find((entry) => entry.name === name);
   if (secret === undefined) return { ok: false, reason: 'is no secret of the grove any more' };
   const wrapped = wrappedFor(payload, secret, own.fingerprint);
+  if (wrapped === pendingKey) return { ok: false, reason: keyIsAwaited };
   if (wrapped === null) {
     const reason =
       secret.for === undefined
@@ -145,11 +152,12 @@ export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict
     : { ok: true, value };
 }
 
-/** The secret is for every member, and the leader has not published the grove key for this one yet. */
+/** The secret is for this member, and the leader has not published its key yet. */
 export function isKeyAwaited(payload: Payload, name: string, fingerprint: string): boolean {
   const secret = secretsOf(payload).find((entry) => entry.name === name);
   return (
-    secret !== undefined && secret.for === undefined && wrappedFor(payload, secret, fingerprint) === null
+    secret !== undefined &&
+    wrappedFor(payload, secret, fingerprint) === (secret.for === undefined ? null : pendingKey)
   );
 }
 

@@ -80,6 +80,7 @@ export function diskOf(store: NodeStore, around: DiskCircumstances): GroveStore 
     savePeers: relaxed(store.savePeers),
     park: writing(store.park),
     noteReplaced: writing(store.noteReplaced),
+    keepNotes: writing(store.keepNotes),
     keepForkEvidence: writing(store.keepForkEvidence),
     refuse: relaxed(store.refuse),
     appendEvents: relaxed(store.appendEvents),

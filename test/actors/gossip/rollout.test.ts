@@ -1,7 +1,7 @@
 /** What the leader and its members report about the progress of the newest version. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appOf, create, map } from '../apps/app-fixture.ts';
-import { adviceOf, rollout, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
+import { adviceOf, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
@@ -115,14 +115,11 @@ it('a leader that starts again waits a minute for its members, and says then who
 });
 
 // i[verify daemon.advice]
-it('a leader without a standby is advised to take one that is linked', async () => {
-  const [leader] = (await grove.formed(2)) as [TestNode, TestNode];
-  for (const number of [3, 4, 5, 6, 7])
-    await leader.change({
-      kind: 'invite',
-      member: { fp: signerOf(number).fingerprint, label: `off-${number}` },
-    });
-  expect(adviceOf(leader)).toEqual([expect.stringContaining('grove standby add node-2')]);
+it('a leader is advised to make the recovery key, whose lack is a problem once a second key can lead', async () => {
+  const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
+  expect(adviceOf(leader)).toEqual([expect.stringContaining('grove recovery-key create')]);
+  await leader.change({ kind: 'standby', add: true, fp: member.fingerprint });
+  expect(problemsOf(leader)).toMatchObject([{ code: 'recovery-key-needed' }]);
 });
 
 // i[verify daemon.advice]

@@ -65,10 +65,9 @@ type MakeControl = (args: Action['args'], about: About) => Control | null;
 /** By the `command` of an action. */
 const controls: { readonly [command: string]: MakeControl } = {
   'grove standby add': () => open('Choose a standby', '/grove/standby/add', { kind: 'choose-standby' }),
-  'grove standby none': () => open('Have no standby', '/grove/standby/none', { kind: 'no-standby' }),
   'grove standby remove': () => link('remove', 'node'),
   'grove recovery-key create': () =>
-    open('Create a recovery key', '/grove/recovery-key/create', { kind: 'recovery-key' }),
+    open('Save the recovery key', '/grove/recovery-key/create', { kind: 'recovery-key' }),
   'grove take-over': (args) =>
     args.length === 0 && isHandedOver()
       ? open('Take back the hand-over', '/grove/take-over', { kind: 'take-back' })

@@ -35,25 +35,27 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
     message: `Revert ${name === undefined ? '' : `${name} `}to version ${seq}`,
   });
   const [secrets, setSecrets] = useState(false);
+  const [groups, setGroups] = useState(false);
   const [answer, setAnswer] = useState<Answer<Reverted> | null>(null);
   const wanted = {
     ...(hash === undefined ? { seq } : { hash }),
     ...(name === undefined ? {} : { names: [name] }),
     ...(secrets ? { secrets } : {}),
+    ...(groups ? { groups } : {}),
   };
   const current = status.value?.is_member === true ? status.value.current_seq : 0;
-  const [previewed, setPreviewed] = useState(secrets);
+  const [previewed, setPreviewed] = useState({ secrets, groups });
   useEffect(() => {
     let isWanted = true;
     void request('/grove/revert', { ...wanted, dry_run: true }).then((preview) => {
       if (!isWanted) return;
       setAnswer(preview);
-      setPreviewed(secrets);
+      setPreviewed({ secrets, groups });
     });
     return () => {
       isWanted = false;
     };
-  }, [secrets, current]);
+  }, [secrets, groups, current]);
   const preview = answer?.ok === true ? answer.value : null;
   const changedSecrets = namesOf(preview?.secrets_changed);
   const unreadable = namesOf(preview?.secrets_unreadable);
@@ -65,7 +67,9 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
         params={() => ({ ...wanted, ...optionParams(options) })}
         basis={{ seq: preview?.seq ?? current, changed: () => 'the list of changes was made anew' }}
         submit={submitText(options, 'Revert')}
-        disabled={isEmpty || previewed !== secrets || isIncomplete(options)}
+        disabled={
+          isEmpty || previewed.secrets !== secrets || previewed.groups !== groups || isIncomplete(options)
+        }
         cancel={closeDialog}
         done={(reverted) => {
           announce(reverted);
@@ -74,7 +78,7 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
       >
         <p>
           A new version gives{' '}
-          {name === undefined ? 'params and groups what they' : `${name} the values that it`} had at version{' '}
+          {name === undefined ? 'params the values that they' : `${name} the values that it`} had at version{' '}
           {seq}. Nobody is invited or revoked.
         </p>
         <div class="preview" role="status">
@@ -82,7 +86,15 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
           {answer?.ok === false && <Refusal refusal={answer.refusal} />}
           {preview !== null && <h3>{isEmpty ? 'Nothing would change.' : 'This would change'}</h3>}
           {preview !== null && <ChangeList changes={preview.changes} />}
+          {preview?.notes?.map((note) => (
+            <p key={note} class="warning">
+              {note}
+            </p>
+          ))}
         </div>
+        {name === undefined && (
+          <Tick text="Put back the lists of the groups too" value={groups} change={setGroups} />
+        )}
         {name === undefined && (changedSecrets !== '' || secrets) && (
           <Tick
             text={`Also revert the secrets that changed since: ${changedSecrets}`}

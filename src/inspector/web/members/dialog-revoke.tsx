@@ -12,6 +12,7 @@ const olderNamedMax = 10;
 export function RevokeDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
   const [key, setKey] = useState('');
   const [isDestroyed, setDestroyed] = useState(false);
+  const [keepsToken, setKeepsToken] = useState(false);
   const right = succession.value?.can_still_lead?.find((known) => known.fingerprint === fingerprint);
   const older = membersPageQuery({ program: olderProgram, limit: olderNamedMax }).value.value;
   const others = older?.rows.filter((other) => other.fingerprint !== fingerprint) ?? [];
@@ -23,6 +24,7 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
       params={() => ({
         fingerprint,
         ...recoveryParams(key, status.value?.own_fp ?? ''),
+        ...(keepsToken ? { keep_token: true } : {}),
         ...(isDestroyed ? { destroyed: true } : {}),
       })}
       submit={`Revoke ${label}`}
@@ -37,6 +39,7 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
       <p>
         <code class="wrap">{fingerprint}</code>
       </p>
+      <Tick text="If it came with a token, keep that token valid" value={keepsToken} change={setKeepsToken} />
       {others.length > 0 && (
         <p class="warning">
           Members with an older program may still send it new params until they are upgraded:{' '}

@@ -10,6 +10,7 @@ import { notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
 import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
 import { query } from '../data/query.ts';
+import { request } from '../data/request.ts';
 import { ChangeDialog, type ChangeDialogProps } from '../grove/change-dialog.tsx';
 import { closeDialog, openDialog, type SuccessionDialog } from '../grove/dialog-state.ts';
 import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
@@ -109,8 +110,8 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
     >
       <p>
         If this machine is lost, {label} can lead the grove: with “Take over…” on its page, or with{' '}
-        <code>seedling-ctl grove take-over</code> there. Nothing changes until then, and the standby can be
-        removed again.
+        <code>seedling-ctl grove take-over</code> there. It reads every secret from now on. A grove without a
+        recovery key gets one.
       </p>
     </LeaderChangeDialog>
   );
@@ -126,8 +127,8 @@ function NoStandbyDialog() {
       said={(seq) => `Nobody may take over, as of version ${seq}.`}
     >
       <p>
-        Every standby is removed, and this page advises none any more. If this machine is lost, nothing can be
-        published without the recovery key or a backup. A standby can be added again while this node leads.
+        Every standby is removed. If this machine is lost, nothing can be published without the recovery key
+        or a backup. A standby can be added again while this node leads.
       </p>
     </ChangeDialog>
   );
@@ -336,8 +337,22 @@ function FoundedDialog({
 }
 
 /** The key is saved before the grove names it: a named key that nobody has could never be replaced. */
+/** Creates the recovery key, or moves out the one that this node made. */
 function RecoveryKeyDialog() {
-  const [seed] = useState(() => randomHex(32));
+  const [isNew] = useState(succession.value?.recovery_key === null);
+  const [seed, setSeed] = useState(() => (isNew ? randomHex(32) : null));
+  useEffect(() => {
+    if (isNew) return;
+    void request('/grove/recovery-key/read').then((answer) => {
+      if (answer.ok && answer.value.seed !== null) return setSeed(answer.value.seed);
+      notify(answer.ok ? 'The recovery key is not on this node.' : answer.refusal.message, 'bad');
+      closeDialog();
+    });
+  }, []);
+  return seed === null ? null : <SaveKeyDialog seed={seed} isNew={isNew} />;
+}
+
+function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew: boolean }) {
   const [isSaved, setSaved] = useState(false);
   const [isKept, setKept] = useState(false);
   const leftOver = useRef(false);
@@ -348,6 +363,47 @@ function RecoveryKeyDialog() {
     },
     [],
   );
+  const steps = (
+    <>
+      <p>
+        With this key any member can take over, whatever happened to the leader, also when its machine was
+        stolen. Whoever finds the key can do the same.
+      </p>
+      <p class="warning">A grove has one recovery key for good: it cannot be replaced or withdrawn.</p>
+      <ol class="numbered">
+        <li>
+          <button
+            type="button"
+            onClick={() => {
+              download(recoveryFileText(seed), 'grove.key', 'text/plain');
+              leftOver.current = isNew;
+              setSaved(true);
+            }}
+          >
+            <Icon name="save" /> Save the key as a file
+          </button>
+        </li>
+        <li>
+          Move the file to a stick, or print it, and put that in a safe place. Delete it on this computer.
+        </li>
+      </ol>
+      <Tick text="The key is kept on no machine of the grove" value={isKept} change={setKept} />
+    </>
+  );
+  if (!isNew)
+    return (
+      <ChangeDialog
+        title="Move the recovery key out"
+        method="/grove/recovery-key/forget"
+        params={() => ({ seed })}
+        submit="Delete it on this node"
+        expects={false}
+        disabled={!isSaved || !isKept}
+        said={() => 'The recovery key is no longer on this node.'}
+      >
+        {steps}
+      </ChangeDialog>
+    );
   return (
     <LeaderChangeDialog
       title="Create a recovery key"
@@ -362,29 +418,7 @@ function RecoveryKeyDialog() {
         `The grove has a recovery key, as of version ${seq}. Keep it off the machines of the grove.`
       }
     >
-      <p>
-        With this key any member can take over, whatever happened to the leader, also when its machine was
-        stolen. Whoever finds the key can do the same.
-      </p>
-      <p class="warning">A grove has one recovery key for good: it cannot be replaced or withdrawn.</p>
-      <ol class="numbered">
-        <li>
-          <button
-            type="button"
-            onClick={() => {
-              download(recoveryFileText(seed), 'grove.key', 'text/plain');
-              leftOver.current = true;
-              setSaved(true);
-            }}
-          >
-            <Icon name="save" /> Save the key as a file
-          </button>
-        </li>
-        <li>
-          Move the file to a stick, or print it, and put that in a safe place. Delete it on this computer.
-        </li>
-      </ol>
-      <Tick text="The key is kept on no machine of the grove" value={isKept} change={setKept} />
+      {steps}
     </LeaderChangeDialog>
   );
 }

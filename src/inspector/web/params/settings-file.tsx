@@ -74,7 +74,11 @@ export function ApplyFileDialog() {
   );
 }
 
-function PreviewOf({ preview: { changes, renamed, warnings } }: { readonly preview: Preview }) {
+function PreviewOf({
+  preview: { changes, renamed, sealed = [], notes = [], warnings },
+}: {
+  readonly preview: Preview;
+}) {
   return (
     <PreviewBox>
       <h3>{changes.length === 0 ? 'The grove already is as the file says.' : 'This would change'}</h3>
@@ -82,6 +86,14 @@ function PreviewOf({ preview: { changes, renamed, warnings } }: { readonly previ
       {renamed.map(({ from, to }) => (
         <p key={from} class="hint">
           <bdi>{from}</bdi> becomes {to}
+        </p>
+      ))}
+      {sealed.length > 0 && (
+        <p class="hint">These look like passwords, and become secrets: {sealed.join(', ')}</p>
+      )}
+      {notes.map((note) => (
+        <p key={note} class="hint">
+          {note}
         </p>
       ))}
       {warnings.map((warning) => (

@@ -1,0 +1,91 @@
+/**
+ * Holds new secrets back after a takeover or a restore. The leader may then lack a version that removed a member, and would seal the
+ * next password for that member. Any other member may hold the removal, and tells the leader soon after it has the leader's version.
+ * So the leader waits until each member has reported that version, and a moment longer.
+ */
+import type { GroveStore, RollCall } from '../../src/ports/index.ts';
+import {
+  isForAll,
+  isSealed,
+  type KnownReport,
+  leaderAndStandbys,
+  meantReaders,
+  newSecrets,
+  someOf,
+} from '../../src/protocol/index.ts';
+import type { Member, Payload, Refusal } from '../../src/protocol/types.ts';
+
+/**
+ * The time from a member's report to its word about a replaced payload, by the waits in `replaced-actor.ts`. After a restore the terms
+ * do not show the loss, so the member asks a neighbour first.
+ */
+const wordWithinMs = { takeover: 3_000, restore: 8_000 } as const;
+
+export interface RollCallSources {
+  readonly store: GroveStore;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+  /** By the monotonic clock. */
+  readonly nowMs: number;
+}
+
+/** The roll call that begins with this node's first payload as the leader. A leader that handed over has left nothing out. */
+export function rollCallOfTakeover(before: Payload, first: Payload): RollCall | null {
+  if (before.now === true && before.standby?.[0]?.leader_fp === first.leader_fp) return null;
+  const awaited = first.members.filter(({ fp }) => fp !== first.leader_fp && fp !== before.leader_fp);
+  return { after: 'takeover', seq: first.seq, counts: Object.fromEntries(awaited.map(({ fp }) => [fp, -1])) };
+}
+
+/** `silent`: without a report of this leader's versions. `answering`: their word about a replaced payload may be on its way. */
+export function unheardMembers(
+  { after, seq, counts }: RollCall,
+  { members }: Payload,
+  { store, reportOf, nowMs }: RollCallSources,
+): { readonly silent: readonly Member[]; readonly answering: readonly Member[] } {
+  const hashes = new Map<number, string | undefined>();
+  const isInHistory = ({ report }: KnownReport) => {
+    if (!hashes.has(report.seq)) hashes.set(report.seq, store.payloadAt(report.seq)?.version.hash);
+    return report.seq >= seq && hashes.get(report.seq) === report.hash;
+  };
+  const claiming = store
+    .replacedPayloads()
+    .flatMap(({ state, heardFrom }) => (state === 'claimed' ? [heardFrom] : []));
+  const silent: Member[] = [];
+  const answering: Member[] = [];
+  for (const member of members) {
+    const [count, known] = [counts[member.fp], reportOf(member.fp)];
+    if (count === undefined) continue;
+    if (known === undefined || known.report.count <= count || !isInHistory(known)) silent.push(member);
+    else if (nowMs - known.sinceMs < wordWithinMs[after] || claiming.includes(member.fp))
+      answering.push(member);
+  }
+  return { silent, answering };
+}
+
+// g[impl secret.roll-call]
+/**
+ * What the roll call says to a draft with new secrets: it is `over`, it `goes-on` but does not concern these secrets, or it refuses them.
+ */
+export function judgeByRollCall(
+  rollCall: RollCall,
+  before: Payload,
+  drafted: Payload,
+  sources: RollCallSources,
+): 'over' | 'goes-on' | Refusal {
+  const { silent, answering } = unheardMembers(rollCall, before, sources);
+  const unheard = [...silent, ...answering];
+  if (unheard.length === 0) return 'over';
+  const secrets = newSecrets(before, drafted).filter(isSealed);
+  const readers = [
+    ...secrets.flatMap((secret) => meantReaders(drafted, secret)),
+    ...leaderAndStandbys(drafted),
+  ];
+  // No member tells of its own removal, so a secret for one member does not wait for that member.
+  const mayTell = ({ fp }: Member) => readers.some((reader) => reader !== fp && reader in rollCall.counts);
+  const awaited = secrets.some((secret) => isForAll(drafted, secret)) ? unheard : unheard.filter(mayTell);
+  if (awaited.length === 0) return 'goes-on';
+  return {
+    code: 'operation_in_progress',
+    message: `new secrets wait for ${someOf(awaited.map(({ label }) => label))}: a member that was not heard since the ${rollCall.after} may know of a removal that this leader lacks. Try again later, or use --force once \`grove members\` and \`grove group list\` show nobody that was removed`,
+    details: { unheard: awaited.map(({ fp }) => fp), needs_force: true },
+  };
+}

@@ -1,0 +1,87 @@
+/**
+ * The recovery key that a node makes by itself. Whoever leads a grove without one can name it, once and for good, so the grove must have
+ * its key before a second key can lead. It waits in the data directory until the operator moves it out.
+ */
+import { randomBytes } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { storedKeyOrigin } from '../../../actors/index.ts';
+import { createFileDurably, isCode, syncDirectory, writeReason } from '../../files/index.ts';
+import type { RecoveryKeyControl } from '../../operator/control.ts';
+import { recoveryFileText, seedInRecoveryFile, signerOfSeed } from '../../protocol/index.ts';
+import type { Change, Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload } from './grove-view.ts';
+
+// g[impl terms.key-before-grant]
+/** The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk before a payload names it. */
+export function withRecoveryKey(parts: ControlSources, change: Change): Verdict<Change, Refusal> {
+  if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
+    return { ok: true, value: change };
+  const payload = currentPayload(parts);
+  const isNeeded = payload?.leader_fp === parts.ownFingerprint && payload.recovery_key === undefined;
+  const path = isNeeded ? pathOf(parts, payload) : null;
+  if (path === null) return { ok: true, value: change };
+  try {
+    // A change that was refused, or that still waits, has made the key already.
+    const seed = readSeed(path) ?? createSeed(path);
+    return { ok: true, value: { ...change, recoveryKey: signerOfSeed(seed).publicKey } };
+  } catch (cause) {
+    const message = `the grove needs a recovery key first, and ${path} cannot be written: ${writeReason(cause)}. Run \`grove recovery-key create FILE\``;
+    return { ok: false, reason: { code: 'internal', message } };
+  }
+}
+
+export function recoveryKeyControl(parts: ControlSources): RecoveryKeyControl {
+  return {
+    kept: () => keptRecoveryKey(parts),
+    forget: () => {
+      const kept = keptRecoveryKey(parts);
+      if (kept === null) return;
+      rmSync(kept.path);
+      syncDirectory(dirname(kept.path));
+    },
+    wasMadeUnder: (fingerprint) => {
+      const payload = currentPayload(parts);
+      // In a grove that never changed its leader, the history need not be read.
+      if (
+        payload === null ||
+        (payload.terms?.at(-1)?.grant === undefined &&
+          parts.store.leadingKeys().every((key) => key.fingerprint !== fingerprint))
+      )
+        return false;
+      return storedKeyOrigin(parts.store, payload)?.leaders.includes(fingerprint) ?? false;
+    },
+  };
+}
+
+/** Null unless the data directory has the key that the payload in force names. */
+export function keptRecoveryKey(parts: ControlSources): ReturnType<RecoveryKeyControl['kept']> {
+  const payload = currentPayload(parts);
+  const path = payload?.recovery_key === undefined ? null : pathOf(parts, payload);
+  const seed = path === null ? null : readSeed(path);
+  return path !== null && seed !== null && signerOfSeed(seed).publicKey === payload?.recovery_key
+    ? { path, seed }
+    : null;
+}
+
+/** The name has the grove in it, so that a node that changes groves neither loses a key nor uses one twice. */
+function pathOf({ dataDir }: ControlSources, { grove_id }: Payload): string | null {
+  return dataDir === undefined ? null : join(dataDir, `recovery-${grove_id}.key`);
+}
+
+/** A file that the node may not read is as good as none, and must not break `status`. */
+function readSeed(path: string): string | null {
+  try {
+    return seedInRecoveryFile(readFileSync(path, 'utf8'));
+  } catch (error) {
+    if (isCode(error, 'ENOENT', 'EACCES')) return null;
+    throw error;
+  }
+}
+
+function createSeed(path: string): string {
+  const seed = randomBytes(32).toString('hex');
+  createFileDurably(path, Buffer.from(recoveryFileText(seed)), 0o600);
+  return seed;
+}

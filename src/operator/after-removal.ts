@@ -1,0 +1,50 @@
+/** What follows every revocation, also one by `--replace`: the ways by which the machine could come back are closed or named. */
+import type { Named } from '../text/index.ts';
+import type { AfterRemoval } from './contract/results.ts';
+import type { MethodCall } from './method.ts';
+
+// g[impl removal.token] g[impl removal.recovery-key-origin]
+/** Returns the answer with the fields and notes about the removed members. */
+export function afterRemoval<Answer extends { readonly notes?: readonly string[] }>(
+  call: MethodCall,
+  removed: readonly Named[],
+  { keepsToken }: { readonly keepsToken: boolean },
+  answer: Answer,
+): Answer & AfterRemoval {
+  const { control, enrolment, actor } = call;
+  const notes = [...(answer.notes ?? [])];
+  const withdrawn: string[] = [];
+  for (const { fingerprint, label } of removed) {
+    for (const { id, hash, isValid } of enrolment.desk.tokensOf(fingerprint)) {
+      if (keepsToken) {
+        if (isValid)
+          notes.push(
+            `The token ${id} stays valid, and with it ${label} can come back under a new key: \`grove token withdraw ${id}\` ends that.`,
+          );
+        continue;
+      }
+      enrolment.desk.withdraw(hash);
+      control.record({
+        method: '/grove/token/withdraw',
+        summary: `enrolment token ${id} of ${label}`,
+        actor,
+      });
+      withdrawn.push(id);
+      notes.push(
+        `The token ${id}, with which ${label} came, is withdrawn.${isValid ? ' Machines that are still to come need a new one.' : ''}`,
+      );
+    }
+  }
+  if (withdrawn.length > 0) enrolment.server.open();
+  const makers = removed.filter(({ fingerprint }) => control.recoveryKey?.wasMadeUnder(fingerprint));
+  for (const { label } of makers)
+    notes.push(
+      `The recovery key was made while ${label} led. If you did not make it, or left a copy on that machine, ${label} can take the grove for good, and only \`grove found-again\` ends that.`,
+    );
+  return {
+    ...answer,
+    ...(notes.length === 0 ? {} : { notes }),
+    ...(withdrawn.length === 0 ? {} : { tokens_withdrawn: withdrawn }),
+    ...(makers.length === 0 ? {} : { made_recovery_key: true }),
+  };
+}

@@ -1,0 +1,28 @@
+/** The part of the store for what a node has seen of its grove, and no payload says. Notes end with the membership. */
+import type { RecoveryKeyOrigin, RemovedLeader } from '../protocol/leaders/removed-leader.ts';
+
+/** A leader that took over or was restored waits for reports, because a member may hold a removal that the leader lacks. */
+export interface RollCall {
+  readonly after: 'takeover' | 'restore';
+  /** The leader's version at that moment. */
+  readonly seq: number;
+  /** By fingerprint of each awaited member: the count that its report has to exceed. */
+  readonly counts: { readonly [fingerprint: string]: number };
+}
+
+/** Absent and null are the same. */
+export interface GroveNotes {
+  readonly rollCall?: RollCall | null;
+  readonly removedLeader?: RemovedLeader | null;
+  readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;
+  /** Fingerprints of the members that said, without proof, that this node was removed. */
+  readonly revocationVoices?: readonly string[] | null;
+}
+
+export interface NotesStore {
+  notes(): GroveNotes;
+  /** Replaces the given notes durably, and leaves the others. */
+  keepNotes(notes: GroveNotes): void;
+  /** The labels that members had before they were removed or renamed. A grove that replaces this one keeps them. */
+  formerLabels(): readonly string[];
+}

@@ -1,0 +1,97 @@
+/**
+ * Notices that a removed key has taken the grove. Members have to follow such a key, because no order of payloads tells a thief from
+ * a rightful leader that a thief had removed. So they follow, and raise an alarm that only the operator's recovery key ends.
+ */
+import { fingerprintOfKey } from '../crypto/keys.ts';
+import type { Payload } from '../types.ts';
+
+/** Who may have made the recovery key, and so may have a copy. */
+export interface RecoveryKeyOrigin {
+  /** Fingerprints. Several when this node missed the payload that first named the key. */
+  readonly leaders: readonly string[];
+  /** The leader among them that began the chain of terms, and so did not take the grove from another one. */
+  readonly first: string | null;
+}
+
+export interface RemovedLeader {
+  readonly fingerprint: string;
+  readonly label: string | null;
+  readonly removedAtSeq: number;
+  /** The grove had no recovery key when this key took it, or this key may have made it. A recovery then proves nothing. */
+  readonly mayHaveRecoveryKey: boolean;
+}
+
+// g[impl removal.recovery-key-origin]
+/** `next` is this node's first payload with the recovery key; `held` is the one before, if there was one. */
+export function recoveryKeyOrigin(held: Payload | null, next: Payload): RecoveryKeyOrigin {
+  const chain = chainOf(next);
+  const from = held === null ? 0 : Math.max(0, sharedTerms(held, next) - 1);
+  return { leaders: chain.slice(from), first: from === 0 ? (chain[0] ?? null) : null };
+}
+
+/** What a node remembers beside its payload in force. */
+export interface RemovalMemory {
+  readonly alarm: RemovedLeader | null;
+  /** The number of the payload that removed this key; undefined for a key that is not removed. */
+  removedAtSeq(fingerprint: string): number | undefined;
+  /** Null in a grove without a recovery key. */
+  keyOrigin(): RecoveryKeyOrigin | null;
+}
+
+// g[impl removal.key-leads]
+/** The alarm after `next` has replaced `held`. */
+export function removedLeaderAfter(
+  held: Payload,
+  next: Payload,
+  memory: RemovalMemory,
+): RemovedLeader | null {
+  const { alarm } = memory;
+  const isRecovery = sharedTerms(held, next) === 0;
+  if (alarm !== null && !hasEnded(alarm, next, isRecovery)) return alarm;
+  for (const fingerprint of usurpers(held, next)) {
+    const removedAtSeq = memory.removedAtSeq(fingerprint);
+    if (removedAtSeq === undefined) continue;
+    const origin = memory.keyOrigin();
+    const mayHaveRecoveryKey =
+      origin === null || (origin.leaders.includes(fingerprint) && origin.first !== fingerprint);
+    // The operator has recovered the grove on a member that a thief had removed.
+    if (isRecovery && !mayHaveRecoveryKey) continue;
+    const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
+    return { fingerprint, label, removedAtSeq, mayHaveRecoveryKey };
+  }
+  return null;
+}
+
+function hasEnded(
+  { fingerprint, mayHaveRecoveryKey }: RemovedLeader,
+  next: Payload,
+  isRecovery: boolean,
+): boolean {
+  if (isRecovery && !mayHaveRecoveryKey) return true;
+  return !chainOf(next).includes(fingerprint) && !next.members.some(({ fp }) => fp === fingerprint);
+}
+
+/** The leaders of `next` that did not get the grove from the leader of `held`. That leader may have invited a removed key again. */
+function usurpers(held: Payload, next: Payload): readonly string[] {
+  const shared = sharedTerms(held, next);
+  const ended = held.terms?.[shared];
+  if (shared === 0) return chainOf(next);
+  if (ended === undefined || !('issue' in ended)) return [];
+  // The last common leader has led again if it has withdrawn the grant of its successor.
+  const begun = next.terms?.[shared];
+  const issue = begun !== undefined && 'issue' in begun ? begun.issue : (next.issue ?? 1);
+  return chainOf(next).slice(issue > ended.issue ? shared - 1 : shared);
+}
+
+/** How many terms at the beginning of the two chains are the same. */
+function sharedTerms(held: Payload, next: Payload): number {
+  const length = Math.min(held.terms?.length ?? 1, next.terms?.length ?? 1);
+  let shared = 0;
+  while (shared < length && held.terms?.[shared]?.grant === next.terms?.[shared]?.grant) shared += 1;
+  return shared;
+}
+
+/** Fingerprints of the leaders of the payload's chain, oldest first. */
+function chainOf({ terms, leader_fp }: Payload): readonly string[] {
+  return terms?.map(({ leader_key }) => fingerprintOfKey(leader_key)) ?? [leader_fp];
+}

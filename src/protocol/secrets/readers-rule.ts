@@ -1,0 +1,193 @@
+/**
+ * The rule that a secret gains no reader by accident.
+ *
+ * Who can open a secret follows from many parts of a payload: the level of the value, its named readers, the lists of the groups, the
+ * members and the standbys. So a command that seems to be about something else, such as a revert that puts a member back into a group,
+ * can hand a password over, and no later version takes that back. The leader therefore does not check each command. It compares the
+ * readers of every secret in the payload in force and in the drafted one.
+ *
+ * What must always hold: every new reader is named to the operator, and the draft is refused unless the change asks for that reader.
+ * A kind of change that this file does not list asks for none.
+ */
+import { describePlace } from '../levels/level-rules.ts';
+import { levelSecrets } from '../levels/level-secrets.ts';
+import { byPlace, placeKey } from '../levels/places.ts';
+import { memberFingerprints } from '../payload/member-list.ts';
+import type { Change, Payload, Refusal, SealedValue, SettingsEdit } from '../types.ts';
+import { leaderAndStandbys } from './exposure.ts';
+import { readersOf, secretsOf } from './secrets.ts';
+
+/** The members that became readers of one value of a secret, or ceased to be. */
+export interface ReaderChange {
+  readonly secret: SealedValue;
+  readonly fingerprints: readonly string[];
+}
+
+export interface GainedReaders extends ReaderChange {
+  /** The secret was for some members, and this value is for every member, also for those that join later. */
+  readonly opensToAll: boolean;
+}
+
+// g[impl secret.new-readers]
+/**
+ * A value is compared with the earlier value of its place, so a member that moves between two groups with a secret of one name is a new
+ * reader. A value on a new place is compared with the readers of its name on all levels. A new name has no new readers.
+ */
+export function gainedReaders(before: Payload, after: Payload): readonly GainedReaders[] {
+  const earlier = allSecrets(before);
+  if (earlier.length === 0) return [];
+  const hadLed = leaderAndStandbys(before);
+  // A member that takes over with the recovery key gets no key by that.
+  const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
+  return allSecrets(after).flatMap((secret) => {
+    const compared = earlierValues(earlier, secret);
+    if (compared.length === 0) return [];
+    const lists = compared.map((old) => meantReaders(before, old));
+    const meant = meantReaders(after, secret);
+    const candidates = lists.includes(meant) ? leads : [...new Set([...meant, ...leads])];
+    const fingerprints = candidates.filter(
+      (fp) => !hadLed.includes(fp) && !lists.some((list) => setOf(list).has(fp)),
+    );
+    const opensToAll = isForAll(after, secret) && !compared.some((old) => isForAll(before, old));
+    return fingerprints.length > 0 || opensToAll ? [{ secret, fingerprints, opensToAll }] : [];
+  });
+}
+
+// g[impl secret.left-group]
+/** The members that stay, had the key of a value that stays, and are its readers no longer. */
+export function lostReaders(before: Payload, after: Payload): readonly ReaderChange[] {
+  const earlier = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
+  const leads = leaderAndStandbys(after);
+  return levelSecrets(after).flatMap((secret) => {
+    const old = earlier.get(secret.value);
+    const [members, meant] = [setOf(memberFingerprints(after)), setOf(meantReaders(after, secret))];
+    const fingerprints = (old === undefined ? [] : readersOf(before, old)).filter(
+      (fp) => members.has(fp) && !meant.has(fp) && !leads.includes(fp),
+    );
+    return fingerprints.length === 0 ? [] : [{ secret, fingerprints }];
+  });
+}
+
+/** An operator asks for these changes to let a member in, or to let it lead. */
+const admittingKinds: readonly Change['kind'][] = ['invite', 'enrol', 'standby', 'hand-over', 'take-over'];
+
+// g[impl secret.unasked-readers] g[impl secret.first-for-all]
+/** Why `after` must not be published; null when the change asks for every new reader. */
+export function refuseUnaskedReaders(
+  before: Payload,
+  after: Payload,
+  change: Change,
+  isForced: boolean,
+): Refusal | null {
+  if (admittingKinds.includes(change.kind)) return null;
+  const edit = editOf(change);
+  const unasked = gainedReaders(before, after).filter((gained) => !isAskedFor(gained, edit, before, after));
+  if (unasked.length === 0) return null;
+  // Jobs pass --force to skip the leader's wait after a start, so it must not also stand for a forgotten --on.
+  const opened = edit.derivedFrom === 'history' ? undefined : unasked.find(({ opensToAll }) => opensToAll);
+  if (opened === undefined && isForced) return null;
+  const who = describeReaders(after, unasked, 'could then read');
+  const remedy =
+    opened === undefined
+      ? 'Use --force if that is meant'
+      : `So far ${opened.secret.name} is only for some members: name the readers with --on or --for, or confirm with --for-all (in a file: for_all)`;
+  return {
+    code: 'requirements_invalid',
+    message: [...who, remedy].join('. '),
+    details: {
+      secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
+      members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
+      ...(opened === undefined ? { needs_force: true } : {}),
+    },
+  };
+}
+
+function isAskedFor(
+  { secret, fingerprints }: GainedReaders,
+  { derivedFrom, groups = [], secrets = [] }: SettingsEdit,
+  before: Payload,
+  after: Payload,
+): boolean {
+  if (derivedFrom === 'history') return false;
+  const group = after.groups?.find(({ name }) => name === secret.on);
+  const listed = setOf(before.groups?.find(({ name }) => name === secret.on)?.members ?? []);
+  if (group !== undefined && fingerprints.some((fp) => !listed.has(fp)))
+    return derivedFrom === undefined && groups.length > 0;
+  const given = byPlace(secrets).get(placeKey(secret));
+  return given !== undefined && (given.on !== undefined || given.for !== undefined);
+}
+
+function editOf(change: Change): SettingsEdit {
+  if (change.kind !== 'secret') return change.kind === 'settings' ? change : {};
+  const { name, secretKind: kind, for: readers, keepsReaders = false } = change;
+  return { secrets: [{ name, kind, ...(keepsReaders && readers === null ? {} : { for: readers }) }] };
+}
+
+/** Members and secrets that one sentence names, and sentences about one change. */
+const namedMax = 10;
+
+/** Sentences without a full stop, such as "clinic-3 can now read vpn-key on north". Secrets with the same members share one. */
+export function describeReaders(
+  payload: Payload,
+  changes: readonly (ReaderChange & { readonly opensToAll?: boolean })[],
+  verb: string,
+): readonly string[] {
+  if (changes.length === 0) return [];
+  const labels = new Map(payload.members.map(({ fp, label }) => [fp, label]));
+  const places = new Map<string, Set<string>>();
+  for (const { secret, fingerprints, opensToAll = false } of changes) {
+    const named = someOf(fingerprints.map((fp) => labels.get(fp) ?? fp));
+    const who = opensToAll ? `every member${named === '' ? '' : `, also ${named},`}` : named;
+    places.set(who, (places.get(who) ?? new Set()).add(describePlace(payload, secret)));
+  }
+  const sentences = [...places].map(([who, secrets]) => `${who} ${verb} ${someOf([...secrets])}`);
+  return sentences.length > namedMax
+    ? [...sentences.slice(0, namedMax), `further members ${verb} further secrets`]
+    : sentences;
+}
+
+/** The first names in their order, and the number of the others. */
+export function someOf(names: readonly string[]): string {
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
+  return `${names.toSorted().slice(0, namedMax).join(', ')}${more}`;
+}
+
+/**
+ * Fingerprints of the members that the value is for, whether or not they have its key yet. For a value under trial: after the
+ * promotion. The leader and the standbys read every secret, and may be missing here.
+ */
+export function meantReaders(payload: Payload, secret: SealedValue): readonly string[] {
+  const { on } = secret;
+  if (on !== undefined) return payload.groups?.find(({ name }) => name === on)?.members ?? [on];
+  return isForAll(payload, secret)
+    ? memberFingerprints(payload)
+    : (secret.readers ?? readersOf(payload, secret));
+}
+
+export function isForAll({ trial }: Payload, secret: SealedValue): boolean {
+  if (secret.on !== undefined) return false;
+  return (trial?.set.includes(secret) === true ? secret.readers : secret.for) === undefined;
+}
+
+function allSecrets(payload: Payload): readonly SealedValue[] {
+  return [...secretsOf(payload), ...levelSecrets(payload)];
+}
+
+/** A value that moved, as to a member's replacement, keeps its sealed text. */
+function earlierValues(
+  earlier: readonly SealedValue[],
+  { name, on, value }: SealedValue,
+): readonly SealedValue[] {
+  const ofName = earlier.filter((old) => old.name === name);
+  const same = ofName.filter((old) => old.on === on || (value !== '' && old.value === value));
+  return same.length > 0 ? same : ofName;
+}
+
+/** Many secrets share the list of a group or of all members. */
+const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+function setOf(list: readonly string[]): ReadonlySet<string> {
+  const set = sets.get(list) ?? new Set(list);
+  sets.set(list, set);
+  return set;
+}

@@ -1,0 +1,52 @@
+/** Decides which names of a .env file or a flat map become secrets. Such a file has no kinds, and usually has passwords. */
+import { printable } from '../protocol/index.ts';
+import { secretIn, wrappingProblem } from '../text/index.ts';
+import { paramNameOf } from './read-flat.ts';
+import type { SettingsFile } from './types.ts';
+
+/** The names of `--secret` and `--plain`, as the file has them or as params. */
+export interface SecretChoices {
+  readonly secret?: readonly string[] | undefined;
+  readonly plain?: readonly string[] | undefined;
+}
+
+// i[impl settings.seal-looks]
+/**
+ * For a name that is no secret yet. `isPublished`: the grove has this very text as a plain value. Sealing would hide nothing then, and
+ * would stop the apps that follow the param.
+ */
+export function becomesSecret(
+  {
+    name,
+    value,
+    isPublished,
+  }: { readonly name: string; readonly value: string; readonly isPublished: boolean },
+  { secret, plain }: SecretChoices,
+): boolean {
+  if (isChosen(name, secret)) return true;
+  if (isChosen(name, plain) || isPublished || value.trim() === '') return false;
+  // Ciphertext counts as a secret under any name, and is then refused as one.
+  return secretIn(name, value) !== null || wrappingProblem(value) !== null;
+}
+
+export function isChosen(name: string, chosen: readonly string[] = []): boolean {
+  const folded = (written: string) => paramNameOf(written).toLowerCase();
+  return chosen.some((other) => folded(other) === folded(name));
+}
+
+/** A misspelt name after `--secret` would leave the password in plain text. Null when the choices fit the file. */
+export function choicesProblem(
+  { set, isFlat }: SettingsFile,
+  { secret = [], plain = [] }: SecretChoices,
+): string | null {
+  if (secret.length + plain.length === 0) return null;
+  if (isFlat !== true)
+    return '--secret and --plain are for .env files and flat maps: in a settings file, give the param its kind';
+  const twice = secret.find((name) => isChosen(name, plain));
+  if (twice !== undefined) return `${printable(twice, 80)} is given with both --secret and --plain: keep one`;
+  const names = set.map(({ name }) => name);
+  const unknown = [...secret, ...plain].find((name) => !isChosen(name, names));
+  return unknown === undefined
+    ? null
+    : `the file has no name ${printable(unknown, 80)}: correct it after --secret or --plain`;
+}

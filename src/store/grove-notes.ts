@@ -1,0 +1,58 @@
+/** `grove_notes`: what this node has seen of its grove, by name. `grove_former_labels`: the labels that no token gives out. */
+import type { GroveNotes, NotesStore } from '../ports/grove-notes.ts';
+import type { DamageReport } from './damage.ts';
+import type { Connection } from './database.ts';
+import { parseJson } from './encoding.ts';
+
+/** Enough to replace every machine of a full grove thirty times. */
+const formerLabelsMax = 65_536;
+
+/** Every write is part of the caller's transaction. */
+export interface NotesTable extends Omit<NotesStore, 'keepNotes'> {
+  put(notes: GroveNotes): void;
+  putLabels(labels: readonly string[]): void;
+  clear(): void;
+  clearLabels(): void;
+}
+
+export function notesTable(connection: Connection, damage: DamageReport): NotesTable {
+  const select = connection.prepare<{ readonly name: string; readonly json: string }>(
+    'SELECT name, json FROM grove_notes',
+  );
+  const replace = connection.prepare('INSERT OR REPLACE INTO grove_notes (name, json) VALUES (?, ?)');
+  const clear = connection.prepare('DELETE FROM grove_notes');
+  const selectLabels = connection.prepare<{ readonly label: string }>(
+    'SELECT label FROM grove_former_labels',
+  );
+  const insertLabel = connection.prepare('INSERT OR IGNORE INTO grove_former_labels (label) VALUES (?)');
+  const pruneLabels = connection.prepare(
+    `DELETE FROM grove_former_labels WHERE id <= (SELECT max(id) FROM grove_former_labels) - ${formerLabelsMax}`,
+  );
+  const clearLabels = connection.prepare('DELETE FROM grove_former_labels');
+
+  return {
+    notes: () =>
+      Object.fromEntries(
+        damage.readable(
+          'grove_notes',
+          select.all(),
+          ({ name }) => name,
+          ({ name, json }) => [name, parseJson(json, connection.path)],
+        ),
+      ),
+    formerLabels: () => selectLabels.all().map(({ label }) => label),
+    put: (notes) => {
+      for (const [name, note] of Object.entries(notes)) replace.run(name, JSON.stringify(note));
+    },
+    putLabels: (labels) => {
+      for (const label of labels) insertLabel.run(label);
+      pruneLabels.run();
+    },
+    clear: () => {
+      clear.run();
+    },
+    clearLabels: () => {
+      clearLabels.run();
+    },
+  };
+}

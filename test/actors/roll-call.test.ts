@@ -1,0 +1,97 @@
+/** New secrets after a takeover: whom the leader waits for, and who gets keys meanwhile. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { payloadView, secretsOf } from '../../src/protocol/index.ts';
+import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
+
+let grove: TestGrove;
+beforeEach(() => {
+  grove = new TestGrove();
+});
+afterEach(() => grove.close());
+
+function setSecret(node: TestNode, secretValue: string, readers: readonly TestNode[] | null, force = false) {
+  const named = readers?.map(({ fingerprint }) => fingerprint) ?? null;
+  return node.change(
+    { kind: 'secret', name: 'vault', secretKind: 'password', for: named },
+    { secretValue, force },
+  );
+}
+
+function opened(reader: TestNode, holder = reader): readonly (string | null)[] {
+  const payload = payloadView(holder.store.membership()?.signed.payload ?? {});
+  return secretsOf(payload).map((secret) => reader.system.openSecret(payload, secret));
+}
+
+/** A leader, its standby and two members. `start` starts a stopped node again. */
+async function formed() {
+  const directories = [1, 2, 3, 4].map(() => grove.directory());
+  const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
+  const [old, standby, third, fourth] = (await grove.formed(4, options)) as [
+    TestNode,
+    TestNode,
+    TestNode,
+    TestNode,
+  ];
+  await old.change({ kind: 'standby', add: true, fp: standby.fingerprint });
+  return {
+    old,
+    standby,
+    third,
+    fourth,
+    start: ({ number }: TestNode) => grove.node(number, options(number)),
+  };
+}
+
+// g[verify secret.roll-call] g[verify undone.no-keys]
+it('a member whose removal the new leader missed gets no secret at any moment, and no new grove key', async () => {
+  const { old, standby, third: holder, fourth: removed, start } = await formed();
+  const spare = { fp: signerOf(9).fingerprint, label: 'spare' };
+  await setSecret(old, 'first', null);
+  grove.advance(5_000);
+  for (const node of [standby, removed]) await node.stop();
+  await old.change({ kind: 'revoke', fp: removed.fingerprint });
+  grove.advance(1_000);
+  for (const node of [old, holder]) await node.stop();
+  const [first, back] = [start(standby), start(removed)];
+  await first.change({ kind: 'take-over' });
+  await first.stop();
+  const leader = start(standby);
+  grove.advance(60_000);
+  expect(await setSecret(leader, 'second', null)).toMatchObject({
+    reason: { details: { unheard: [holder.fingerprint] } },
+  });
+
+  start(holder);
+  for (let step = 0; step < 40; step += 1) {
+    grove.advance(250);
+    expect((await setSecret(leader, 'second', null)).ok).toBe(false);
+  }
+  expect(opened(back, leader)).toEqual(['first']);
+  await leader.change({ kind: 'invite', member: spare });
+  await leader.change({ kind: 'revoke', fp: spare.fp });
+  expect(await leader.change({ kind: 'share-keys' })).toMatchObject({ value: { unchanged: true } });
+  expect(opened(back, leader)).toEqual([null]);
+  await leader.change({ kind: 'revoke', fp: back.fingerprint });
+  grove.advance(10_000);
+  expect((await setSecret(leader, 'second', null)).ok).toBe(true);
+});
+
+// g[verify secret.for]
+it('a new leader renews the secret of a member that is off, and one forced secret ends the wait for that member', async () => {
+  const { old, standby: leader, third, fourth: off, start } = await formed();
+  await setSecret(old, 'first', [off]);
+  grove.advance(5_000);
+  for (const node of [off, old]) await node.stop();
+  await leader.change({ kind: 'take-over' });
+  grove.advance(10_000);
+  expect(leader.store.reports().map(({ fingerprint }) => fingerprint)).not.toContain(off.fingerprint);
+  expect((await setSecret(leader, 'second', [off])).ok).toBe(true);
+  expect((await setSecret(leader, 'third', [off, third])).ok).toBe(false);
+  expect((await setSecret(leader, 'third', [off, third], true)).ok).toBe(true);
+  expect((await setSecret(leader, 'fourth', [off, third])).ok).toBe(true);
+  const back = start(off);
+  grove.advance(10_000);
+  await leader.change({ kind: 'share-keys' });
+  grove.advance(1_000);
+  expect(opened(back)).toEqual(['fourth']);
+});

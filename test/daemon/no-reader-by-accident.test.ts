@@ -1,0 +1,251 @@
+/**
+ * Seeded sequences of every publishing command on real nodes. After each command every key that ever was a member tries every secret. The
+ * test knows nothing of the leader's rule: only what the operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
+ */
+import { expect, it } from 'vitest';
+import { secretsByKey } from '../../src/protocol/index.ts';
+import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
+import { ctl } from '../cli/ctl.ts';
+import { groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
+
+const seeds = Array.from({ length: Number(process.env.READER_SEEDS ?? 1) }, (_, index) => index + 1);
+const rounds = 4;
+const machinesMax = 8;
+
+interface Command {
+  readonly words: readonly string[];
+  readonly stdin?: string;
+  /** The fingerprints that the command names as readers, by secret. */
+  readonly names?: { readonly [secret: string]: readonly string[] };
+  /** The command is for letting members in, or is forced. The secrets that it prints may gain readers. */
+  readonly admits?: boolean;
+  /** Brings the machine that the answer lets in. */
+  readonly arrive?: (answer: { invite: string; token: string }) => Promise<OperatedNode>;
+}
+
+/** A value that a key can open. */
+interface Opening {
+  readonly fp: string;
+  readonly name: string;
+  readonly place: string;
+  readonly text: string;
+}
+
+class Operator {
+  readonly machines: OperatedNode[];
+  readonly #leader: OperatedNode;
+  readonly #random: SeededRandom;
+  readonly #files: Command[] = [];
+  #count = 0;
+
+  constructor(leader: OperatedNode, members: readonly OperatedNode[], random: SeededRandom) {
+    this.#leader = leader;
+    this.machines = [...members];
+    this.#random = random;
+  }
+
+  /** One maker for each kind of command. */
+  commands(): readonly (() => Command | Promise<Command>)[] {
+    const random = this.#random;
+    const member = () => this.#member().fp;
+    const group = () => this.#pick(['north', 'south', 'west']);
+    const version = () => String(Math.max(1, this.#held.seq - random.below(12)));
+    const plain = (...words: string[]) => ({ words: ['grove', ...words] });
+    const admitting = (...words: string[]) => ({ ...plain(...words), admits: true });
+    const maybeForced = (...words: string[]) =>
+      random.chance(0.2) ? admitting(...words, '--force') : plain(...words);
+    const onGroup = (...flags: string[]) => {
+      const { name, members } = this.#pick(this.#held.groups ?? [{ name: 'none', members: [] }]);
+      return this.#set(members, '--on', name, ...flags);
+    };
+    const forOne = (flag: string, fp = member()) => this.#set([fp], flag, fp);
+    return [
+      onGroup,
+      onGroup,
+      () => onGroup('--try-on', member(), '--force'),
+      () => plain('trial', 'promote', '--force'),
+      () => plain('trial', 'abort'),
+      () => forOne('--on'),
+      () => forOne('--for'),
+      () => this.#set([]),
+      () =>
+        this.#set(
+          this.#held.members.map(({ fp }) => fp),
+          '--for-all',
+        ),
+      () => plain('param', 'unset', this.#secret()),
+      () => plain('param', 'unset', this.#secret(), '--on', group()),
+      () => plain('param', 'set', 'motto', this.#fresh()),
+      () => admitting('group', 'add', group(), member()),
+      () => admitting('group', 'add', group(), member()),
+      () => plain('group', 'remove', group(), member(), member()),
+      () => plain('group', 'remove', group(), member(), member()),
+      () => maybeForced('revert', version()),
+      () => maybeForced('revert', version(), '--groups'),
+      () => maybeForced('revert', version(), '--secrets'),
+      () => this.#oldFile(),
+      () => this.#oldFile(),
+      () => plain('rename', member(), this.#fresh()),
+      () => maybeForced('rename', member(), this.#member().label, '--replace'),
+      () => plain('revoke', this.#held.members.length > 4 ? member() : 'nobody'),
+      () => admitting('standby', 'add', member()),
+      () => plain('standby', 'none'),
+      () => this.#newMachine(group()),
+    ];
+  }
+
+  openings(): readonly Opening[] {
+    const held = this.#held;
+    return [...secretsByKey(held)].flatMap(([place, values]) =>
+      values.flatMap((secret) =>
+        [this.#leader, ...this.machines].flatMap(({ control, fingerprint: fp }) => {
+          const text = control.openSecret(held, secret);
+          return text === null ? [] : [{ fp, name: secret.name, place, text }];
+        }),
+      ),
+    );
+  }
+
+  /** What a successful command printed; null for a refused one. */
+  async run({ words, stdin = '', arrive }: Command): Promise<string | null> {
+    const env = { SITE_KEY: this.#fresh() };
+    const { exitCode, stdout, stderr } = await ctl(['--data-dir', this.#leader.dataDir, '--json', ...words], {
+      stdin,
+      env,
+    });
+    expect(exitCode, `${words.join(' ')}: ${stdout}${stderr}`).toBeLessThan(2);
+    if (exitCode !== 0) return null;
+    const answer = JSON.parse(stdout);
+    if (arrive !== undefined) this.machines.push(await this.heard(await arrive(answer)));
+    return JSON.stringify([answer.notes, answer.for_all === true ? words : []]);
+  }
+
+  /** The next version after a machine's first report has its keys. */
+  async heard(machine: OperatedNode): Promise<OperatedNode> {
+    await expect
+      .poll(() => this.#leader.control.isHeardSoon(machine.fingerprint, { byReport: true }))
+      .toBe(true);
+    await this.#leader.run('set', 'motto', this.#fresh());
+    return machine;
+  }
+
+  #set(readers: readonly string[], ...flags: string[]): Command {
+    const name = this.#secret();
+    return {
+      words: ['set', name, this.#fresh(), '--kind', 'password', ...flags],
+      names: { [name]: readers },
+    };
+  }
+
+  /** Writes a file of today's groups and of one member's own secret, and applies an earlier one. The label meant its holder of that day. */
+  #oldFile(): Command {
+    const { fp, label } = this.#member();
+    const groups = Object.fromEntries(
+      (this.#held.groups ?? []).map(({ name, members }) => [name, { members }]),
+    );
+    const members = { [label]: { set: { 'site-key': { kind: 'password', env: 'SITE_KEY' } } } };
+    const words = ['grove', 'apply', '-'];
+    this.#files.push(
+      { words, stdin: JSON.stringify({ set: {}, groups }) },
+      { words, stdin: JSON.stringify({ members }), names: { 'site-key': [fp] } },
+    );
+    return this.#pick(this.#files.slice(-8));
+  }
+
+  /** `--replace` says that the new machine is the old one from now on, also in the files. */
+  replaceInFiles(label: string, fp: string): void {
+    for (const [index, file] of this.#files.entries())
+      if (file.stdin?.includes(`"${label}"`)) this.#files[index] = { ...file, names: { 'site-key': [fp] } };
+  }
+
+  async #newMachine(group: string): Promise<Command> {
+    if (this.machines.length >= machinesMax) return { words: ['grove', 'status'] };
+    if (this.#random.chance(0.7)) {
+      const words = ['grove', 'token', 'create', '--label-prefix', 'site-', '--group', group];
+      return { words, admits: true, arrive: ({ token }) => operatedNode({ join: token }) };
+    }
+    const machine = await operatedNode();
+    const words = ['grove', 'invite', machine.fingerprint, this.#fresh(), '--group', group];
+    return {
+      words,
+      admits: true,
+      arrive: ({ invite }) => machine.run('grove', 'join', invite).then(() => machine),
+    };
+  }
+
+  /** By label, because the fingerprints differ from run to run. */
+  #member() {
+    const others = this.#held.members.filter(({ label }) => label !== 'office');
+    return this.#pick(others.sort((left, right) => left.label.localeCompare(right.label)));
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    const item = this.#random.pick(items);
+    if (item === undefined) throw new Error('there is nothing to pick');
+    return item;
+  }
+
+  #secret(): string {
+    return this.#pick(['vpn-key', 'db-token', 'till-pin']);
+  }
+
+  #fresh(): string {
+    this.#count += 1;
+    return `text-${this.#count}`;
+  }
+
+  get #held() {
+    return payloadOf(this.#leader);
+  }
+}
+
+// g[verify secret.new-readers] g[verify secret.unasked-readers]
+it.each(seeds)(
+  'a member opens a value only if a command named it as a reader, or named the secret when it let the member in (seed %i)',
+  async (seed) => {
+    const [leader, ...members] = (await groveOf('site-1', 'site-2', 'site-3', 'site-4')) as [
+      OperatedNode,
+      ...OperatedNode[],
+    ];
+    const random = new SeededRandom(seed, 'readers');
+    const operator = new Operator(leader, members, random);
+    for (const member of members) await operator.heard(member);
+    await leader.run('grove', 'group', 'add', 'north', 'site-1', 'site-2');
+    await leader.run('grove', 'group', 'add', 'south', 'site-3');
+    const typed: string[] = [];
+    /** A promotion gives a tried value to the readers that were named with it, or were let in since. */
+    const namedEarlier = new Set<string>();
+    const makers = operator.commands();
+    let before = operator.openings();
+    for (const make of Array.from({ length: rounds }, () => random.sample(makers, makers.length)).flat()) {
+      const command = await make();
+      const printed = await operator.run(command);
+      const { words, names = {}, admits = false } = command;
+      typed.push(`${words.join(' ')} ${command.stdin ?? ''}${printed === null ? ' (refused)' : ''}`);
+      if (printed !== null && words.includes('--replace'))
+        operator.replaceInFiles(words[3] ?? '', words[2] ?? '');
+      const { leader_fp, standby = [], trial, groups = [] } = payloadOf(leader);
+      const isWanted = ({ fp, name, place, text }: Opening) => {
+        const ofName = before.filter((old) => old.name === name);
+        const ofPlace = ofName.filter((old) => old.place === place || old.text === text);
+        if ((ofPlace.length > 0 ? ofPlace : ofName).some((old) => old.fp === fp)) return true;
+        if (names[name]?.includes(fp) || namedEarlier.has(`${place} ${fp}`)) return true;
+        if (ofName.length === 0 && [{ leader_fp }, ...standby].some((leads) => leads.leader_fp === fp))
+          return true;
+        return (admits || ofName.length === 0) && printed?.includes(name) === true;
+      };
+      const after = operator.openings();
+      expect(
+        after.filter((opening) => !isWanted(opening)),
+        typed.join('\n'),
+      ).toEqual([]);
+      before = after;
+      if (trial === undefined) namedEarlier.clear();
+      for (const { name, on } of admits || words.includes('--try-on') ? (trial?.set ?? []) : [])
+        for (const fp of groups.find((group) => group.name === on)?.members ?? [])
+          namedEarlier.add(`${name} ${on} ${fp}`);
+    }
+    expect(typed.filter((line) => !line.endsWith('(refused)')).length).toBeGreaterThan(typed.length / 3);
+  },
+  180_000,
+);
