@@ -24,6 +24,7 @@ import { treeActor } from './gossip/tree-actor.ts';
 import { arrivalActor } from './links/arrival-watch.ts';
 import { dialerActor, proberActor } from './links/dialer-actor.ts';
 import { enrolmentsActor } from './links/enrolment-lines.ts';
+import { introductionActor } from './links/introductions.ts';
 import { listenerActor } from './links/listener-actor.ts';
 import { wireActor } from './links/wire-actor.ts';
 import { post } from './notice-board.ts';
@@ -47,7 +48,11 @@ export const providedSupervisor = provideSupervisor();
 function provideSupervisor() {
   const dialAttempt = dialAttemptMachine.provide({ actors: { dialAddress: actorOfEachNode(dialerActor) } });
   const dialLoop = dialMachine.provide({
-    actors: { dialAttempt, probeAddress: actorOfEachNode(proberActor) },
+    actors: {
+      dialAttempt,
+      probeAddress: actorOfEachNode(proberActor),
+      introduction: actorOfEachNode(introductionActor),
+    },
   });
   const peer = peerMachine.provide({ actors: { wire: actorOfEachNode(wireActor) } });
   const reporterOf = oncePerNode(({ reporter }) => reporter);

@@ -164,6 +164,7 @@ function delayText(name, machine, defaults) {
 
 /** @param {unknown} guard */
 function guardName(guard) {
+  if (typeof guard === 'object' && guard !== null && 'type' in guard) return String(guard.type);
   return typeof guard === 'string' ? guard : 'a condition';
 }
 

@@ -9,8 +9,13 @@ import {
   type RandomState,
   roundsBetweenTellings,
   type SavedRow,
+  savedRow,
   seedRandom,
+  unlistedRows,
   unverifiedDialsPerRound,
+  type WayIn,
+  waysInOfRows,
+  withWaysIn,
 } from '../../src/protocol/index.ts';
 import { inTurn } from '../changes.ts';
 import { dialDelays } from './dial-delays.ts';
@@ -24,7 +29,7 @@ export interface DialInput {
   readonly leads: boolean;
   /** The node is on a metered line. */
   readonly metered?: boolean | undefined;
-  /** The address book as it was saved, with what is configured. */
+  /** The address book as it was saved, with the rows of former members. */
   readonly rows: readonly SavedRow[];
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
@@ -48,6 +53,15 @@ export interface DialContext {
   readonly leads: boolean;
   readonly metered: boolean;
   readonly book: Book;
+  /** The rows of nodes that are no members, and may be listed by the next version. */
+  readonly unlisted: Book;
+  /** The newest first. */
+  readonly waysIn: readonly WayIn[];
+  /** Sweeps over the ways in since the node got lost, and the pause before the next one. */
+  readonly sweeps: number;
+  readonly sweepMs: number;
+  /** Apart from `random`, so that sweeps do not change whom the node dials. */
+  readonly sweepRandom: RandomState;
   /** Ids of the links that are up, by fingerprint of the peer; absent means none. */
   readonly linked: Readonly<Record<string, readonly string[]>>;
   /** Canonical text; advertised names are among them. */
@@ -91,6 +105,7 @@ export interface DialContext {
 export type DialEffect =
   | { readonly do: 'dial'; readonly fingerprint: string; readonly targets: readonly DialTarget[] }
   | { readonly do: 'stop-dial'; readonly fingerprint: string }
+  | { readonly do: 'ask' | 'stop-asking'; readonly address: string }
   | { readonly do: 'probe'; readonly target: DialTarget }
   | { readonly do: 'rest'; readonly fingerprint: string; readonly delayMs: number; readonly retry: boolean }
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
@@ -109,12 +124,19 @@ export const nothing: DialStep = { changes: {}, effects: [] };
 
 export function initialContext(input: DialInput): DialContext {
   const { fingerprint, members, leads, listensOnLoopback, at } = input;
+  const isUnlisted = (peer: string) => members.length > 0 && peer !== fingerprint && !isListed(members, peer);
+  const unlisted = unlistedRows(bookFromRows(input.rows, isUnlisted));
   return {
     fingerprint,
     members,
     leads,
     metered: input.metered ?? false,
     book: bookFromRows(input.rows, (peer) => peer !== fingerprint && isListed(members, peer)),
+    unlisted,
+    waysIn: withWaysIn([], waysInOfRows(unlisted)),
+    sweeps: 0,
+    sweepMs: dialDelays.sweepInterval,
+    sweepRandom: seedRandom(`${input.seed} sweeps`),
     linked: {},
     ownAddresses: normalisePeerAddresses(input.ownAddresses),
     listensOnLoopback,
@@ -146,11 +168,29 @@ export function remember(context: DialContext, fingerprints: readonly string[]):
   return { changes: { unsaved }, effects: context.unsaved.length === 0 ? [{ do: 'save-later' }] : [] };
 }
 
+// g[impl dial.saved]
+export function saveBook(context: DialContext): DialStep {
+  const rows = context.unsaved.flatMap((fingerprint) => {
+    const row = context.book[fingerprint];
+    return row === undefined ? [] : [savedRow(fingerprint, row)];
+  });
+  const save: DialEffect[] = rows.length === 0 ? [] : [{ do: 'send', event: { type: 'book.save', rows } }];
+  return { changes: { unsaved: [] }, effects: [{ do: 'save-never' }, ...save] };
+}
+
 export function isOther(context: DialContext, fingerprint: string): boolean {
   return fingerprint !== context.fingerprint && isListed(context.members, fingerprint);
 }
 
-/** One step after another: later changes win, effects keep their order. */
+/** Takes steps one after another, each on the context that the steps before it left. */
+export function inOrder(
+  context: DialContext,
+  ...steps: readonly ((context: DialContext) => DialStep)[]
+): DialStep {
+  return steps.reduce((taken, step) => join(taken, step({ ...context, ...taken.changes })), nothing);
+}
+
+/** Several steps as one: later changes win, effects keep their order. */
 export function join(...steps: readonly DialStep[]): DialStep {
   return {
     changes: inTurn(...steps.map(({ changes }) => changes)),

@@ -23,6 +23,8 @@ export const dialDelays = {
   restSilentMax: 86_400_000,
   /** Between two rounds while we seem to be revoked. */
   suspectedInterval: 600_000,
+  /** Longest pause between two sweeps over the ways in. */
+  sweepInterval: 30_000,
   /** Changes of the address book are saved together, this long after the first. */
   saveBookDelay: 60_000,
   /** Address changes within this time are sent to linked peers together. */
@@ -33,4 +35,11 @@ export const dialTimings: DialTimings = {
   roundMs: dialDelays.roundInterval,
   restBaseMs: dialDelays.restBase,
   restMaxMs: dialDelays.restMax,
+};
+
+/** The first sweep leaves ordinary dials a second or two to succeed. */
+export const sweepTimings: DialTimings = {
+  ...dialTimings,
+  restBaseMs: 2_000,
+  restMaxMs: dialDelays.sweepInterval,
 };

@@ -50,6 +50,8 @@ export type LinkDown = {
   readonly reason: string;
   /** False when the peer never accepted the link; may be omitted otherwise. */
   readonly greeted?: boolean;
+  /** The peer closed the link with the code `revoked`; may be omitted otherwise. */
+  readonly saysRevoked?: boolean;
   /** RFC 3339 UTC. */
   readonly at?: string;
 };
@@ -59,7 +61,7 @@ export type HintsHeard = {
   readonly from: string;
   readonly entries: readonly PeerEntry[];
 };
-/** New addresses of members from an operator or an invite. */
+/** New addresses from an operator or an invite, also of nodes that only a newer version lists. */
 export type AddressesTold = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
 /** The addresses this node can be dialled at changed. */
 export type AddressesChanged = {
@@ -94,6 +96,15 @@ export type LeaderHeard = { readonly type: 'leader.heard' };
 // Probe address → dial loop.
 /** Whether a new connection from a new source port reached the member at this address. */
 export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & DialTarget;
+
+// Introduction → dial loop.
+/** Which key answered at a way in, if any, and how many bytes it sent. Its version has gone to the applier. */
+export type IntroductionEnded = {
+  readonly type: 'introduction.ended';
+  readonly address: string;
+  readonly fingerprint: string | null;
+  readonly bytes: number;
+};
 
 // Dial loop → links; `book.save` goes to the supervisor.
 /** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */

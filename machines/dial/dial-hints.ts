@@ -6,6 +6,7 @@ import {
   hasAnswered,
   hintsPerSenderMax,
   isMarkTold,
+  isNamed,
   judgeHints,
   markAddresses,
   mayAnswer,
@@ -23,6 +24,7 @@ import {
   join,
   nothing,
   remember,
+  saveBook,
 } from './dial-context.ts';
 import type { HintsHeard } from './dial-events.ts';
 import { newsOf, tellLater } from './dial-telling.ts';
@@ -84,9 +86,14 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
   const news = changed.filter((fingerprint) =>
     isNews(context, { fingerprint, from, misses }, book[fingerprint]),
   );
+  const remembered = changed.length === 0 ? nothing : remember(context, changed);
+  // The name of a hub may be the only way back for a node that loses power now.
+  const hasNewName =
+    hasAnswered(book[from]) &&
+    judged.accepted.some(({ addresses }) => addresses.some((address) => isNamed({ address })));
   return join(
     { changes: { book, hintsLooked }, effects },
-    changed.length === 0 ? nothing : remember(context, changed),
+    hasNewName ? saveBook({ ...context, book, ...remembered.changes }) : remembered,
     news.length === 0 ? nothing : tellLater(context, newsOf(...news)),
   );
 }

@@ -1,16 +1,18 @@
 /**
- * The dial loop: which peer to dial next, how long to back off after a failure, and which links to trade. It keeps
- * the address book. It has no IO: it spawns an attempt for each dial and sends everything else to its parent.
+ * The dial loop keeps the node linked. Its chart has two regions that run side by side: `members` dials the members in the address
+ * book, or says why it dials none; `waysIn` asks at old addresses while the node has lost its grove. The events at the top only
+ * keep the book. The loop has no IO: it spawns an actor for each dial. `dial-steps.ts` explains the rules.
  */
-import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
-import type { DialTarget } from '../../src/protocol/index.ts';
+import { and, type DoneActorEvent, type ErrorActorEvent, not, setup, stateIn } from 'xstate';
+import { type DialTarget, isLost } from '../../src/protocol/index.ts';
 import { toLinksActor, toSupervisor } from '../actor-of-node.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
+import { activityOf, type DialActivity } from './dial-activity.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from './dial-attempt-machine.ts';
 import { type DialContext, type DialEffect, type DialInput, initialContext } from './dial-context.ts';
 import { dialDelays } from './dial-delays.ts';
-import type { AddressProbed, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
+import type { AddressProbed, IntroductionEnded, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
 import { hintsHeard } from './dial-hints.ts';
 import { probeEnded, probeNext } from './dial-probing.ts';
 import { hasSought } from './dial-seeking.ts';
@@ -21,6 +23,7 @@ import {
   attemptEnded,
   dialWanted,
   haveRound,
+  introductionEnded,
   leaderHeard,
   linkDown,
   linkUp,
@@ -30,6 +33,7 @@ import {
   wake,
 } from './dial-steps.ts';
 import { tellPeers } from './dial-telling.ts';
+import { askNewest, askUnlisted, noteReturn, planSweep, sweep } from './dial-ways-in.ts';
 
 type AttemptDone = DoneActorEvent<DialAttemptOutput, `dial.${string}`>;
 type AttemptBroke = ErrorActorEvent<unknown, `dial.${string}`>;
@@ -47,6 +51,7 @@ export type DialEvent =
   | SupervisorToDialLoop
   | LeaderHeard
   | AddressProbed
+  | IntroductionEnded
   | AttemptDone
   | AttemptBroke
   | OwnEvent;
@@ -60,13 +65,26 @@ const base = setup({
   actors: {
     dialAttempt: dialAttemptMachine,
     probeAddress: unprovidedActor<DialTarget>('probeAddress'),
+    introduction: unprovidedActor<{ readonly address: string }>('introduction'),
   },
   guards: {
     hasSought: ({ context }) => hasSought(context),
     isSuspicion: ({ event }) => event.type === 'revocation.suspected' && event.on,
+    dialsRun: ({ context }) => activityOf(context) === 'dialling',
+    enoughLinks: ({ context }) => activityOf(context) === 'content',
+    allInBackOff: ({ context }) => activityOf(context) === 'resting',
+    noAllowance: ({ context }) => activityOf(context) === 'savingTraffic',
+    noAddress: ({ context }) => activityOf(context) === 'withoutAddresses',
+    isOver: ({ context }, activity: DialActivity) => activityOf(context) !== activity,
+    isLost: and([
+      ({ context }: { readonly context: DialContext }) => isLost(context),
+      stateIn({ members: 'inRound' }),
+    ]),
+    isNotLost: not('isLost'),
   },
   delays: {
     roundInterval: ({ context }) => context.roundMs,
+    sweepInterval: ({ context }) => context.sweepMs,
     suspectedInterval: dialDelays.suspectedInterval,
     acceptanceTimeout: dialDelays.acceptanceTimeout,
     saveBookDelay: dialDelays.saveBookDelay,
@@ -85,6 +103,9 @@ const { take, on } = interpreter(base).withEffects<DialEffect>({
   'stop-dial': (enqueue, { fingerprint }) => enqueue.stopChild(`dial.${fingerprint}`),
   probe: (enqueue, { target }) => enqueue.spawnChild('probeAddress', { id: 'probe', input: target }),
   'stop-probe': (enqueue) => enqueue.stopChild('probe'),
+  ask: (enqueue, { address }) =>
+    enqueue.spawnChild('introduction', { id: `introduction.${address}`, input: { address } }),
+  'stop-asking': (enqueue, { address }) => enqueue.stopChild(`introduction.${address}`),
   rest: (enqueue, { fingerprint, retry, delayMs }) =>
     enqueue.raise({ type: 'rest.over', fingerprint, retry }, { id: `rest.${fingerprint}`, delay: delayMs }),
   'await-acceptance': (enqueue, { fingerprint }) =>
@@ -139,6 +160,13 @@ export const dialMachine = base
         effects: [{ do: 'send', event: { type: 'members.sought' } }],
       })),
       noteLeaderHeard: take(leaderHeard),
+      noteReturn: on('link.up', noteReturn),
+      askUnlisted: on('addresses.told', askUnlisted),
+      askNewest: take(askNewest),
+      beginSweeps: take(() => ({ changes: { sweeps: 0 }, effects: [] })),
+      planSweep: take(planSweep),
+      sweep: take(sweep),
+      endIntroduction: on('introduction.ended', introductionEnded),
       saveBook: take(saveBook),
       tellPeers: take(tellPeers),
     },
@@ -146,17 +174,18 @@ export const dialMachine = base
   .createMachine({
     id: 'dialLoop',
     context: ({ input }) => initialContext(input),
-    initial: 'looking',
+    type: 'parallel',
     always: { guard: 'hasSought', actions: 'reportSought' },
     on: {
       'members.seek': { actions: 'noteSeek' },
       'membership.changed': { actions: 'changeMembers' },
-      'addresses.told': { actions: 'takeAddresses' },
+      'addresses.told': { actions: ['takeAddresses', 'askUnlisted'] },
       'addresses.changed': { actions: 'changeAddresses' },
-      'link.up': { actions: 'noteLinkUp' },
+      'link.up': { actions: ['noteLinkUp', 'noteReturn'] },
       'link.down': { actions: 'noteLinkDown' },
       hints: { actions: ['takeHints', 'probeSender'] },
       'address.probed': { actions: ['endProbe', 'probeNext'] },
+      'introduction.ended': { actions: 'endIntroduction' },
       'leader.heard': { actions: 'noteLeaderHeard' },
       wake: { actions: 'endAllRests' },
       'rest.over': { actions: 'endRest' },
@@ -168,26 +197,77 @@ export const dialMachine = base
       'tell.due': { actions: 'tellPeers' },
     },
     states: {
-      // g[impl dial.round] g[impl dial.idle]
-      looking: {
-        entry: ['haveRound', 'probeNext'],
-        after: { roundInterval: { target: 'looking', reenter: true } },
-        on: {
-          'dial.wanted': { actions: 'dialWanted' },
-          'round.wanted': { target: 'looking', reenter: true },
-          'revocation.suspected': { guard: 'isSuspicion', target: 'suspected' },
+      members: {
+        initial: 'inRound',
+        states: {
+          // g[impl dial.round] g[impl dial.idle]
+          inRound: {
+            entry: ['haveRound', 'probeNext'],
+            after: { roundInterval: { target: 'inRound', reenter: true } },
+            on: {
+              'dial.wanted': { actions: 'dialWanted' },
+              'round.wanted': { target: 'inRound', reenter: true },
+              'revocation.suspected': { guard: 'isSuspicion', target: 'suspected' },
+            },
+            initial: 'looking',
+            // g[impl dial.states]
+            states: {
+              looking: {
+                always: [
+                  { guard: 'dialsRun', target: 'dialling' },
+                  { guard: 'enoughLinks', target: 'content' },
+                  { guard: 'allInBackOff', target: 'resting' },
+                  { guard: 'noAllowance', target: 'savingTraffic' },
+                  { guard: 'noAddress', target: 'withoutAddresses' },
+                  { target: 'awaitingRound' },
+                ],
+              },
+              // An attempt runs, or a peer has yet to accept its link.
+              dialling: { always: looksAgainAfter('dialling') },
+              // The node has all the links that it needs.
+              content: { always: looksAgainAfter('content') },
+              // Links are missing, and each member that is worth a dial has failed lately.
+              resting: { always: looksAgainAfter('resting') },
+              // The unlinked members are metered, or too many dials have failed.
+              savingTraffic: { always: looksAgainAfter('savingTraffic') },
+              // No address of an unlinked member is known.
+              withoutAddresses: { always: looksAgainAfter('withoutAddresses') },
+              // A member is worth a dial, but nothing has happened that calls for one before the next round.
+              awaitingRound: { always: looksAgainAfter('awaitingRound') },
+            },
+          },
+          // g[impl dial.suspected]
+          // Peers say that this node is revoked. Between the rare rounds, requests for dials are ignored.
+          suspected: {
+            after: {
+              suspectedInterval: {
+                target: 'suspected',
+                reenter: true,
+                actions: ['haveRareRound', 'askNewest'],
+              },
+            },
+            on: { 'revocation.suspected': [{ guard: 'isSuspicion' }, { target: 'inRound' }] },
+          },
         },
       },
-      // g[impl dial.suspected]
-      // Between rounds nothing is dialled, so requests for dials are ignored.
-      suspected: {
-        after: { suspectedInterval: { target: 'suspected', reenter: true, actions: 'haveRareRound' } },
-        on: {
-          'revocation.suspected': [{ guard: 'isSuspicion' }, { target: 'looking' }],
+      // g[impl dial.ways-in]
+      waysIn: {
+        initial: 'unused',
+        states: {
+          unused: { always: { guard: 'isLost', target: 'asking', actions: 'beginSweeps' } },
+          asking: {
+            entry: 'planSweep',
+            after: { sweepInterval: { target: 'asking', reenter: true, actions: 'sweep' } },
+            always: { guard: 'isNotLost', target: 'unused' },
+          },
         },
       },
     },
   });
+
+function looksAgainAfter(activity: DialActivity) {
+  return { guard: { type: 'isOver', params: activity }, target: 'looking' } as const;
+}
 
 function isDone(event: DialEvent): event is AttemptDone {
   return event.type.startsWith('xstate.done.actor.dial.');

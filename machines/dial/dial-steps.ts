@@ -1,6 +1,25 @@
 /**
- * The steps of the dial loop: for each event a pure function from the context and the event to changes of the
- * context and effects. The statechart decides when a step applies and carries out its effects.
+ * The steps of the dial loop, which keeps a node linked with its grove.
+ *
+ * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an unanswered dial
+ * costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling its hub is lost until somebody
+ * travels there. So a node has to dial seldom while it is linked, and must never give up while it is not.
+ *
+ * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`, then `dialling`,
+ * then `settling` from the handshake until the peer's first message; after a failure it is `resting`, for a back-off that doubles.
+ * About every 30 s a round counts the links, and dials idle members if some are missing (`src/protocol/dialling/plan-round.ts`
+ * chooses them). Between rounds the node dials only for a reason: a link broke, a short back-off ended, or an address is new.
+ * While the node has a link, failed dials also use up an allowance that refills slowly.
+ *
+ * What must always hold:
+ * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is never dialled again.
+ * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
+ * - A node without a link retries the members that it reached last within 30 s, whatever its allowance.
+ * - An address that worked, or that an operator gave, is saved at once, and no answer from it deletes it. When another key
+ *   answers there, or its member is removed, it becomes a way in (`dial-ways-in.ts`).
+ *
+ * Each step is a pure function from the context and an event to changes of the context and effects. The chart in
+ * `dial-machine.ts` decides when a step applies.
  */
 import {
   addConfigured,
@@ -23,6 +42,7 @@ import {
   lastErrorCharactersMax,
   lastReached,
   lastReachedMax,
+  markAddresses,
   mayAnswer,
   missesLinks,
   missesOwnLinks,
@@ -43,7 +63,6 @@ import {
   roundsPerFailedDial,
   roundsUntilCutOff,
   type SavedRow,
-  savedRow,
   spreadMsPerMember,
   tradedAway,
   unverifiedDialsMax,
@@ -54,16 +73,27 @@ import {
   type DialContext,
   type DialEffect,
   type DialStep,
+  inOrder,
   isOther,
   join,
   nothing,
   remember,
+  saveBook,
 } from './dial-context.ts';
 import { dialDelays, dialTimings } from './dial-delays.ts';
-import type { AddressesChanged, AddressesTold, LinkDown, LinkUp, MembershipChanged } from './dial-events.ts';
+import type {
+  AddressesChanged,
+  AddressesTold,
+  IntroductionEnded,
+  LinkDown,
+  LinkUp,
+  MembershipChanged,
+} from './dial-events.ts';
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
+import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
 
-// Version 0.1.0 exported this step from here.
+// Released versions exported these steps from here.
+export { saveBook } from './dial-context.ts';
 export { hintsHeard } from './dial-hints.ts';
 
 // g[impl dial.round]
@@ -155,8 +185,9 @@ export function attemptEnded(context: DialContext, fingerprint: string, output: 
   const known = { ...context, book: changeRow(context.book, fingerprint, { addresses, trading: false }) };
   const error = attempts.map(({ address, detail }) => `${address}: ${detail}`).join('; ');
   return join(
-    failed(known, fingerprint, error, attempts.length),
+    failed(known, fingerprint, error, { addresses: attempts.length }),
     addresses.length === row.addresses.length ? nothing : remember(known, [fingerprint]),
+    noteStrangers(known, fingerprint, wrong),
     { changes: {}, effects: ended },
   );
 }
@@ -244,7 +275,7 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   // The link was never accepted, or it dates from before the peer was removed and invited again.
   if (!linkIds.includes(event.linkId)) {
     const isRefusal = row.phase === 'settling' && (linkIds.length === 0 || event.greeted === false);
-    return isRefusal ? failed(context, fingerprint, event.reason) : nothing;
+    return isRefusal ? failed(context, fingerprint, event.reason, event) : nothing;
   }
   const { [fingerprint]: _, ...others } = context.linked;
   const left = linkIds.filter((linkId) => linkId !== event.linkId);
@@ -298,11 +329,12 @@ function redial(context: DialContext, { fingerprint, error }: LinkDown, row: Boo
  * Saves the rows at once, because they may be the node's only way to its grove. A running dial starts again, since
  * one of dead addresses takes its full time-out.
  */
-export function addressesTold(context: DialContext, { rows }: AddressesTold): DialStep {
+export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold, 'rows'>): DialStep {
   const told = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
+  if (told.length === 0) return nothing;
   const names = told.map(({ fingerprint }) => fingerprint);
   const before = Object.fromEntries(names.map((name) => [name, context.book[name] ?? emptyRow]));
-  const learnt = { ...before, ...mergeConfigured(before, told) };
+  const learnt = { ...before, ...mergeConfigured(before, told), ...markedByOperator(context, told) };
   const apart = names.filter(
     (name) => context.linked[name] === undefined && before[name]?.phase !== 'settling',
   );
@@ -320,42 +352,84 @@ export function addressesTold(context: DialContext, { rows }: AddressesTold): Di
   return join({ changes: {}, effects: ended }, dialled, { changes: { more }, effects: [] }, saveBook(known));
 }
 
+// g[impl enrolment.reachable]
+/** A linked member is not dialled, so the leader takes its operator's word that the source of that link can be dialled. */
+function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
+  return Object.fromEntries(
+    rows.flatMap(({ fingerprint, addresses: told }) => {
+      const row = book[fingerprint];
+      if (!leads || row === undefined || linked[fingerprint] === undefined) return [];
+      const addresses = told.map(({ address }) => address);
+      const word = { addresses, isThePeer: false, dialled: true };
+      return [
+        [fingerprint, { ...row, addresses: markAddresses(addConfigured(row.addresses, addresses), word) }],
+      ];
+    }),
+  );
+}
+
+// g[impl dial.introduction]
+/** A member that answered at a way in is dialled there. Any other node has to be listed first. */
+export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
+  return inOrder(
+    context,
+    (known) => noteAnswer(known, event),
+    (known) => addressesTold(known, { rows: rowsOfIntroduced(known, (peer) => peer === event.fingerprint) }),
+  );
+}
+
 // g[impl dial.members] g[impl dial.merge]
 export function membershipChanged(context: DialContext, event: MembershipChanged): DialStep {
+  const listed = { ...context, members: event.members };
+  const removed = Object.fromEntries(Object.entries(context.book).filter(([peer]) => !isOther(listed, peer)));
+  const isNew = (peer: string) => !isOther(context, peer);
+  return inOrder(
+    context,
+    () => join(followMembers(context, event, Object.keys(removed)), keepRemoved(listed, removed)),
+    (known) => addressesTold(known, { rows: rowsOfIntroduced(known, isNew) }),
+  );
+}
+
+/** Gives new members their rows, and ends the dials and timers of those that are `gone`. */
+function followMembers(context: DialContext, event: MembershipChanged, gone: readonly string[]): DialStep {
+  const { members, leads = false, rows = [] } = event;
   const isPeer = (fingerprint: string) =>
-    fingerprint !== context.fingerprint && isListed(event.members, fingerprint);
-  const known = Object.entries(context.book);
-  const gone = known.filter(([fingerprint]) => !isPeer(fingerprint)).map(([fingerprint]) => fingerprint);
-  const kept = Object.fromEntries(known.filter(([fingerprint]) => isPeer(fingerprint)));
-  const rows = event.rows ?? [];
+    fingerprint !== context.fingerprint && isListed(members, fingerprint);
+  const ofPeers = <Value>(record: Readonly<Record<string, Value>>) =>
+    Object.fromEntries(Object.entries(record).filter(([fingerprint]) => isPeer(fingerprint)));
+  const kept = ofPeers(context.book);
   const fresh = bookFromRows(
     rows.filter(({ fingerprint }) => kept[fingerprint] === undefined),
     isPeer,
   );
   const merged = mergeConfigured(kept, rows);
   const learnt = [...Object.keys(fresh), ...Object.keys(merged)];
-  const stillIn = ([fingerprint]: [string, unknown]) => isPeer(fingerprint);
-  const unsaved = context.unsaved.filter(isPeer);
+  // The links that remain may all lead to machines of this node's own site.
+  const hasLostHub = gone.some(
+    (peer) => context.linked[peer] !== undefined && hasReach(context.book[peer], 'dialled'),
+  );
+  const changes = {
+    members,
+    leads,
+    book: { ...kept, ...fresh, ...merged },
+    linked: ofPeers(context.linked),
+    hintsLooked: ofPeers(context.hintsLooked),
+    unsaved: [...new Set([...context.unsaved.filter(isPeer), ...learnt])],
+    isInDoubt: context.isInDoubt || hasLostHub,
+  };
+  const effects: DialEffect[] = [
+    ...gone.flatMap((fingerprint): DialEffect[] => [
+      { do: 'stop-dial', fingerprint },
+      { do: 'stop-waiting', fingerprint },
+    ]),
+    { do: 'want', fingerprints: context.more ? null : Object.keys(fresh) },
+  ];
+  // The link of a join was greeted without addresses.
+  const own = context.members.length === 0 && members.length > 1 ? [context.fingerprint] : [];
   return join(
-    {
-      changes: {
-        members: event.members,
-        leads: event.leads ?? false,
-        book: { ...kept, ...fresh, ...merged },
-        linked: Object.fromEntries(Object.entries(context.linked).filter(stillIn)),
-        hintsLooked: Object.fromEntries(Object.entries(context.hintsLooked).filter(stillIn)),
-        unsaved,
-      },
-      effects: [
-        ...gone.flatMap((fingerprint): DialEffect[] => [
-          { do: 'stop-dial', fingerprint },
-          { do: 'stop-waiting', fingerprint },
-        ]),
-        { do: 'want', fingerprints: context.more ? null : Object.keys(fresh) },
-      ],
-    },
-    learnt.length === 0 ? nothing : remember({ ...context, unsaved }, learnt),
-    gone.length === 0 ? nothing : tellLater(context, newsOf()),
+    { changes, effects },
+    learnt.length === 0 ? nothing : saveBook({ ...context, ...changes }),
+    gone.length + own.length === 0 ? nothing : tellLater(context, newsOf(...own)),
   );
 }
 
@@ -404,16 +478,6 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
       );
 }
 
-// g[impl dial.saved]
-export function saveBook(context: DialContext): DialStep {
-  const rows = context.unsaved.flatMap((fingerprint) => {
-    const row = context.book[fingerprint];
-    return row === undefined ? [] : [savedRow(fingerprint, row)];
-  });
-  const save: DialEffect[] = rows.length === 0 ? [] : [{ do: 'send', event: { type: 'book.save', rows } }];
-  return { changes: { unsaved: [] }, effects: [{ do: 'save-never' }, ...save] };
-}
-
 /** Puts a plan into effect: rows of those dialled change, links to be given up are reported. */
 function carryOut(context: DialContext, plan: DialPlan): DialStep {
   const dialled = plan.dials.map(({ fingerprint, trading }): [string, BookRow] => [
@@ -437,7 +501,15 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
  * A dial failed: at so many `addresses`, or with 0 because the peer refused the link after the handshake. A peer with an
  * inbound link needs no back-off.
  */
-function failed(context: DialContext, fingerprint: string, error: string, addresses = 0): DialStep {
+function failed(
+  context: DialContext,
+  fingerprint: string,
+  error: string,
+  {
+    addresses = 0,
+    saysRevoked = false,
+  }: { readonly addresses?: number; readonly saysRevoked?: boolean } = {},
+): DialStep {
   const row = context.book[fingerprint] ?? emptyRow;
   const next = letNextOneGo(context);
   if (context.linked[fingerprint] !== undefined) {
@@ -449,7 +521,9 @@ function failed(context: DialContext, fingerprint: string, error: string, addres
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsOwedMax);
   const known = { ...context, book };
-  const restMaxMs = addresses === 0 ? dialDelays.restMax : restMaxOf(known, fingerprint);
+  // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for good.
+  const needsHub = isAlone(known) && hasAnswered(row) && !saysRevoked;
+  const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   return join(rest(known, fingerprint, failures, restMaxMs), { changes: { failedDialsLeft }, effects: next });
 }
 

@@ -274,6 +274,7 @@ export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
       fingerprint,
       greeted,
       error: !isOrderly(event, links),
+      ...(event.by === 'peer' && event.code === closeCodes.revoked && { saysRevoked: true }),
       reason,
     };
     effects.push({ do: 'dialLoop', event: event.at === null ? down : { at: event.at, ...down } });

@@ -108,9 +108,11 @@ export function learnAddresses(
 ): SupervisorStep {
   const { standing, input } = context;
   if (standing === null) return { changes: {}, effects: [] };
-  const { groveId, leaderFingerprint, members, version } = standing;
+  const { groveId, leaderFingerprint, members, version, role } = standing;
+  // A follower may have missed the version that lists a new hub.
   const rows = configuredRows(event.targets).filter(
-    ({ fingerprint }) => fingerprint !== input.ownFingerprint && isListed(members, fingerprint),
+    ({ fingerprint }) =>
+      fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),
   );
   if (rows.length === 0) {
     const message = 'none of these addresses is of another member of this grove: see `grove members`';

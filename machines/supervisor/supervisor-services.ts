@@ -1,5 +1,5 @@
 /** The supervisor and its children: their input, and what happens when one fails. */
-import { isListed, parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
+import { parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { DialInput } from '../dial/dial-context.ts';
 import type { GroveResume, PayloadApplied } from '../events.ts';
@@ -97,10 +97,9 @@ export function publisherInput({ input, standing }: SupervisorContext) {
 }
 
 export function dialInput(context: SupervisorContext): DialInput {
-  const { input, book } = context;
+  const { input, book: rows } = context;
   const { ownFingerprint: fingerprint, ownAddresses, listensOnLoopback, seed, at } = input;
   const members = membersToDial(context);
-  const rows = book.filter((row) => isListed(members, row.fingerprint));
   const leads = !context.revoked && context.standing?.role === 'leader';
   const line = input.metered ? { metered: true } : {};
   return { fingerprint, members, leads, rows, ownAddresses, listensOnLoopback, seed, at, ...line };

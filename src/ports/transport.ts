@@ -77,6 +77,16 @@ export interface DialHandler {
 /** What to answer a peer that completed a handshake: null to let it in, otherwise how to close. */
 export type TrustVerdict = null | { readonly code: number; readonly reason: string };
 
+/** How a request for an introduction ended. */
+export interface Introduction {
+  /** Of the node that answered, proved by the handshake; null when none did. */
+  readonly fingerprint: string | null;
+  /** The line that it sent; null when it sent no whole one. */
+  readonly line: Uint8Array | null;
+  /** Bytes that it sent after the handshake. */
+  readonly bytes: number;
+}
+
 export interface LinkTransport {
   /** The addresses other nodes can dial, real ports, advertised ones first. Advertised names are among them. */
   addresses(): readonly string[];
@@ -92,6 +102,13 @@ export interface LinkTransport {
     target: { readonly address: string; readonly fingerprint: string },
     done: (isReached: boolean) => void,
   ): void;
+  /**
+   * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is no link. `done` is
+   * called once, unless the request is cancelled first. Absent, with `offerIntroductions`: the transport has no introductions.
+   */
+  askIntroduction?(address: string, done: (introduction: Introduction) => void): () => void;
+  /** Sends a line to each node that asks and passes the trust gate; null refuses it. One offer at a time. Returns how to stop. */
+  offerIntroductions?(lineFor: (fingerprint: string) => Uint8Array | null): () => void;
   /** Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. */
   setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }

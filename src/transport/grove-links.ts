@@ -6,6 +6,7 @@ import type { DialFailure, Link, LinkTransport, TrustVerdict } from '../ports/tr
 import { closeCodes } from '../protocol/index.ts';
 import { dialableAddresses } from './dialable-addresses.ts';
 import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
+import { askIntroduction, serveIntroductions } from './introductions.ts';
 import { probeFingerprint } from './probe.ts';
 import { systemTimers, type TransportTimers } from './timers.ts';
 import type { Connection, Endpoint, Stream } from './types.ts';
@@ -97,6 +98,9 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         () => done(false),
       );
     },
+    askIntroduction: (address, done) => askIntroduction(endpoint, timers, address, done),
+    offerIntroductions: (lineFor) =>
+      serveIntroductions(endpoint, timers, { trust: (fingerprint) => judge(fingerprint), lineFor }),
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;

@@ -92,7 +92,7 @@ describe('the machines view', () => {
       await page.locator(`[data-chart="${machine}"] [data-state]`).first().waitFor();
     }
     await pick(page, 'dialLoop');
-    await page.locator('.panel-state', { hasText: 'looking' }).waitFor();
+    await page.locator('.panel-state', { hasText: 'content' }).waitFor();
     await page.locator('.delays li', { hasText: /in \d/ }).first().waitFor();
     await expect.poll(() => page.locator('.context').textContent()).toContain('"book"');
   });

@@ -48,7 +48,13 @@ describe('the chart of each machine', () => {
           .map(({ guard }) => guard)
           .filter((guard) => !['', 'else'].includes(guard))
           .toSorted(),
-      ).toEqual(defined.flatMap(({ guard }) => (guard === undefined ? [] : [String(guard)])).toSorted());
+      ).toEqual(
+        defined
+          .flatMap(({ guard }) =>
+            guard === undefined ? [] : [typeof guard === 'object' ? guard.type : String(guard)],
+          )
+          .toSorted(),
+      );
     }
   });
 

@@ -27,6 +27,7 @@ describe('a source that was not provided', () => {
       'bookkeeper',
       'departGrove',
       'dialLoop/dialAttempt/dialAddress',
+      'dialLoop/introduction',
       'dialLoop/probeAddress',
       'endpoint',
       'enrolments',

@@ -2,12 +2,13 @@
 
 import { decodeInvite, type Invite, inviteFromParts } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { execute, joined, membership, numbered } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { findMember } from '../find-member.ts';
-import { implement, type Method } from '../method.ts';
+import { findMember, findRevoked } from '../find-member.ts';
+import { implement, type Method, type MethodCall } from '../method.ts';
 import { readMembers } from '../settings/read.ts';
 import { whoAsked } from '../who-asked.ts';
 
@@ -65,7 +66,7 @@ export const groveMethods = [
   implement('/grove/members', (call) => readMembers(call.control)),
   implement('/grove/peers', (call) => call.control.peers()),
   implement('/grove/peers/add', async (call, { fingerprint, address }) => {
-    const member = findMember(call.control, fingerprint);
+    const member = findPeer(call, fingerprint);
     if (!member.ok) return member;
     const named = member.value.fingerprint;
     const outcome = await execute(call, { type: 'add-address', fingerprint: named, address }, []);
@@ -91,6 +92,22 @@ export const groveMethods = [
   }),
   implement('/grove/payload', (call, { seq, hash }) => call.control.payload(hash ?? seq)),
 ] satisfies Method[];
+
+// g[impl dial.told]
+/** A member or, on a node that may have missed versions, a hub that only those versions list. */
+function findPeer({ control }: MethodCall, name: string): Verdict<{ readonly fingerprint: string }, Refusal> {
+  const member = findMember(control, name);
+  if (member.ok || member.reason.code !== 'not_found') return member;
+  const [status, peers] = [control.status(), control.peers()];
+  if (!status.is_member || status.role === 'leader' || !peers.ok) return member;
+  if (peers.value.some((peer) => peer.connected && peer.fingerprint === status.leader_fp)) return member;
+  const fingerprint = plainFingerprint(name);
+  if (fingerprintProblem(fingerprint) === null) return { ok: true, value: { fingerprint } };
+  const revoked = findRevoked(control, name);
+  if (revoked.ok) return revoked;
+  const message = `${member.reason.message}. Name a hub that this node does not know yet by its whole fingerprint`;
+  return { ok: false, reason: { ...member.reason, message } };
+}
 
 // i[impl settings.history-of-param]
 /** The versions that change the param on any level, each with only these changes and the steps of trials. */

@@ -5,6 +5,7 @@
  */
 
 import { recordWith } from '../gossip/by-fingerprint.ts';
+import { namesPerPeerMax } from '../limits.ts';
 import { normaliseAddress } from './address.ts';
 import {
   configuredPerPeerMax,
@@ -13,7 +14,7 @@ import {
   sourcesPerPeerMax,
   verifiedPerPeerMax,
 } from './dial-limits.ts';
-import { normalisePeerAddress } from './named-address.ts';
+import { normalisePeerAddress, parseNamedAddress } from './named-address.ts';
 
 export type AddressSource = 'configured' | 'verified' | 'hint';
 
@@ -135,7 +136,11 @@ export function proveAddress(
   direction?: 'inbound' | 'outbound' | 'probe',
 ): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
-  if (canonical === null) return known;
+  // Behind a proxy the node never learns the IP address of a name.
+  if (canonical === null)
+    return direction === 'outbound' && known.some((named) => named.address === address)
+      ? known.map((named) => (named.address === address ? withReach(named, 'dialled') : named))
+      : known;
   const earlier = known.find((candidate) => candidate.address === canonical);
   const source = earlier?.source === 'configured' ? 'configured' : 'verified';
   const others = known.filter((candidate) => candidate !== earlier);
@@ -225,18 +230,35 @@ export function addHints(
     const fromThem = result.filter((candidate) => candidate.source === 'hint' && candidate.from === from);
     const surplus = isThePeer || fromThem.length < hintsPerPeerFromOneMax ? undefined : fromThem.at(-1);
     const kept = result.filter((candidate) => candidate !== surplus);
-    result = arrange([{ address, source: 'hint', proven: false, from }, ...kept]);
+    result = arrange(namesFirst([{ address, source: 'hint', proven: false, from }, ...kept]));
   }
   return result;
 }
 
+/** Where hints are too many, no IP address may push out the name by which a hub is found after a move. */
+function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
+  const hints = known.filter(({ source }) => source === 'hint');
+  return hints.length <= hintsPerPeerMax
+    ? known
+    : [...hints.filter(isNamed).slice(0, namesPerPeerMax), ...known];
+}
+
 // g[impl dial.wrong-address]
-/** Forgets addresses at which somebody else answered; what the operator configured stays. */
+/** Forgets the hints among the addresses at which another key answered. */
 export function forgetAddresses(
   known: readonly KnownAddress[],
   wrong: readonly string[],
 ): readonly KnownAddress[] {
-  return known.filter(({ address, source }) => source === 'configured' || !wrong.includes(address));
+  return known.filter((candidate) => isLasting(candidate) || !wrong.includes(candidate.address));
+}
+
+/** The address has worked, for this node or for a peer, or an operator gave it, as every name. No answer from it makes a node forget it. */
+export function isLasting(known: KnownAddress): boolean {
+  return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
+}
+
+export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
+  return parseNamedAddress(address) !== null;
 }
 
 // g[impl dial.merge]
@@ -251,9 +273,14 @@ export function addConfigured(
   const told = addresses.flatMap((text): KnownAddress[] => {
     const address = normalisePeerAddress(text);
     if (address === null) return [];
-    const proven = known.find((candidate) => candidate.proven && candidate.address === address);
-    if (proven === undefined) return [{ address, source: 'configured', proven: false, from: null }];
-    return [proven.reach === 'source' ? withReach(proven, undefined) : proven];
+    const earlier = known.find((candidate) => candidate.address === address);
+    const reach = earlier?.reach === 'source' ? undefined : earlier?.reach;
+    return [
+      withReach(
+        earlier?.proven ? earlier : { address, source: 'configured', proven: false, from: null },
+        reach,
+      ),
+    ];
   });
   return arrange([...told, ...known]);
 }

@@ -8,4 +8,5 @@ export * from './find-hubs.ts';
 export * from './judge-hints.ts';
 export * from './needed-links.ts';
 export * from './plan-round.ts';
+export * from './ways-in.ts';
 export * from './worth-dialling.ts';

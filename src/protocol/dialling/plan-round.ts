@@ -1,6 +1,6 @@
 /** Plans which peers to dial and which links to close, from the address book and the open links. */
 import { type Drawn, nextBelow, type RandomState, shuffle } from '../crypto/random.ts';
-import { type BookRow, hasAnswered } from './book.ts';
+import { type BookRow, hasAnswered, hasReach, isNamed, type KnownAddress } from './book.ts';
 import { dialsMax, lastReachedMax, surplusShare } from './dial-limits.ts';
 import {
   countedLinks,
@@ -194,10 +194,11 @@ function withTargets(
 }
 
 // g[impl dial.unverified]
-/** Addresses in the row's order; hints only as far as the budget reaches. */
+/** Addresses in the row's order; hints only as far as the budget reaches. The name of a hub needs no budget. */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];
-  const hints = known.filter(({ source }) => source === 'hint').slice(0, unverifiedLeft);
-  const dialled = [...known.filter(({ source }) => source !== 'hint'), ...hints];
+  const isFree = (one: KnownAddress) => one.source !== 'hint' || (hasReach(row, 'dialled') && isNamed(one));
+  const hints = known.filter((one) => !isFree(one)).slice(0, unverifiedLeft);
+  const dialled = [...known.filter(isFree), ...hints];
   return { dial: dialled.map(({ address }) => ({ address, fingerprint })), unverified: hints.length };
 }

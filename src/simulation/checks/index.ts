@@ -8,6 +8,7 @@ import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
 import { filesAreGood } from './files-are-good.ts';
 import { heldChangeStays } from './held-change-stays.ts';
+import { membersFindBack } from './members-find-back.ts';
 import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
@@ -27,6 +28,7 @@ import { verdictIsTrue } from './verdict-is-true.ts';
 export type { Check, Finding, Violation } from '../world/world.ts';
 export { appsBehind } from './bound-params-follow.ts';
 export { membersBehind } from './everybody-current.ts';
+export { membersStranded } from './members-find-back.ts';
 export { valuesBehind } from './values-follow-levels.ts';
 
 /** Fresh ones for one world. */
@@ -53,6 +55,7 @@ export function standardChecks(): readonly Check[] {
     requestsAreAnswered(),
     noActorFails(),
     everybodyCurrent(),
+    membersFindBack(),
     nothingLeaks(),
   ];
 }

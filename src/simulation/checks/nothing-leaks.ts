@@ -20,11 +20,11 @@ const actorsPerLink = 2;
 const dialsMax = 4;
 const actorsPerDial = 17;
 /**
- * The dial loop's rounds, its saving and telling of addresses; the look at the world; parked payloads; the retry of a full
+ * The dial loop's rounds and sweeps, its saving and telling of addresses; the look at the world; parked payloads; the retry of a full
  * disk; the hold of a leader; the event log's batch; the tree's announcements and its search; of reports the next one, the
  * pulse, the saving, the handing on and the leader's rest. A link at rest has none.
  */
-const timersMax = 15;
+const timersMax = 16;
 /** The back-off of a member that does not answer, and the time-out of the next dial. */
 const timersPerSilentMember = 2;
 

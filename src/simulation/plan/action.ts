@@ -4,6 +4,7 @@
  */
 
 import type { CrashPoint } from '../world/simulated-disk.ts';
+import type { HubDeed } from './hub-deeds.ts';
 import type { LevelDeed } from './level-deeds.ts';
 import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
@@ -74,6 +75,7 @@ export type Deed =
   | SecretDeed
   | LevelDeed
   | RescueDeed
+  | HubDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
   | { readonly do: 'revoke'; readonly node: number; readonly by?: number }

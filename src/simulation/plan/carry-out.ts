@@ -11,6 +11,7 @@ import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
 import { carryOutOnApp } from './app-deeds.ts';
+import { carryOutOnHub } from './hub-deeds.ts';
 import { carryOutOnLevels } from './level-deeds.ts';
 import { lyingOf } from './lies.ts';
 import { carryOutRescue } from './rescue-deeds.ts';
@@ -123,6 +124,10 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
     case 'name-accomplice':
     case 'sign-unknown':
       carryOutRescue(world, action);
+      return;
+    case 'swap-addresses':
+    case 'join-dialled':
+      carryOutOnHub(world, action);
       return;
     case 'steal':
       node.becomeCopyOf(world.node(action.from));

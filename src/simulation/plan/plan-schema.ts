@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { isName } from '../../protocol/index.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
+import { hubSchemas } from './hub-deeds.ts';
 import { levelSchemas } from './level-deeds.ts';
 import { rescueSchemas } from './rescue-deeds.ts';
 
@@ -62,6 +63,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('steal'), node, from: node }),
   ofNode('remove-everybody'),
   ...rescueSchemas,
+  ...hubSchemas,
   ...levelSchemas,
   action({
     do: z.literal('crash'),

@@ -3,7 +3,7 @@
  * must get the leader's payload within a time limit.
  */
 
-import { appsBehind, membersBehind, standardChecks, valuesBehind } from '../checks/index.ts';
+import { appsBehind, membersBehind, membersStranded, standardChecks, valuesBehind } from '../checks/index.ts';
 import type { TrafficTotals } from '../world/traffic.ts';
 import type { Check, Violation } from '../world/world.ts';
 import { World, type WorldOptions } from '../world/world.ts';
@@ -127,7 +127,10 @@ function heal(world: World, tell: () => void): void {
   world.runUntil(
     () => {
       tell();
-      return everybodyIsLevel(world) && appsBehind(world).length + valuesBehind(world).length === 0;
+      return (
+        everybodyIsLevel(world) &&
+        appsBehind(world).length + valuesBehind(world).length + membersStranded(world).length === 0
+      );
     },
     healMsMax,
     2_000,

@@ -18,6 +18,7 @@ import { joinThroughEveryMember, leaveAndRejoin } from './joins.ts';
 import { thousandNodes } from './large.ts';
 import { leaderChanges } from './leaders.ts';
 import { forkingLeader, liars } from './liars.ts';
+import { lostHubs } from './lost-hubs.ts';
 import { heavyLoss, satellite, unrulyNetwork } from './networks.ts';
 import { sixMinutesOffline, sixMinutesOfflineStrict } from './offline.ts';
 import {
@@ -67,6 +68,7 @@ export const scenarios: readonly Scenario[] = [
   revokeDuringPartition,
   revokeAndInviteUnheard,
   ...behindNat,
+  ...lostHubs,
   heavyLoss,
   unrulyNetwork,
   satellite,

@@ -87,7 +87,7 @@ export class SimulatedNode {
   readonly number: number;
   readonly name: string;
   signer: Signer;
-  readonly address: string;
+  address: string;
   store: NodeStore;
   process: Process | null = null;
   /** Times its process was started. */

@@ -5,6 +5,7 @@
 import type {
   DialFailure,
   DialHandler,
+  Introduction,
   Link,
   LinkClosed,
   LinkHandler,
@@ -43,6 +44,8 @@ export class VirtualNetwork {
   readonly #hosts = new Map<string, VirtualTransport>();
   readonly #links = new Set<VirtualLink>();
   readonly #cuts = new Set<Cut>();
+  /** By node, the addresses at which its dials ever gave a link. */
+  readonly #reached = new Map<number, Set<string>>();
 
   constructor(options: {
     readonly time: VirtualTime;
@@ -94,6 +97,10 @@ export class VirtualNetwork {
       this.forget(link);
       if (!link.other.isOver) this.expectSilence(link.other);
     }
+  }
+
+  hasReached(node: number, address: string): boolean {
+    return this.#reached.get(node)?.has(address) === true;
   }
 
   cut(cut: Cut): void {
@@ -183,9 +190,26 @@ export class VirtualNetwork {
     from.later(isReached ? 2 * this.#latency() : handshakeTimeoutMs, () => done(isReached));
   }
 
+  askIntroduction(from: VirtualTransport, address: string, done: (introduction: Introduction) => void): void {
+    const host = this.#hosts.get(address);
+    if (host === undefined || host.isDead || !this.#reaches(from, host)) {
+      this.#bytes.failedDial(from.node);
+      from.later(handshakeTimeoutMs, () => done({ fingerprint: null, line: null, bytes: 0 }));
+      return;
+    }
+    const line = host.introductionFor(from.fingerprint);
+    const bytes = line?.length ?? 0;
+    const latencyMs = this.#latency();
+    const { delayMs } = travel(this.conditions, { bytes: handshakeBytes + bytes, latencyMs }, this.#random);
+    this.#bytes.handshake([from.node, host.node]);
+    this.#bytes.line([host.node, from.node], bytes);
+    from.later(3 * latencyMs + delayMs, () => done({ fingerprint: host.fingerprint, line, bytes }));
+  }
+
   #connect(dialler: VirtualTransport, host: VirtualTransport, latencyMs: number): VirtualLink {
     const near = new VirtualLink(this, { host: dialler, peer: host }, { direction: 'outbound', latencyMs });
     const far = new VirtualLink(this, { host, peer: dialler }, { direction: 'inbound', latencyMs });
+    this.#reached.set(dialler.node, (this.#reached.get(dialler.node) ?? new Set<string>()).add(host.outside));
     near.other = far;
     far.other = near;
     for (const end of [near, far]) {
@@ -302,6 +326,7 @@ export class VirtualTransport implements LinkTransport {
   readonly #network: VirtualNetwork;
   readonly #clock: HostClock;
   #listener: ((link: Link) => void) | null = null;
+  #introduce: ((fingerprint: string) => Uint8Array | null) | null = null;
   #judge: (fingerprint: string) => TrustVerdict = () => strangers;
 
   constructor(
@@ -357,6 +382,27 @@ export class VirtualTransport implements LinkTransport {
 
   probe(target: Dial['target'], done: (isReached: boolean) => void): void {
     this.#network.probe(this, target, done);
+  }
+
+  askIntroduction(address: string, done: (introduction: Introduction) => void): () => void {
+    let isCancelled = false;
+    this.#network.askIntroduction(this, address, (introduction) => {
+      if (!isCancelled) done(introduction);
+    });
+    return () => {
+      isCancelled = true;
+    };
+  }
+
+  offerIntroductions(lineFor: (fingerprint: string) => Uint8Array | null): () => void {
+    this.#introduce = lineFor;
+    return () => {
+      this.#introduce = null;
+    };
+  }
+
+  introductionFor(fingerprint: string): Uint8Array | null {
+    return this.trusts(fingerprint) ? (this.#introduce?.(fingerprint) ?? null) : null;
   }
 
   setTrust(judge: (fingerprint: string) => TrustVerdict): void {

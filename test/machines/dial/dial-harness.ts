@@ -25,10 +25,21 @@ export interface FakeNetwork {
   readonly cancelled: string[];
   /** Addresses of all probes, in order. */
   readonly probes: string[];
+  /** Every request for an introduction, and by address who answers one. */
+  readonly asked: { readonly at: number; readonly address: string }[];
+  readonly strangers: Map<string, { readonly fingerprint: string; readonly bytes: number }>;
 }
 
 export function fakeNetwork(): FakeNetwork {
-  return { answers: new Map(), dials: [], open: new Set(), cancelled: [], probes: [] };
+  return {
+    answers: new Map(),
+    dials: [],
+    open: new Set(),
+    cancelled: [],
+    probes: [],
+    asked: [],
+    strangers: new Map(),
+  };
 }
 
 export function fakeDialAddress(network: FakeNetwork, clock: ManualClock) {
@@ -71,6 +82,15 @@ function fakeProbeAddress(network: FakeNetwork, clock: ManualClock) {
     network.probes.push(input.address);
     const isReached = network.answers.has(input.address);
     clock.setTimeout(() => sendBack({ type: 'address.probed', ...input, isReached }), 100);
+  });
+}
+
+function fakeIntroduction({ asked, strangers }: FakeNetwork, clock: ManualClock) {
+  return fromCallback<AnyEventObject, { readonly address: string }>(({ input: { address }, sendBack }) => {
+    asked.push({ at: clock.now(), address });
+    const answer = strangers.get(address) ?? { fingerprint: null, bytes: 0 };
+    const timer = clock.setTimeout(() => sendBack({ type: 'introduction.ended', address, ...answer }), 100);
+    return () => clock.clearTimeout(timer);
   });
 }
 
@@ -128,7 +148,11 @@ export function startLoop(
     actors: {
       links: fromCallback(({ receive, sendBack }) => receive(sendBack)),
       dialLoop: dialMachine.provide({
-        actors: { dialAttempt, probeAddress: fakeProbeAddress(network, clock) },
+        actors: {
+          dialAttempt,
+          probeAddress: fakeProbeAddress(network, clock),
+          introduction: fakeIntroduction(network, clock),
+        },
       }),
     },
     actions: {
@@ -160,7 +184,7 @@ export function startLoop(
     network,
     told,
     context,
-    state: () => loop().getSnapshot().value,
+    state: () => loop().getSnapshot().value.members,
     children: () => Object.keys(loop().getSnapshot().children),
     row: (index: number) => context().book[fingerprintOf(index)],
     send: (event: DialEvent) => actor.send({ type: 'to.loop', event }),

@@ -53,8 +53,12 @@ describe('failed dials', () => {
   });
 
   // g[verify dial.wrong-address]
-  it('forget an address where somebody else answered', () => {
-    const loop = pair({ afterMs: 10, failure: 'wrong_fingerprint' });
+  it('forget a hint at which another key answered', () => {
+    const addresses = [{ address: addressOf(1), source: 'hint' as const }];
+    const rows = [{ fingerprint: fingerprintOf(1), addresses, lastConnectedAt: null, lastSeenAt: null }];
+    const loop = startLoop(inputFor(1, { rows }), ({ answers }) =>
+      answers.set(addressOf(1), { afterMs: 10, failure: 'wrong_fingerprint' }),
+    );
     loop.clock.advance(10);
     expect(loop.row(1)?.addresses).toEqual([]);
     loop.clock.advance(600_000);
@@ -84,7 +88,7 @@ describe('failed dials', () => {
         throw new Error('a mistake');
       };
     });
-    expect(loop.state()).toBe('looking');
+    expect(loop.state()).toHaveProperty('inRound');
     expect(loop.row(1)).toMatchObject({ phase: 'resting', failures: 1 });
     expect(loop.row(1)?.lastError).toContain('a mistake');
     expect(loop.children()).toEqual([]);

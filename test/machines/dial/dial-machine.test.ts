@@ -19,7 +19,7 @@ function told(loop: ReturnType<typeof startLoop>) {
 describe('the dial loop, step by step', () => {
   it('dials at once when it starts, and schedules the next round', () => {
     const [snapshot, actions] = initialTransition(dialMachine, inputFor(2));
-    expect(snapshot.value).toBe('looking');
+    expect(snapshot.value).toEqual({ members: { inRound: 'dialling' }, waysIn: 'unused' });
     expect(Object.keys(snapshot.children)).toEqual(
       [`dial.${fingerprintOf(1)}`, `dial.${fingerprintOf(2)}`].sort(),
     );

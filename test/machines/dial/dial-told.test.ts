@@ -167,7 +167,7 @@ describe('the dial loop', () => {
     expect(loop.network.dials).toHaveLength(silent + 2);
     loop.send({ type: 'wake' });
     loop.send({ type: 'revocation.suspected', on: false });
-    expect(loop.state()).toBe('looking');
+    expect(loop.state()).toHaveProperty('inRound');
     expect(loop.network.dials).toHaveLength(silent + 4);
   });
 });

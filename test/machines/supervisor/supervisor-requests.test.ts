@@ -1,6 +1,6 @@
 /** The words and details of answers to requests. The model proves which state refuses which request. */
 import { describe, expect, it } from 'vitest';
-import { operator, own, pinOf } from '../grove-fixtures.ts';
+import { operator, pinOf } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
   failed,
@@ -106,12 +106,12 @@ describe('where members are now', () => {
   });
 
   // g[verify dial.told]
-  it('ignores addresses of nodes that are not other members', () => {
-    const strangers = [own, 'ab'.repeat(32)].map((fingerprint) => ({
+  it('ignores on the leader addresses of nodes that are not other members', () => {
+    const strangers = [leader_fp, 'ab'.repeat(32)].map((fingerprint) => ({
       address: '10.0.0.9:7891',
       fingerprint,
     }));
-    const { rows: said } = step(pair, following, { ...learn, targets: strangers });
+    const { rows: said } = step(pair, leading, { ...learn, targets: strangers });
     expect(said).toEqual([
       { emit: expect.objectContaining({ verdict: expect.objectContaining({ ok: false }) }) },
     ]);

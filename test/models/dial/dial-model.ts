@@ -9,6 +9,7 @@ import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
 import {
   addressesOf,
+  addressOf,
   beginDial,
   type DialEvent,
   type DialMemory,
@@ -30,10 +31,6 @@ function possible(label: string, event: DialEvent): Possible<DialMachine> {
 function rowOf(fingerprint: string): SavedRow {
   const addresses = [{ address: addressOf(fingerprint), source: 'configured' as const }];
   return { fingerprint, addresses, lastConnectedAt: null, lastSeenAt: null };
-}
-
-function addressOf(fingerprint: string, net = 0): string {
-  return `10.${net}.0.${fingerprint.charCodeAt(0)}:7891`;
 }
 
 function inputOf(count: number, { known = count, leads = false } = {}): DialInput {
@@ -80,6 +77,7 @@ function alphabet(moment: DialMoment): readonly Possible<DialMachine>[] {
     ...heard.flatMap((peer) => endings(peer, (memory.peers[peer]?.failures ?? 0) < times)),
     ...happens.flatMap((peer) => linkEvents(memory, peer, times)),
     ...(children.includes('probe') ? [failedProbe] : []),
+    ...(children.includes(`introduction.${addressOf('b')}`) ? [noIntroduction] : []),
     possible('linked to ourselves!', upOf('us')),
     possible('a tells of b and c', {
       type: 'hints',
@@ -118,6 +116,13 @@ const failedProbe = possible('the probe fails', {
   fingerprint: 'a',
   address: addressOf('a'),
   isReached: false,
+});
+
+const noIntroduction = possible('nobody answers where b was', {
+  type: 'introduction.ended',
+  address: addressOf('b'),
+  fingerprint: null,
+  bytes: 0,
 });
 
 function memberships({ members, rows }: DialInput, { peers }: DialMemory): readonly Possible<DialMachine>[] {
@@ -207,12 +212,13 @@ const large = /(reached|linked)$|^round$/;
 export const dialModel: Model<DialMachine, DialMemory> = {
   machine: dialMachine,
   starts: [
-    { name: 'one member', input: inputOf(1) },
+    { name: 'one member', input: inputOf(1), only: /^(?!.*where b is)/ },
     {
       name: 'two members',
       input: inputOf(2),
-      only: /^[ab] (is|leaves)|unreachable|^not|^susp|^after|planned rest/,
+      only: /^[ab] is|unreachable|^not|^susp|^after|planned rest/,
     },
+    { name: 'a removed member', input: inputOf(2), only: /^b (is|leaves)|^after|^nobody/ },
     {
       name: 'unknown addresses',
       input: inputOf(3, { known: 1 }),
@@ -230,7 +236,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
   ],
   alphabet,
   view: ({ context, value }) => ({
-    suspected: value === 'suspected',
+    suspected: value.members === 'suspected',
     more: context.more,
     telling: context.untold !== null,
     peers: Object.fromEntries(
@@ -278,14 +284,18 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     }),
   },
   statesMax: 6_000,
-  unreachable: Object.fromEntries(
-    ['dialLoop members.seek[0]', 'dialLoop always[0]'].map((name) => [name, 'this model has no takeover']),
-  ),
+  unreachable: Object.fromEntries([
+    ...['members.seek[0]', 'always[0]'].map((name) => [`dialLoop ${name}`, 'this model has no takeover']),
+    ...['looking always[3]', 'savingTraffic', 'savingTraffic always[0]'].map((name) => [
+      `dialLoop.members.inRound.${name}`,
+      'only the walks fail often enough after a report of the leader',
+    ]),
+  ]),
   mutants: [
     {
       mistake: 'whoever wants a dial is dialled while we seem to be revoked',
       machine: redefined(dialMachine, (root) => {
-        state(root, 'suspected').on['dial.wanted'] = { actions: 'dialWanted' };
+        state(root, 'members.suspected').on['dial.wanted'] = { actions: 'dialWanted' };
       }),
       complaint: /may dial/,
     },
@@ -297,7 +307,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     {
       mistake: 'there is no next round',
       machine: redefined(dialMachine, (root) => {
-        state(root, 'looking').after = {};
+        state(root, 'members.inRound').after = {};
       }),
       complaint: /next round/,
     },

@@ -141,12 +141,21 @@ function judge(
     (known, peer) => withPeer(known, peer, { phase: 'dialling', trading, fresh: false }),
     memory,
   );
+  for (const [peer, { configured }] of Object.entries(next.peers))
+    demand(
+      !configured || !spawned.includes(`introduction.${addressOf(peer)}`),
+      'a member is dialled, and asked for no introduction',
+    );
   judgeSaid(course, rows);
   judgeRests(course, rows);
   const running = dialledPeers(after.children.map(({ id }) => id)).toSorted();
   const dialling = inPhase(next, 'dialling').toSorted();
   demand(running.join() === dialling.join(), `attempts for ${running}, should be for ${dialling}`);
   return judgePlans(before, next, rows, after);
+}
+
+export function addressOf(fingerprint: string, net = 0): string {
+  return `10.${net}.0.${fingerprint.charCodeAt(0)}:7891`;
 }
 
 /** The peers of the dial attempts among these actors. */
@@ -197,7 +206,8 @@ function judgeSaid({ memory, retires, said }: Course, rows: readonly Row[]): voi
   const spoken = words.map(({ type, fingerprint }) => `${type} ${fingerprint}`);
   demand(same(spoken, said), `says ${spoken}, should say ${said}`);
   for (const { rows: saved = [] } of events) {
-    for (const { fingerprint } of saved) demand(fingerprint in memory.peers, 'only members are saved');
+    for (const { fingerprint } of saved)
+      demand(/^[a-j]$/.test(fingerprint), 'only members and former members are saved');
   }
 }
 
@@ -225,6 +235,7 @@ function judgeRests(course: Course, rows: readonly Row[]): void {
 function happens(memory: DialMemory, event: DialEvent): Course {
   const course = still(memory);
   const { type } = event;
+  if (type.startsWith('xstate.after.sweep')) return course;
   if (type.startsWith('xstate.after.')) return round(course);
   if ('actorId' in event) return ended(course, String(event.actorId).replace('dial.', ''), outputOf(event));
   switch (type) {
@@ -522,7 +533,10 @@ function changes(course: Course, { members, leads = false }: MembershipChanged):
   const kept = Object.entries(memory.peers).filter(([peer]) => members.includes(peer));
   const fresh = members.filter((peer) => peer !== 'us' && !(peer in memory.peers));
   const peers = Object.fromEntries([...kept, ...fresh.map((peer) => [peer, newcomer] as const)]);
-  const next = { ...memory, peers, leads, size: members.length };
+  const hasLostHub = linked(memory).some(
+    (peer) => !members.includes(peer) && memory.peers[peer]?.reach === 'dialled',
+  );
+  const next = { ...memory, peers, leads, size: members.length, doubts: memory.doubts || hasLostHub };
   return wants({ ...course, memory: next }, memory.more ? null : fresh);
 }
 

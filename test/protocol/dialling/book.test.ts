@@ -86,10 +86,10 @@ describe('the address book', () => {
   });
 
   // g[verify dial.wrong-address]
-  it('forgets addresses where somebody else answered, except configured ones', () => {
+  it('forgets only hints where another key answered', () => {
     const before = [known(1, 'configured'), known(2, 'verified'), known(3, 'hint'), known(4, 'hint')];
     const after = forgetAddresses(before, [1, 2, 3].map(address));
-    expect(after.map((candidate) => candidate.address)).toEqual([address(1), address(4)]);
+    expect(after.map((candidate) => candidate.address)).toEqual([1, 2, 4].map(address));
   });
 
   // g[verify dial.merge]

@@ -1,0 +1,63 @@
+/** Both ends of an introduction, in which a member shows its version to a node that does not know its key. */
+import { fromCallback } from 'xstate';
+import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
+import { applierName, sendFrom } from '../../machines/index.ts';
+import type { Candidate } from '../../machines/peer/peer-events.ts';
+import { isListed, listsBoth, memberFingerprints } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+
+// g[impl dial.introduction]
+/**
+ * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust here: it becomes a
+ * member only when its version is in force.
+ */
+export function introductionActor({
+  ports: { transport, signer },
+  work,
+}: Needs<'work', 'transport' | 'signer'>) {
+  return fromCallback<{ type: string }, { readonly address: string }>(
+    ({ input: { address }, sendBack, self, system }) => {
+      const end = (fingerprint: string | null, bytes: number) =>
+        sendBack({ type: 'introduction.ended', address, fingerprint, bytes } satisfies IntroductionEnded);
+      const submit = (fingerprint: string, line: Uint8Array) => {
+        const read = work.parseMessage(line);
+        if (!read.ok || read.value.type !== 'version') return;
+        const message = read.value;
+        if (!listsBoth(message.payload, signer.fingerprint, fingerprint)) return;
+        // No link has this id, so nobody answers the stranger.
+        const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
+        sendFrom(self, system.get(applierName), candidate);
+      };
+      if (transport.askIntroduction === undefined) return end(null, 0);
+      return transport.askIntroduction(address, ({ fingerprint, line, bytes }) => {
+        if (fingerprint !== null && line !== null) submit(fingerprint, line);
+        end(fingerprint, bytes);
+      });
+    },
+  );
+}
+
+// g[impl dial.introduction]
+/** Shows the version in force to the members that it lists. The trust gate alone would let former members in. Returns how to stop. */
+export function offerIntroductions({
+  ports: { transport, store },
+  shelf,
+  log,
+}: Needs<'shelf' | 'log', 'transport' | 'store'>): () => void {
+  const lineFor = (fingerprint: string) => {
+    const membership = store.membership();
+    const held = membership?.revokedAtSeq === null ? shelf.get(membership.current) : null;
+    return held !== null && isListed(memberFingerprints(held.payload), fingerprint) ? held.line : null;
+  };
+  const stop = transport.offerIntroductions?.((fingerprint) =>
+    whenStoreFails(
+      () => lineFor(fingerprint),
+      (detail) => {
+        log.warn('a member gets no introduction: the version could not be read', { detail });
+        return null;
+      },
+    ),
+  );
+  return () => stop?.();
+}

@@ -1,0 +1,35 @@
+/** What the dial loop does between two rounds, and why it dials nobody. Each answer is a state of its chart. */
+import { isLinkedWithAll, missesLinks, worthDialling } from '../../src/protocol/index.ts';
+import type { DialContext } from './dial-context.ts';
+
+export type DialActivity =
+  | 'dialling'
+  | 'content'
+  | 'awaitingRound'
+  | 'resting'
+  | 'savingTraffic'
+  | 'withoutAddresses';
+
+/** Several guards ask about one context, and a hub's book has thousands of rows. */
+const known = new WeakMap<DialContext, DialActivity>();
+
+// g[impl dial.states]
+export function activityOf(context: DialContext): DialActivity {
+  const activity = known.get(context) ?? findActivity(context);
+  known.set(context, activity);
+  return activity;
+}
+
+function findActivity(context: DialContext): DialActivity {
+  const { book, linked } = context;
+  if (Object.values(book).some(({ phase }) => phase === 'dialling' || phase === 'settling'))
+    return 'dialling';
+  if (isLinkedWithAll(context) || !missesLinks(context)) return 'content';
+  const apart = Object.entries(book).flatMap(([fingerprint, row]) =>
+    linked[fingerprint] === undefined && row.addresses.length > 0 ? [row] : [],
+  );
+  if (apart.length === 0) return 'withoutAddresses';
+  const wanted = apart.filter(worthDialling(context, false));
+  if (wanted.length === 0) return 'savingTraffic';
+  return wanted.every(({ phase }) => phase === 'resting') ? 'resting' : 'awaitingRound';
+}

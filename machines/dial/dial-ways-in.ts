@@ -1,0 +1,164 @@
+/** The dial loop's steps for its ways in: it notes them, and asks at them. `src/protocol/dialling/ways-in.ts` has the idea. */
+import {
+  addConfigured,
+  type Book,
+  dueWaysIn,
+  emptyRow,
+  introductionBytesPerSweep,
+  introductionsMax,
+  openWaysIn,
+  restDelay,
+  type SavedRow,
+  savedRow,
+  unlistedRows,
+  type WayIn,
+  waysInOf,
+  waysInOfRows,
+  withWaysIn,
+} from '../../src/protocol/index.ts';
+import { type DialContext, type DialStep, isOther, join, nothing } from './dial-context.ts';
+import { sweepTimings } from './dial-delays.ts';
+import type { IntroductionEnded } from './dial-events.ts';
+
+/** Draws the pause before the next sweep. It is short when the node has just got lost, and doubles. */
+export function planSweep(context: DialContext): DialStep {
+  const sweeps = context.sweeps + 1;
+  const [sweepMs, sweepRandom] = restDelay(sweeps, sweepTimings, context.sweepRandom);
+  return { changes: { sweeps, sweepMs, sweepRandom }, effects: [] };
+}
+
+export function sweep(context: DialContext): DialStep {
+  const aged = { ...context, waysIn: context.waysIn.map((way) => ({ ...way, sweeps: way.sweeps + 1 })) };
+  return ask(aged, dueWaysIn(aged));
+}
+
+export function askNewest(context: DialContext): DialStep {
+  return ask(context, openWaysIn(context));
+}
+
+/** Asks at the first of `wanted`, as far as there is room. */
+function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
+  const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
+  const chosen = wanted.filter(({ isBeingAsked }) => !isBeingAsked).slice(0, room);
+  return {
+    changes: { waysIn: waysIn.map((way) => (chosen.includes(way) ? { ...way, isBeingAsked: true } : way)) },
+    effects: chosen.map(({ address }) => ({ do: 'ask', address })),
+  };
+}
+
+export function noteAnswer(
+  context: DialContext,
+  { address, fingerprint, bytes }: IntroductionEnded,
+): DialStep {
+  const answered = (way: WayIn): WayIn => ({
+    address,
+    fingerprint: fingerprint ?? way.fingerprint,
+    isBeingAsked: false,
+    asked: way.asked + 1,
+    hasAnswered: fingerprint !== null,
+    sweeps: 0 - Math.floor(bytes / introductionBytesPerSweep),
+  });
+  return {
+    changes: { waysIn: context.waysIn.map((way) => (way.address === address ? answered(way) : way)) },
+    effects: [{ do: 'stop-asking', address }],
+  };
+}
+
+// g[impl dial.wrong-address]
+/** Another key answered at these addresses of a member. */
+export function noteStrangers(context: DialContext, member: string, wrong: readonly string[]): DialStep {
+  const isNews = (address: string) =>
+    context.waysIn.every((way) => way.address !== address || way.fingerprint === member);
+  const added = waysInOf(context.book[member])
+    .filter((address) => wrong.includes(address) && isNews(address))
+    .map((address) => ({ address, fingerprint: null }));
+  return added.length === 0
+    ? nothing
+    : { changes: { waysIn: withWaysIn(context.waysIn, added) }, effects: [] };
+}
+
+/** A member is linked again, so its addresses are left to ordinary dials until another key answers there. */
+export function noteReturn(
+  context: DialContext,
+  { fingerprint }: { readonly fingerprint: string },
+): DialStep {
+  const open = openWaysIn(context);
+  if (open.length === 0) return nothing;
+  const addresses = waysInOf(context.book[fingerprint]);
+  const waysIn = context.waysIn.map((way) =>
+    open.includes(way) && addresses.includes(way.address) ? { ...way, fingerprint } : way,
+  );
+  return { changes: { waysIn }, effects: [] };
+}
+
+// g[impl dial.members]
+/** Keeps the addresses of members that were removed. `context` has the new members; without any, the node has left or stops. */
+export function keepRemoved(context: DialContext, removed: Book): DialStep {
+  if (context.members.length === 0) {
+    const underWay = context.waysIn.filter(({ isBeingAsked }) => isBeingAsked);
+    return {
+      changes: { unlisted: {}, waysIn: [] },
+      effects: underWay.map(({ address }) => ({ do: 'stop-asking', address })),
+    };
+  }
+  const added = unlistedRows(removed);
+  const stillOut = Object.entries(context.unlisted).filter(([fingerprint]) => !isOther(context, fingerprint));
+  const isOfMember = (address: string) =>
+    context.waysIn.some((way) => way.address === address && isOther(context, way.fingerprint ?? ''));
+  const ways = waysInOfRows(added).filter(({ address }) => !isOfMember(address));
+  const changes = {
+    unlisted: unlistedRows({ ...added, ...Object.fromEntries(stillOut) }),
+    waysIn: withWaysIn(context.waysIn, ways),
+  };
+  return { changes, effects: [] };
+}
+
+// g[impl dial.told]
+/** An operator gave addresses of nodes that this node's version does not list. They are saved, and asked at once. */
+export function askUnlisted(
+  context: DialContext,
+  { rows }: { readonly rows: readonly SavedRow[] },
+): DialStep {
+  const told = rows.filter(
+    ({ fingerprint }) => fingerprint !== context.fingerprint && !isOther(context, fingerprint),
+  );
+  if (told.length === 0) return nothing;
+  const added = Object.fromEntries(
+    told.map(({ fingerprint, addresses }) => {
+      const row = context.unlisted[fingerprint] ?? emptyRow;
+      const texts = addresses.map(({ address }) => address);
+      return [fingerprint, { ...row, addresses: addConfigured(row.addresses, texts) }];
+    }),
+  );
+  const waysIn = withWaysIn(context.waysIn, waysInOfRows(added));
+  return join(
+    { changes: { unlisted: unlistedRows({ ...context.unlisted, ...added }) }, effects: [] },
+    save(added),
+    ask(
+      { waysIn },
+      waysIn.filter(({ fingerprint }) => fingerprint !== null && fingerprint in added),
+    ),
+  );
+}
+
+/** For each of these members the ways in at which it answered, as rows for the address book. */
+export function rowsOfIntroduced(
+  { waysIn }: DialContext,
+  isWanted: (fingerprint: string) => boolean,
+): readonly SavedRow[] {
+  const answered = waysIn.filter(({ hasAnswered }) => hasAnswered);
+  const fingerprints = new Set(answered.flatMap(({ fingerprint }) => fingerprint ?? []));
+  return [...fingerprints].filter(isWanted).map((fingerprint) => ({
+    fingerprint,
+    addresses: answered
+      .filter((way) => way.fingerprint === fingerprint)
+      .map(({ address }) => ({ address, source: 'configured' })),
+    lastConnectedAt: null,
+    lastSeenAt: null,
+  }));
+}
+
+function save(book: Book): DialStep {
+  const rows = Object.entries(book).map(([fingerprint, row]) => savedRow(fingerprint, row));
+  return { changes: {}, effects: [{ do: 'send', event: { type: 'book.save', rows } }] };
+}

@@ -1,0 +1,53 @@
+/** Actions of a plan with which another machine takes the place of a hub. */
+import * as z from 'zod';
+import type { World } from '../world/world.ts';
+
+export type HubDeed =
+  /** Both processes die, and each machine gets the address of the other. */
+  | { readonly do: 'swap-addresses'; readonly node: number; readonly with: number }
+  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
+  | { readonly do: 'join-dialled'; readonly node: number };
+
+const at = z.number().min(0);
+const node = z.int().min(0);
+
+export const hubSchemas = [
+  z.strictObject({ at, do: z.literal('swap-addresses'), node, with: node }),
+  z.strictObject({ at, do: z.literal('join-dialled'), node }),
+] as const;
+
+const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
+
+export function carryOutOnHub(world: World, deed: HubDeed): void {
+  const { leader, groveId } = world;
+  const node = world.nodes[deed.node];
+  if (node === undefined) return;
+  if (deed.do === 'swap-addresses') {
+    const other = world.nodes[deed.with];
+    if (other === undefined) return;
+    node.crash();
+    other.crash();
+    [node.address, other.address] = [other.address, node.address];
+    return;
+  }
+  const requestId = `${node.name}.${deed.do}.${world.random.uint32()}`;
+  const towards = ({ address, fingerprint }: typeof node) => ({
+    requestId,
+    actor,
+    targets: [{ address, fingerprint }],
+  });
+  const pin = {
+    leaderFingerprint: leader.fingerprint,
+    leaderKey: leader.signer.publicKey,
+    groveId,
+    acceptRollback: false,
+  };
+  node.process?.system.ask(
+    { type: 'join', ...towards(leader), pin, leaderDials: true },
+    node.answered(requestId, deed.do),
+  );
+  leader.process?.system.ask(
+    { type: 'addresses.learn', ...towards(node) },
+    leader.answered(requestId, deed.do),
+  );
+}

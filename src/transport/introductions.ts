@@ -1,0 +1,123 @@
+/**
+ * The protocol `bes.introduce/1`, the only one on which a member dials without a pinned key. The server writes one line on a
+ * stream of its own, and the client closes. The client opens no stream, so a stranger gets nothing but the handshake.
+ */
+import type { Introduction, TrustVerdict } from '../ports/transport.ts';
+import {
+  arrivalMsMax,
+  type ByteCount,
+  closeCodes,
+  joinBytes,
+  keepsLeastRate,
+  LineSplitter,
+} from '../protocol/index.ts';
+import type { TransportTimers } from './timers.ts';
+import type { Connection, Endpoint } from './types.ts';
+
+export const introductionAlpn = 'bes.introduce/1';
+
+/** Each connection holds one version in its send buffer. Members that find no room ask again. */
+const connectionsMax = 32;
+/** The line has to keep the least rate over each such span. */
+const lookMs = 15_000;
+const newline = Uint8Array.of(0x0a);
+
+export interface IntroductionOffer {
+  trust(fingerprint: string): TrustVerdict;
+  lineFor(fingerprint: string): Uint8Array | null;
+}
+
+// t[impl link.introduction]
+export function serveIntroductions(
+  endpoint: Endpoint,
+  timers: TransportTimers,
+  { trust, lineFor }: IntroductionOffer,
+): () => void {
+  return endpoint.register({
+    alpn: introductionAlpn,
+    trust,
+    connectionsMax,
+    // A site that asks at a hub's name and at its address gets one copy.
+    connectionsPerFingerprintMax: 1,
+    streamsPerConnectionMax: 1,
+    accept: (connection) => {
+      const line = lineFor(connection.fingerprint);
+      const stream = line === null ? null : connection.openStream('unidirectional');
+      if (line === null || stream === null)
+        return connection.close(closeCodes.unauthorised, 'no version lists both nodes');
+      stream.write(joinBytes([line, newline]));
+      stream.end();
+      const timer = timers.setTimeout(
+        () => connection.close(closeCodes.busy, 'the peer does not read'),
+        arrivalMsMax,
+      );
+      connection.onClosed(() => timers.clearTimeout(timer));
+    },
+  }).unregister;
+}
+
+// t[impl link.introduction]
+export function askIntroduction(
+  endpoint: Endpoint,
+  timers: TransportTimers,
+  address: string,
+  done: (introduction: Introduction) => void,
+): () => void {
+  let cancel = endpoint.dial(
+    { alpn: introductionAlpn, address, fingerprint: null },
+    {
+      connected: (connection) => {
+        cancel = readLine(connection, timers, done);
+      },
+      failed: () => done({ fingerprint: null, line: null, bytes: 0 }),
+    },
+  );
+  return () => cancel();
+}
+
+/** Reads the first line that the server sends, and closes. Returns how to close without calling `done`. */
+function readLine(
+  connection: Connection,
+  timers: TransportTimers,
+  done: (introduction: Introduction) => void,
+): () => void {
+  const splitter = new LineSplitter();
+  let bytes = 0;
+  let isOver = false;
+  let timer: unknown = null;
+  const close = () => {
+    isOver = true;
+    timers.clearTimeout(timer);
+    connection.close(closeCodes.ok, '');
+  };
+  const end = (line: Uint8Array | null) => {
+    if (isOver) return;
+    close();
+    done({ fingerprint: connection.fingerprint, line, bytes });
+  };
+  const count = (): ByteCount => ({ bytes: bytes + connection.heldBytes, atMs: timers.monotonicMs() });
+  const deadlineMs = timers.monotonicMs() + arrivalMsMax;
+  const watchRate = (earlier: ByteCount) => {
+    timer = timers.setTimeout(() => {
+      const later = count();
+      if (keepsLeastRate(earlier, later) && later.atMs < deadlineMs) watchRate(later);
+      else end(null);
+    }, lookMs);
+  };
+  watchRate(count());
+  connection.onClosed(() => end(null));
+  connection.onStream((stream) =>
+    stream.open({
+      data: (part) => {
+        if (isOver) return false;
+        bytes += part.length;
+        const { lines, refusal } = splitter.push(part);
+        if (lines.length > 0 || refusal !== null) end(lines[0] ?? null);
+        return !isOver;
+      },
+      end: () => end(null),
+      aborted: () => end(null),
+    }),
+  );
+  return close;
+}
