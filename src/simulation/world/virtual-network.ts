@@ -13,7 +13,7 @@ import type {
   TrustVerdict,
 } from '../../ports/index.ts';
 import { closeCodes, linkBufferedBytesMax } from '../../protocol/index.ts';
-import { type Cut, type NetworkConditions, travel } from './conditions.ts';
+import { type Cut, datagramBytes, type NetworkConditions, travel } from './conditions.ts';
 import type { Due } from './due-heap.ts';
 import { IpBytes, keepAliveMs } from './ip-bytes.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -132,7 +132,7 @@ export class VirtualNetwork {
     });
   }
 
-  /** Delivers a line to the other end of the link after its travel time. */
+  /** Delivers a line to the other end of the link after its travel time. With limited bandwidth a long line arrives in parts. */
   carry(from: VirtualLink, bytes: number, arrive: () => void): void {
     this.#countKeepAlives(from);
     if (from.way.blocked) {
@@ -149,6 +149,8 @@ export class VirtualNetwork {
     from.way.usedAt = this.time.now;
     const leavesAt = this.#leaves(from.host, bytes);
     const at = Math.max(leavesAt + delayMs, from.way.lastArrivalAt);
+    const takesMs = bytes / (this.conditions.bytesPerMs ?? Number.POSITIVE_INFINITY);
+    if (bytes > datagramBytes) from.way.longLines.push({ bytes, firstAt: at - takesMs, lastAt: at });
     from.way.lastArrivalAt = at;
     const to = from.other.host;
     this.time.scheduleAt(at, to.node, () => to.arrive(arrive));
@@ -448,6 +450,8 @@ class Way {
   held: (() => void)[] = [];
   blocked = false;
   timeout: Due | null = null;
+  /** Lines of several datagrams that are under way, with the arrival times of their first and last byte. */
+  readonly longLines: { readonly bytes: number; readonly firstAt: number; readonly lastAt: number }[] = [];
 }
 
 /**
@@ -473,6 +477,7 @@ export class VirtualLink implements Link {
   #sentBytes = 0;
   /** Number of received bytes that this end's reader has taken. */
   #heardBytes = 0;
+  #longLineBytes = 0;
   #mustTellDrained = false;
   #closing = false;
   #end: LinkClosed | null = null;
@@ -521,6 +526,19 @@ export class VirtualLink implements Link {
     return Math.max(0, this.#sentBytes - this.other.#heardBytes - networkTakesBytes);
   }
 
+  /** The datagrams of a long line arrive evenly between its first and its last byte. */
+  get arrivingBytes(): number {
+    const [line] = this.other.way.longLines;
+    const { now } = this.#network.time;
+    if (line === undefined || now <= line.firstAt) return 0;
+    const share = Math.min(1, (now - line.firstAt) / (line.lastAt - line.firstAt));
+    return Math.floor((share * line.bytes) / datagramBytes) * datagramBytes;
+  }
+
+  get receivedBytes(): number {
+    return this.#longLineBytes + this.arrivingBytes;
+  }
+
   open(handler: LinkHandler): void {
     this.#handler = handler;
     this.host.later(0, () => this.#catchUp());
@@ -555,6 +573,7 @@ export class VirtualLink implements Link {
   }
 
   receive(line: Uint8Array): void {
+    if (line.length + 1 > datagramBytes) this.#longLineBytes += this.other.way.longLines.shift()?.bytes ?? 0;
     if (this.#closing || this.#end !== null || this.host.isDead) return;
     this.#network.watch.lineReceived(this, line);
     if (this.#handler === null) this.#unheard.push(line);
