@@ -11,7 +11,7 @@ import {
 import type { ReportFacts } from '../../src/protocol/types.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
-  Pick<OwnDetails, 'troubles' | 'follows' | 'checked' | 'failingFollows' | 'takesSeconds'>;
+  Pick<OwnDetails, 'troubles' | 'follows' | 'checked' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'>;
 
 export const withoutApps: AppsSummary = {
   apps: { followed: 0, waiting: 0, failing: 0 },
@@ -57,6 +57,7 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
+  const troubled = [...failing, ...differing.map(({ app }) => app)];
   const checked = apps.checkedParams();
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
@@ -67,17 +68,29 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
     follows: apps.followedParams(),
     ...(checked.length === 0 ? {} : { checked }),
-    ...followedBy(apps, [...failures, ...differing]),
+    ...(troubled.length > 0 && { failingFollows: followedBy(apps, troubled) }),
+    ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
     takesSeconds: Math.ceil(
       Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,
     ),
   };
 }
 
-function followedBy(apps: AppStore, failures: readonly AppTrouble[]): Pick<AppsSummary, 'failingFollows'> {
-  if (failures.length === 0) return {};
-  const mappings = [...new Set(failures.map(({ app }) => app))].flatMap((app) => apps.mappingsOf(app));
-  return { failingFollows: [...new Set(mappings.map(({ groveParam }) => groveParam))].sort() };
+function followedBy(apps: AppStore, names: readonly string[]): readonly string[] {
+  return [
+    ...new Set(names.flatMap((app) => apps.mappingsOf(app)).map(({ groveParam }) => groveParam)),
+  ].sort();
+}
+
+/** The grove's params whose present values no command of the app has ended well with, the longest waiting first. */
+function untoldParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
+  const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
+  const params = apps
+    .values(app)
+    .filter(({ value, toldValue }) => value !== toldValue)
+    .sort((left, right) => left.generation - right.generation)
+    .flatMap(({ name }) => followed.get(name) ?? []);
+  return params.length === 0 ? {} : { params: params.slice(0, troubleParamsMax) };
 }
 
 function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTrouble[] {
@@ -103,7 +116,12 @@ export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']
       };
     // An attempt that runs now has not failed yet.
     const count = Math.max(1, attempts - Number(running.has(app)));
-    return { ...how, code: installed || step === 'prepare' ? 'app-failing' : 'install-failed', count };
+    return {
+      ...how,
+      code: installed || step === 'prepare' ? 'app-failing' : 'install-failed',
+      count,
+      ...untoldParams(apps, app),
+    };
   });
 }
 

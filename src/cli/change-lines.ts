@@ -13,14 +13,17 @@ export function showChanges(output: Output, changes: readonly ChangeAnswer[], in
 }
 
 /** `the group north`, `the member clinic-7` or `the grove`. */
-export function levelText({ group, member }: Pick<SourceAnswer, 'group' | 'member'>): string {
-  if (member !== undefined) return `the member ${safe(member.label)}`;
-  return group === undefined ? 'the grove' : `the group ${safe(group)}`;
+export function levelText(
+  { group, member }: Pick<SourceAnswer, 'group' | 'member'>,
+  article = 'the ',
+): string {
+  if (member !== undefined) return `${article}member ${safe(member.label)}`;
+  return group === undefined ? `${article}grove` : `${article}group ${safe(group)}`;
 }
 
 /** The level of a value, and whether it is on trial. */
-export function sourceText(source: SourceAnswer): string {
-  return `${levelText(source)}${source.tried === true ? ', on trial' : ''}`;
+export function sourceText(source: SourceAnswer, article?: string): string {
+  return `${levelText(source, article)}${source.tried === true ? ', on trial' : ''}`;
 }
 
 /** Whether the value is the grove's, and in force. The line then needs no level. */

@@ -23,6 +23,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ['members'], load: async () => (await import('./commands/grove.ts')).addMembersCommand },
   { names: ['rollout'], load: async () => (await import('./commands/rollout.ts')).addRolloutCommand },
   { names: ['history'], load: async () => (await import('./commands/history.ts')).addHistoryCommand },
+  { names: ['undo'], load: async () => (await import('./commands/undo.ts')).addUndoCommand },
   { names: ['version'], load: async () => (await import('./commands/version.ts')).addVersionCommand },
   {
     names: ['ping', 'status', 'reload', 'audit', 'fingerprint'],
@@ -95,7 +96,7 @@ export const commandGroups: readonly CommandGroup[] = [
   },
   {
     below: 'grove',
-    names: ['revert', 'undone', 'dismiss'],
+    names: ['undo', 'revert', 'undone', 'dismiss'],
     load: async () => (await import('./commands/undo.ts')).addUndoCommands,
   },
   {

@@ -80,3 +80,13 @@ function withoutUndefined(params: { readonly [key: string]: Json | undefined }):
   for (const [name, value] of Object.entries(params)) if (value !== undefined) given[name] = value;
   return given;
 }
+
+/** Null from a node of an earlier release, which lacks the method. */
+export async function ifKnown<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (error instanceof CtlError && error.code === 'unknown_method') return null;
+    throw error;
+  }
+}

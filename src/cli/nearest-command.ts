@@ -1,5 +1,6 @@
 /** The message for a mistyped command, with the nearest commands on any level: `invte` finds `grove invite`. */
 import type { Command } from 'commander';
+import { editDistance } from '../text/index.ts';
 import { pathOf, positionAfter } from './command-line.ts';
 import { safe } from './output.ts';
 import { longSpellings } from './overview.ts';
@@ -41,26 +42,4 @@ function nearestTo(typed: string, parent: Command, program: Command): readonly C
 
 function commandsBelow(command: Command): readonly Command[] {
   return command.commands.flatMap((child) => [child, ...commandsBelow(child)]);
-}
-
-/** Optimal string alignment distance: insertions, deletions, substitutions, and swaps of neighbours. */
-function editDistance(one: string, other: string): number {
-  const rows: number[][] = [];
-  const at = (row: number, column: number) => rows[row]?.[column] ?? Number.POSITIVE_INFINITY;
-  for (let row = 0; row <= one.length; row += 1) {
-    const cells = [row];
-    rows.push(cells);
-    for (let column = 1; column <= other.length; column += 1) {
-      const isSwap = one[row - 1] === other[column - 2] && one[row - 2] === other[column - 1];
-      cells.push(
-        Math.min(
-          at(row - 1, column) + 1,
-          at(row, column - 1) + 1,
-          at(row - 1, column - 1) + Number(one[row - 1] !== other[column - 1]),
-          isSwap ? at(row - 2, column - 2) + 1 : Number.POSITIVE_INFINITY,
-        ),
-      );
-    }
-  }
-  return at(one.length, other.length);
 }

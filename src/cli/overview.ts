@@ -12,6 +12,7 @@ export const longSpellings: { readonly [command: string]: string } = {
   members: 'grove members',
   rollout: 'grove rollout',
   history: 'grove history',
+  undo: 'grove undo',
 };
 
 /** A test fails for a command that has no row. */
@@ -26,6 +27,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['members', 'list the members and how each stands'],
       ['rollout', 'show which members follow the newest version'],
       ['history', 'list the versions and what each changed'],
+      ['undo', 'take back what one version changed'],
       ['status', 'show how the grove and this node are'],
       ['inspect', 'print the address of the page for a browser'],
     ],
@@ -37,7 +39,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['grove export', 'print the settings as such a file'],
       ['grove trial', 'show, promote or abort a change made with --try-on'],
       ['grove revert', 'go back to the values of an earlier version'],
-      ['grove group', 'add, remove and list groups of members'],
+      ['grove group', 'list and change the groups of members'],
     ],
   ],
   [

@@ -47,7 +47,7 @@ export function serviceFindings(): readonly Finding[] {
 
 /** Adds the command to advice that only says to start or stop the node. */
 export function withServiceCommand(finding: Finding): Finding {
-  const action = /\b(restart|stop|start) the node\b/.exec(finding.next ?? '')?.[1];
+  const action = finding.node;
   return action === undefined
     ? finding
     : { ...finding, next: `${finding.next} (systemctl ${action} ${unit})` };

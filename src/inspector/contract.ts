@@ -388,7 +388,7 @@ export interface GroveStanding {
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;
 }
 
-export interface SharedTrouble extends Pick<MemberStanding, 'text_form'> {
+export interface SharedTrouble extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint'>> {
   readonly stand: Stand;
   readonly app: string | null;
   /** Follows the label of a member. */

@@ -24,6 +24,7 @@ import type {
   Verdict,
 } from '../protocol/types.ts';
 import type { AppsControl } from './app-control.ts';
+import type { ChangeControl } from './change-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 import type { TrialControl, TrialState } from './trial-control.ts';
 
@@ -94,6 +95,8 @@ export type Problem = Described<ProblemCode>;
 export interface Advice extends Described<AdviceCode | 'no-standby'> {
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
+  /** The exposed secrets that it names, such as `vpn-key on north`. */
+  readonly secrets?: readonly string[];
 }
 
 export type GroveStatus =
@@ -323,6 +326,8 @@ export interface NodeControl extends TrialControl {
   /** Whether the member ever had a link to any node. With `byReport`: whether it has reported. Waits a few seconds for that. */
   isHeardSoon(fingerprint: string, options?: { readonly byReport?: boolean }): Promise<boolean>;
   readonly apps: AppsControl;
+  /** Absent from controls that were written for an earlier release. */
+  readonly changes?: ChangeControl;
   /** Absent from controls that were written for an earlier release. */
   readonly recoveryKey?: RecoveryKeyControl;
   status(): GroveStatus;

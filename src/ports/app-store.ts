@@ -288,7 +288,7 @@ export interface AppStore {
   mappingsOf(app: string): readonly MappingRow[];
   /** Those whose value does not fit, ascending by app and param. */
   misfits(): readonly MappingRow[];
-  /** Those whose grove param does not exist: its name is misspelt, or it was unset. None outside a grove. Ascending by app and param. */
+  /** Mappings whose grove param does not exist, and whose app param has no default. Empty outside a grove. */
   missingFollows(): readonly MappingRow[];
   mappingsCount(): number;
   /** Durable. Returns false when the mapping does not exist. */

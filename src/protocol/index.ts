@@ -20,6 +20,7 @@ export * from './encoding/strict-json.ts';
 export * from './encoding/timestamp.ts';
 export * from './gossip/broadcast-tree.ts';
 export * from './gossip/by-fingerprint.ts';
+export * from './gossip/change-progress.ts';
 export * from './gossip/grove-verdicts.ts';
 export * from './gossip/member-losses.ts';
 export * from './gossip/member-standing.ts';

@@ -3,6 +3,12 @@
 export { choicesProblem, isChosen, type SecretChoices } from './choose-secrets.ts';
 export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';
 export { parseSettingsFile } from './parse-settings-file.ts';
-export { emptyFileProblem, type PlannedRequest, planSettings, type SettingsPlan } from './plan-settings.ts';
+export {
+  emptyFileProblem,
+  namesStrangers,
+  type PlannedRequest,
+  planSettings,
+  type SettingsPlan,
+} from './plan-settings.ts';
 export type * from './types.ts';
 export { exportSettings, writeSettingsFile } from './write-settings-file.ts';

@@ -14,7 +14,7 @@ import {
   printable,
 } from '../protocol/index.ts';
 import type { ParamKind, Payload, Value, Verdict } from '../protocol/types.ts';
-import { type Found, type Named, nameFinder, standInProblem } from '../text/index.ts';
+import { type Found, type Named, nameFinder, plainLabel, standInProblem } from '../text/index.ts';
 import { type FileProblem, problemsMax } from '../text/yaml/index.ts';
 import { becomesSecret, isChosen, type SecretChoices } from './choose-secrets.ts';
 import { unquoted } from './parse-settings-file.ts';
@@ -23,6 +23,8 @@ import type { Level, NamedMember, ParsedSettings, ValueSource, WantedGroup, Want
 
 export interface PlanOptions extends SecretChoices {
   readonly prune: boolean;
+  /** The fingerprints of revoked members, and their labels in lower case. Needed only if `namesStrangers`. */
+  readonly revoked?: readonly string[] | undefined;
   /** The value, or why there is none, to end a sentence that begins with the param. */
   readSource(source: ValueSource): Verdict<string, string>;
 }
@@ -70,6 +72,17 @@ export const emptyFileProblem =
 
 export function planSettings(parsed: ParsedSettings, payload: Payload, options: PlanOptions): SettingsPlan {
   return new Planner(parsed, payload, options).plan();
+}
+
+/** Whether the file names somebody who is no member. */
+export function namesStrangers({ file }: ParsedSettings, payload: Payload): boolean {
+  const find = nameFinder(payload.members.map(({ fp, label }) => ({ fingerprint: fp, label })));
+  const lists = [
+    file.members,
+    ...(file.groups ?? []).map(({ members }) => members),
+    ...file.set.map((param) => param.for),
+  ];
+  return lists.some((named) => named?.some(({ name }) => !find(name).ok));
 }
 
 class Planner {
@@ -228,7 +241,7 @@ class Planner {
       ...(param.kind === null ? {} : { kind: param.kind }),
       ...(this.#sealed.includes(name) ? { secret: true } : {}),
       ...(on === undefined ? {} : { on }),
-      ...(param.for === undefined ? {} : { for: this.#fingerprints(param.for, `${field}.for`) }),
+      ...(param.for === undefined ? {} : { for: this.#readers(param.for, `${field}.for`) }),
       ...(param.forAll === true ? { for_all: true } : {}),
     });
   }
@@ -271,6 +284,12 @@ class Planner {
     return (this.#payload.groups ?? []).some(({ name }) => !used.has(name));
   }
 
+  /** A secret whose named readers are all revoked stays with the leader. */
+  #readers(named: readonly NamedMember[], field: string): string[] {
+    const readers = this.#fingerprints(named, field);
+    return readers.length === 0 ? [this.#payload.leader_fp] : readers;
+  }
+
   #fingerprints(named: readonly NamedMember[], field: string): string[] {
     const fingerprints = new Set<string>();
     for (const { name, line } of named) {
@@ -278,6 +297,13 @@ class Planner {
       if (this.#problems.length >= problemsMax) break;
       const found = this.#findMember(name);
       if (found.ok) fingerprints.add(found.value.fingerprint);
+      // i[impl settings.file-groups]
+      else if (this.#options.revoked?.includes(plainLabel(name).toLowerCase()))
+        this.#warnings.push({
+          line,
+          field,
+          problem: `names ${shown(name)}, which was revoked and is left out: delete it from the file`,
+        });
       else this.#problems.push({ line, field, problem: `names no member: ${printable(found.problem, 512)}` });
     }
     return [...fingerprints];

@@ -61,7 +61,14 @@ class Reader {
   #group(node: unknown, prefix: string): Omit<WantedGroup, 'name' | 'line'> {
     const fields = this.#fields(node, prefix, 'a group', ['members', 'set', 'unset']);
     const list = fields.get('members');
-    // Deleting the last line below `members:` leaves it empty, and means the same as deleting any other.
+    // i[impl settings.file-groups]
+    // A template whose list came out empty would take every member out of the group.
+    if (list !== undefined && isEmpty(list.value))
+      this.#problem(
+        list.key,
+        `${prefix}members`,
+        'is empty: write `members: []` to take everybody out of the group, or delete the line to keep its members',
+      );
     const members = list === undefined ? null : this.#labels(list.value, `${prefix}members`);
     return { members, ...this.#level(fields, prefix) };
   }

@@ -13,15 +13,19 @@ interface PlainParam {
 interface Levels {
   readonly groups: readonly {
     readonly name: string;
-    readonly members: readonly string[];
+    readonly members?: readonly string[];
     readonly set: readonly PlainParam[];
   }[];
   readonly members: readonly { readonly name: string; readonly set: readonly PlainParam[] }[];
 }
 
 // i[impl ctl.export] i[impl settings.export]
-/** The file as YAML, and as JSON. Both leave out the secrets, and the change that is on trial. */
-export function exportSettings(payload: Payload) {
+/**
+ * The file as YAML, and as JSON. Both leave out the secrets, and the change that is on trial.
+ * The groups in `filledByTokens` get no list of members, which the next enrolment would outdate.
+ */
+export function exportSettings(payload: Payload, filledByTokens: readonly string[] = []) {
+  const unlisted = new Set(filledByTokens.map((name) => name.toLowerCase()));
   const byLevel = new Map<string | undefined, PlainParam[]>();
   for (const value of allValues(payload)) {
     if (isSealed(value)) continue;
@@ -32,7 +36,7 @@ export function exportSettings(payload: Payload) {
   const nameOf = memberNames(payload);
   const groups = (payload.groups ?? []).map(({ name, members }) => ({
     name,
-    members: members.map(nameOf).sort(compareLabels),
+    ...(!unlisted.has(name.toLowerCase()) && { members: members.map(nameOf).sort(compareLabels) }),
     set: byLevel.get(name) ?? [],
   }));
   const members = [...byLevel]
@@ -50,7 +54,7 @@ export function writeSettingsFile(
   const setOf = (set: readonly PlainParam[]) =>
     new Map(set.map(({ name, kind, value }) => [name, { kind, value: valueScalar(value) }]));
   const groupEntries = groups.map(({ name, members: labels, set }) => {
-    const fields = { members: labels.map(labelScalar), set: set.length === 0 ? undefined : setOf(set) };
+    const fields = { members: labels?.map(labelScalar), set: set.length === 0 ? undefined : setOf(set) };
     return [labelScalar(name), fields] as const;
   });
   const memberEntries = members.map(({ name, set }) => [labelScalar(name), { set: setOf(set) }] as const);

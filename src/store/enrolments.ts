@@ -50,6 +50,7 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
   const admit = connection.prepare(
     'UPDATE enrolments SET label = ?, groups_left_out = ? WHERE secret_hash = ? AND fingerprint = ?',
   );
+  const regroup = connection.prepare('UPDATE enrolment_tokens SET group_names = ? WHERE secret_hash = ?');
 
   return {
     tokens: () =>
@@ -88,6 +89,16 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
     },
     admit: (hash, fingerprint, label, groupsLeftOut) => {
       admit.run(label, joined(groupsLeftOut), hash, fingerprint);
+    },
+    renameGroup: (from, to) => {
+      connection.write(() => {
+        for (const { hash, names } of selectTokens.all()) {
+          const groups = names
+            ?.split(',')
+            .map((name) => (name.toLowerCase() === from.toLowerCase() ? to : name));
+          if (groups?.includes(to)) regroup.run(joined([...new Set(groups)]), hash);
+        }
+      });
     },
     ...machineTables(connection),
   };

@@ -143,6 +143,9 @@ function readFollows(
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
      WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
+       AND NOT EXISTS (SELECT 1 FROM apps, json_each(apps.definition_json, '$.params') AS param
+         WHERE apps.name = app_name AND json_extract(param.value, '$.name') = app_param_name
+           AND json_extract(param.value, '$.default_value') IS NOT NULL)
      ORDER BY app_name, app_param_name`,
   );
   const checked = connection.prepare<{ readonly name: string }>(

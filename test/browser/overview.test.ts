@@ -71,10 +71,13 @@ describe('the overview', () => {
     );
     expect(await page.locator('.top .chip.bad').textContent()).toBe('1 fails');
     await expect.poll(() => page.title()).toMatch(/1 fails · office · History/);
+    await leader.ask('set', 'motd', 'later', '--wait');
+    await strip.getByText('Version 5: 1 follows, 1 fails').waitFor();
     await strip.getByRole('button', { name: 'Undo' }).click();
+    await page.getByRole('dialog', { name: 'Undo version 4' }).waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Revert', exact: true }).click();
-    await strip.getByText('Version 5: 2 follow').waitFor();
-    expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'good' }]);
+    await strip.getByText('Version 6: 2 follow').waitFor();
+    expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'later' }, { value: 'good' }]);
     await strip.getByRole('button', { name: 'Hide this version' }).click();
     await strip.waitFor({ state: 'detached' });
   });

@@ -10,7 +10,7 @@ it('gives a problem the actions of its own steps, and none for a command in the 
     error: '🌱 run `grove leave`',
   });
   expect(actions).toMatchObject([{ run: 'seedling-ctl apps retry shop', on: 'here' }]);
-  expect(actions.map(({ span = [] }) => message.slice(...span))).toEqual(['run `apps retry shop`']);
+  expect(actions.map(({ span }) => message.slice(span?.from, span?.to))).toEqual(['run `apps retry shop`']);
 });
 
 it('leaves out "on it" for the operator of the member itself, and keeps "on its disk"', () => {

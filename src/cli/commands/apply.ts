@@ -7,6 +7,7 @@ import {
   changeWarnings,
   choicesProblem,
   emptyFileProblem,
+  namesStrangers,
   type ParsedSettings,
   parseSettingsFile,
   planSettings,
@@ -20,14 +21,14 @@ import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/old
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { followerWarnings } from './params.ts';
-import { finishPublish } from './rollout.ts';
+import { finishPublish, unfollowedWarnings } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
@@ -87,7 +88,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const parsed = parseFile(inputName(path), await readInput(context.io, path));
   const params = await publishParams(context, options);
   const payload = await readVersion(request);
-  const plan = planFile(context, { path, parsed, payload }, options);
+  const plan = await planFile(context, { path, parsed, payload }, options);
   // Only the leader knows who follows a param, and only while the param exists.
   const followed = await request('/grove/params');
   const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
@@ -97,6 +98,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const shown = withoutSecretLooks(changes, plan.secrets);
   const warnings = [
     ...plan.warnings.map((doubt) => describeProblems([doubt], inputName(path))),
+    ...unfollowedWarnings(answer),
     ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
   ];
@@ -122,7 +124,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       changes.length === 0 ? 'nothing differs: nothing published' : `published ${amount} as version ${seq}`,
     );
     showWarnings(output, warnings);
-    return finishPublish(context, result as Json, seq, options, warnings);
+    return finishPublish(context, result as Json, seq, { ...options, values: plan.request.set }, warnings);
   }
   if (changes.length === 0) output.line('nothing differs');
   for (const note of notes) output.note(`note: ${safe(note, sentenceCharactersMax)}`);
@@ -142,15 +144,17 @@ function parseFile(name: string, text: string): ParsedSettings {
   throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], name));
 }
 
-function planFile(
-  { io }: CommandContext,
+async function planFile(
+  { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
   { prune, secret, plain }: ApplyOptions,
-): SettingsPlan {
+): Promise<SettingsPlan> {
   const name = inputName(path);
   const misnamed = choicesProblem(parsed.file, { secret, plain });
   if (misnamed !== null) throw usageError(misnamed);
+  const revoked = namesStrangers(parsed, payload) ? await ifKnown(request('/grove/members/revoked')) : null;
   const plan = planSettings(parsed, payload, {
+    revoked: revoked?.names,
     secret,
     plain,
     prune: prune === true,

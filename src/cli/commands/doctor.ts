@@ -32,7 +32,7 @@ async function doctor(context: CommandContext): Promise<void> {
   const ofNode = [...(await askNode(context)), ...directoryFindings(directory)];
   const findings = isService(directory) ? [...serviceFindings(), ...ofNode.map(withServiceCommand)] : ofNode;
   const wanting = findings.filter(({ state }) => state === 'bad').length;
-  output.result({ ok: wanting === 0, checks: findings.map((finding) => ({ ...finding })) });
+  output.result({ ok: wanting === 0, checks: findings.map(({ node: _node, ...finding }) => finding) });
   for (const finding of findings) show(output, finding);
   if (wanting === 0) return;
   const message = `${count(wanting, 'line')} ${wanting === 1 ? 'needs' : 'need'} attention`;

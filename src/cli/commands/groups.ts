@@ -1,13 +1,12 @@
 /** `grove group …`: named sets of members, which can have their own values. */
 
 import type { Command } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
-import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
+import { finishChange } from '../finish-change.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+import { addWaitOptions, type WaitOptions } from './rollout.ts';
 
 export function addGroupCommands(grove: Command, run: Run): void {
   const group = grove.command('group').description('groups of members, which can have their own values');
@@ -22,7 +21,7 @@ export function addGroupCommands(grove: Command, run: Run): void {
     .argument('<group>', 'its name, which no member has as its label')
     .argument('[member...]', memberHelp)
     .addHelpText('after', example('seedling-ctl grove group add north clinic-1 clinic-2'));
-  addChangeOptions(addWaitOptions(add)).action(run(addMembers));
+  addGroupOptions(add).action(run(addMembers));
   const remove = group
     .command('remove')
     .description('take members out of a group, or remove the whole group (leader only)')
@@ -32,7 +31,28 @@ export function addGroupCommands(grove: Command, run: Run): void {
       'after',
       example('seedling-ctl grove group remove north clinic-2', 'seedling-ctl grove group remove north'),
     );
-  addChangeOptions(addWaitOptions(remove)).action(run(removeMembers));
+  addGroupOptions(remove).action(run(removeMembers));
+  const move = group
+    .command('move')
+    .description('move members from one group to another, in one version (leader only)')
+    .argument('<from>', 'the group that they leave')
+    .argument('<to>', 'the group that they join')
+    .argument('<member...>', memberHelp)
+    .addHelpText('after', example('seedling-ctl grove group move north south clinic-2'));
+  addGroupOptions(move).action(run(moveMembers));
+  const rename = group
+    .command('rename')
+    .description('give a group another name, with its values and tokens, in one version (leader only)')
+    .argument('<group>', 'its name')
+    .argument('<name>', 'its new name')
+    .addHelpText('after', example('seedling-ctl grove group rename north northland'));
+  addGroupOptions(rename).action(run(renameGroup));
+}
+
+function addGroupOptions(command: Command): Command {
+  return addChangeOptions(
+    addWaitOptions(command.option('--dry-run', 'show what would change and publish nothing')),
+  );
 }
 
 // i[impl ctl.groups]
@@ -53,7 +73,11 @@ async function list({ request, output }: CommandContext): Promise<void> {
   }
 }
 
-type GroupOptions = ChangeOptions & WaitOptions;
+type GroupOptions = ChangeOptions & WaitOptions & { readonly dryRun?: true };
+
+function groupParams(options: GroupOptions) {
+  return { dry_run: options.dryRun, ...changeParams(options) };
+}
 
 async function addMembers(
   context: CommandContext,
@@ -61,8 +85,8 @@ async function addMembers(
   members: string[],
   options: GroupOptions,
 ): Promise<void> {
-  const answer = await context.request('/grove/groups/add', { group, members, ...changeParams(options) });
-  await finish(context, answer, options);
+  const answer = await context.request('/grove/groups/add', { group, members, ...groupParams(options) });
+  await finishChange(context, answer, options);
 }
 
 async function removeMembers(
@@ -72,19 +96,33 @@ async function removeMembers(
   options: GroupOptions,
 ): Promise<void> {
   const members = named.length === 0 ? undefined : named;
-  const answer = await context.request('/grove/groups/remove', { group, members, ...changeParams(options) });
-  await finish(context, answer, options);
+  const answer = await context.request('/grove/groups/remove', { group, members, ...groupParams(options) });
+  await finishChange(context, answer, options);
 }
 
-function finish(
+async function moveMembers(
   context: CommandContext,
-  answer: AnswerOf<'/grove/groups/add'>,
+  from: string,
+  to: string,
+  members: string[],
   options: GroupOptions,
 ): Promise<void> {
-  const { seq, changes } = answer;
-  showChanges(context.output, changes);
-  context.output.line(
-    changes.length === 0 ? 'nothing differs: nothing published' : `published as version ${seq}`,
+  await finishChange(
+    context,
+    await context.request('/grove/groups/move', { from, to, members, ...groupParams(options) }),
+    options,
   );
-  return finishPublish(context, answer, seq, options);
+}
+
+async function renameGroup(
+  context: CommandContext,
+  group: string,
+  name: string,
+  options: GroupOptions,
+): Promise<void> {
+  await finishChange(
+    context,
+    await context.request('/grove/groups/rename', { group, name, ...groupParams(options) }),
+    options,
+  );
 }

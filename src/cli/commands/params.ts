@@ -35,7 +35,7 @@ import {
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readsYes, readValue } from '../read-input.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
-import { finishPublish } from './rollout.ts';
+import { finishPublish, unfollowedWarnings } from './rollout.ts';
 
 /** Help text on values, shared by `grove param set` and `apps param set`. */
 export const valueHelp = `A value is kept as it is, blanks too. CRLF becomes LF; a value of one line is kept without its line end, except
@@ -234,7 +234,7 @@ export async function allValues(
 }
 
 function sourceCell(source: SourceAnswer): string {
-  return sourceText(source).replace(/^the /, '');
+  return sourceText(source, '');
 }
 
 function valueCell(param: ValueAnswer): string {
@@ -374,7 +374,10 @@ async function setParam(
     dry_run: dryRun,
     ...publishing,
   });
-  const warnings = isSecret ? emptyWarnings(name, value) : secretWarnings(name, value);
+  const warnings = [
+    ...(isSecret ? emptyWarnings(name, value) : secretWarnings(name, value)),
+    ...unfollowedWarnings(answer),
+  ];
   if (dryRun === true) return showPreview(output, answer, warnings);
   const { seq, overridden = 0 } = answer;
   output.line(`set ${safe(name)}${onLevel(on)}, version ${seq}`);
@@ -385,7 +388,7 @@ async function setParam(
   const readers = readersText(answer);
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   showWarnings(output, warnings);
-  await finishPublish(context, answer, seq, options, warnings);
+  await finishPublish(context, answer, seq, { ...options, values: [{ name, on }] }, warnings);
 }
 
 // i[impl ctl.secret-warning]

@@ -1,16 +1,19 @@
 /** `grove rollout`: what became of the newest version, and waiting until every member that can be reached follows it. */
 
 import { type Command, Option } from 'commander';
-import { holdsUpWait } from '../../protocol/index.ts';
+import type { RequestOf } from '../../operator/contract/methods.ts';
+import { type ChangeProgress, holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { naturalOrder } from '../../text/index.ts';
+import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer } from '../answers.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { labelList, type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
+
+type AwaitedChange = RequestOf<'/grove/rollout/change'>;
 
 export interface WaitOptions {
   readonly wait?: true;
@@ -18,6 +21,8 @@ export interface WaitOptions {
   readonly all?: true;
   /** Seconds. */
   readonly timeout?: number;
+  /** The values that the command sets. They are judged when the command had nothing to publish. */
+  readonly values?: AwaitedChange['values'];
 }
 
 const timeoutDefaultSeconds = 60;
@@ -28,9 +33,14 @@ export function addWaitOptions(command: Command): Command {
   return command
     .option(
       '--wait',
-      'wait until every member that can be reached follows, or a trial has passed; exit code 4 when not',
+      'wait until the members that it concerns follow, or a trial has passed; exit code 4 when not',
     )
-    .addOption(new Option('--all', 'with --wait: wait for members that are off too').implies({ wait: true }))
+    .addOption(
+      new Option(
+        '--all',
+        'with --wait: judge the whole grove, and wait for members that are off too',
+      ).implies({ wait: true }),
+    )
     .addOption(
       new Option(
         '--timeout <time>',
@@ -111,13 +121,8 @@ function askRollout({ request }: CommandContext): Promise<RolloutAnswer> {
 }
 
 /** Null from a node of an earlier version, which has no such answer. */
-export async function askRolloutIfKnown(context: CommandContext): Promise<RolloutAnswer | null> {
-  try {
-    return await askRollout(context);
-  } catch (error) {
-    if (error instanceof CtlError && error.code === 'unknown_method') return null;
-    throw error;
-  }
+export function askRolloutIfKnown(context: CommandContext): Promise<RolloutAnswer | null> {
+  return ifKnown(askRollout(context));
 }
 
 export interface EndedRollout {
@@ -127,8 +132,12 @@ export interface EndedRollout {
   readonly missing: readonly string[];
   /** Labels of those among them that vanished after the publish. */
   readonly lost: readonly string[];
-  /** Labels of the members that are not waited for, because they fail only in apps that the promotion did not concern. */
+  /** Labels of the members that are not waited for, because they fail only in apps that the change did not concern. */
   readonly excused: readonly string[];
+  /** Labels of the members that the change has not reached, and that are not waited for. */
+  readonly away?: readonly string[];
+  /** Params whose new value a later version has replaced. */
+  readonly overtaken?: readonly string[];
   readonly seq: number | null;
 }
 
@@ -136,12 +145,14 @@ export interface EndedRollout {
 /**
  * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
  * A `seq` of 0 means the newest version at the time of the first request. `promoted`: the trial that `seq` promoted.
+ * With `change` the leader judges that change. Without it, and on a leader of an earlier release, the whole grove is judged.
  */
 export async function awaitRollout(
   context: CommandContext,
   seq: number,
   { timeout, all }: WaitOptions,
   promoted: number | null = null,
+  change: AwaitedChange | null = promoted === null ? null : { seq },
 ): Promise<EndedRollout> {
   const began = performance.now();
   const isInterrupted = () => context.io.signal?.aborted === true;
@@ -151,39 +162,68 @@ export async function awaitRollout(
   let told = '';
   for (;;) {
     let answer: RolloutAnswer;
-    let rollout: RolloutAnswer;
+    let progress: ChangeProgress | null;
     let excused: readonly string[];
     try {
+      // The printed rollout is asked for last, so that it is no older than the judgement.
+      progress = change === null ? null : await ifKnown(context.request('/grove/rollout/change', change));
       answer = await askRollout(context);
-      rollout = answer;
-      excused = promoted === null ? [] : await askExcused(context, rollout, promoted);
+      excused = promoted === null || progress !== null ? [] : await askExcused(context, answer, promoted);
     } catch (error) {
       // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
       if (ended !== null && isInterrupted()) return ended;
       throw error;
     }
-    if (!rollout.is_member || !rollout.is_complete) throw notHere(rollout);
-    if (wanted === 0) wanted = rollout.seq ?? 0;
-    if (excused.length > 0) rollout = excusing(rollout, new Set(excused));
-    const awaited = awaitedMembers(rollout, { seq: wanted, all: all === true });
-    const isThrough = rollout.is_through && (rollout.seq ?? 0) >= wanted && awaited.length === 0;
-    const labels = (members: readonly RolloutMember[]) => members.map(({ label }) => label);
+    if (!answer.is_member || !answer.is_complete) throw notHere(answer);
+    if (wanted === 0) wanted = answer.seq ?? 0;
+    const { awaited, ...judged } = judgeWait(answer, progress, { seq: wanted, all: all === true, excused });
     const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
-    ended = { answer, isThrough, missing: labels(awaited), lost: labels(lost), excused, seq: rollout.seq };
+    ended = { ...judged, answer, missing: labelsOf(awaited), lost: labelsOf(lost) };
     for (const { takes_seconds = 0 } of awaited) appsSeconds = Math.max(appsSeconds, takes_seconds);
     const isOver = performance.now() - began >= (timeout ?? timeoutDefaultSeconds + appsSeconds) * 1_000;
     const isUndone = awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
     // The caller prints the last answer.
-    if (isThrough || isOver || isUndone || isInterrupted()) return ended;
-    const progress = rollout.sentences[0]?.text ?? '';
-    if (progress !== told) context.output.note(safe(progress, 2_000));
-    told = progress;
+    if (ended.isThrough || progress?.state === 'overtaken' || isOver || isUndone || isInterrupted())
+      return ended;
+    const headline = answer.sentences[0]?.text ?? '';
+    if (headline !== told) context.output.note(safe(headline, 2_000));
+    told = headline;
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
 }
 
+// i[impl ctl.wait-change]
+function judgeWait(
+  answer: RolloutAnswer,
+  progress: ChangeProgress | null,
+  { seq, all, excused }: { readonly seq: number; readonly all: boolean; readonly excused: readonly string[] },
+): Omit<EndedRollout, 'answer' | 'missing' | 'lost'> & { readonly awaited: readonly RolloutMember[] } {
+  const rollout = excused.length === 0 ? answer : excusing(answer, new Set(excused));
+  const ofGrove = awaitedMembers(rollout, { seq, all });
+  const isGroveThrough = rollout.is_through && (rollout.seq ?? 0) >= seq && ofGrove.length === 0;
+  if (progress === null) return { awaited: ofGrove, isThrough: isGroveThrough, excused, seq: rollout.seq };
+  const { state, overtaken } = progress;
+  if (all && !isGroveThrough) return { awaited: ofGrove, isThrough: false, excused, overtaken, seq };
+  const named = (fingerprints: readonly string[]) => {
+    const listed = new Set(fingerprints);
+    return answer.members.filter(({ fingerprint }) => listed.has(fingerprint));
+  };
+  return {
+    awaited: named(progress.awaited),
+    isThrough: state === 'confirmed',
+    excused: labelsOf(named(progress.failing_otherwise)),
+    away: labelsOf(named(progress.away)),
+    overtaken,
+    seq,
+  };
+}
+
+function labelsOf(members: readonly RolloutMember[]): readonly string[] {
+  return members.map(({ label }) => label);
+}
+
 // i[impl ctl.trial-wait]
-/** Labels of the failing members of `rollout` whose failures have nothing to do with the promoted trial. */
+/** For a leader of version 0.2.0: labels of the failing members of `rollout` whose failures have nothing to do with the promoted trial. */
 async function askExcused(
   { request }: CommandContext,
   { members }: RolloutAnswer,
@@ -258,11 +298,37 @@ export async function finishPublish(
   }
   if (trial !== null)
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`);
-  const ended = options.wait === true ? await awaitRollout(context, seq, options) : null;
+  const change = changeOf(answer as PublishedAnswer, options);
+  const ended = options.wait === true ? await awaitRollout(context, seq, options, null, change) : null;
+  const ofWait = waitWarnings(ended, 'this version');
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
-  output.result(withWarnings(result, warnings));
+  output.result(withWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showSentences(output, ended.answer);
+  showWarnings(output, ofWait);
   failUnlessThrough(ended);
+}
+
+function changeOf({ seq, changes = [] }: PublishedAnswer, { values }: WaitOptions): AwaitedChange | null {
+  if (changes.length > 0) return { seq };
+  return values === undefined ? null : { seq, values: values.map(({ name, on }) => ({ name, on })) };
+}
+
+function waitWarnings(ended: EndedRollout | null, cause: string): readonly string[] {
+  if (ended === null || (ended.overtaken ?? []).length > 0) return [];
+  const { excused, away = [] } = ended;
+  return [
+    ...(excused.length === 0
+      ? []
+      : [`apps fail on ${labelList(excused)}, and ${cause} changed none of their values`]),
+    ...(away.length === 0 ? [] : [`${cause} has not reached ${labelList(away)} yet`]),
+  ];
+}
+
+// i[impl settings.unfollowed]
+export function unfollowedWarnings({
+  unfollowed = [],
+}: Pick<PublishedAnswer, 'unfollowed'>): readonly string[] {
+  return unfollowed.map(unfollowedText);
 }
 
 // i[impl ctl.trial-wait]
@@ -283,11 +349,7 @@ export async function finishTrial(
     trial.state === 'promoted'
       ? await awaitRollout(context, trial.ended_seq ?? 0, { ...options, ...left }, id)
       : null;
-  const excused = ended?.excused ?? [];
-  const warnings =
-    excused.length === 0
-      ? []
-      : [`apps fail on ${labelList(excused)}, and the promotion changed none of their values`];
+  const warnings = waitWarnings(ended, 'the promotion');
   output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }, warnings));
   if (failure !== null) throw failure;
   if (ended !== null) showSentences(output, ended.answer);
@@ -298,7 +360,13 @@ export async function finishTrial(
 /** Ends the command with exit code 4 unless the wait succeeded. */
 function failUnlessThrough(ended: EndedRollout | null): void {
   if (ended === null || ended.isThrough) return;
-  const { missing, lost, seq } = ended;
+  const { missing, lost, seq, overtaken = [] } = ended;
+  if (overtaken.length > 0) {
+    const message = `version ${seq} was overtaken: a later version has changed ${labelList(overtaken)} again. See \`seedling-ctl history\``;
+    throw new CtlError(exitCodes.unfollowed, 'not_followed', message, {
+      details: { seq, members: missing, lost, overtaken },
+    });
+  }
   const ofLost =
     lost.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(lost)}.`;
   const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;

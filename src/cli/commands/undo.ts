@@ -1,17 +1,43 @@
-/** `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
+/** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
 import type { Command } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
+import { finishChange } from '../finish-change.ts';
+import { example, type Run, withExamples } from '../help.ts';
 import { count, type Output, safe, showNotes, showWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
+import { wholeNumber } from './grove.ts';
 import { finishPublish } from './rollout.ts';
 
+export function addUndoCommand(parent: Command, run: Run): void {
+  const undo = parent
+    .command('undo')
+    .description('take back what one version changed, and nothing else (leader only)')
+    .argument('[version]', 'its number, as history shows it (default: the newest)', wholeNumber)
+    .option('--dry-run', 'show what would change and publish nothing');
+  addPublishOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
+}
+
+async function undoVersion(
+  context: CommandContext,
+  seq: number | undefined,
+  options: PublishOptions & { readonly dryRun?: true },
+): Promise<void> {
+  const answer = await context.request('/grove/undo', {
+    seq,
+    dry_run: options.dryRun,
+    ...(await publishParams(context, options)),
+  });
+  context.output.line(`undo of version ${answer.undone}:`);
+  await finishChange(context, answer, options);
+}
+
 export function addUndoCommands(grove: Command, run: Run): void {
+  addUndoCommand(grove, run);
   const revert = grove
     .command('revert')
     .description('put params back to what they were at a version, in one publish (leader only)')

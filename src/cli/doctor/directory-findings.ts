@@ -43,14 +43,18 @@ function diskFindings(directory: string): readonly Finding[] {
   else findings.push(good('disk', free));
   if (network !== null) {
     const message = `${directory} is on a network file system (${network}), which can damage the database`;
-    findings.push(
-      bad('disk', message, 'stop the node, move the directory to a local disk, and start it there'),
-    );
+    findings.push({
+      ...bad('disk', message, 'stop the node, move the directory to a local disk, and start it there'),
+      node: 'stop',
+    });
   }
   // i[impl ctl.doctor-memory]
   if (memory !== null) {
     const message = `${directory} is in memory (${memory}): at a reboot the node loses its key and its grove`;
-    findings.push(bad('disk', message, 'stop the node, move the directory to a disk, and start it there'));
+    findings.push({
+      ...bad('disk', message, 'stop the node, move the directory to a disk, and start it there'),
+      node: 'stop',
+    });
   }
   return findings;
 }

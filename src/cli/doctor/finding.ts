@@ -1,4 +1,5 @@
 /** One line of `seedling-ctl doctor`. */
+import type { Action } from '../../protocol/index.ts';
 export interface Finding {
   /** What was looked at: one word, stable for programs. */
   readonly check: string;
@@ -7,6 +8,10 @@ export interface Finding {
   readonly message: string;
   /** What to do; null without a next step, or when the message contains the next step. */
   readonly next: string | null;
+  /** The commands of `message` and `next`, where the node gave them. */
+  readonly actions?: readonly Action[];
+  /** What `next` asks to do with the node's process. */
+  readonly node?: 'stop' | 'restart';
 }
 
 export function good(check: string, message: string): Finding {

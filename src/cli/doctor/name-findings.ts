@@ -25,7 +25,10 @@ async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
     const message = `this node advertises ${name}, and this machine finds no address of that name (${code})`;
-    return bad('names', message, 'correct the name in DNS, or the setting advertise, and restart the node');
+    return {
+      ...bad('names', message, 'correct the name in DNS, or the setting advertise, and restart the node'),
+      node: 'restart',
+    };
   }
 }
 

@@ -28,10 +28,11 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
     // The data directory itself shows a network disk, with and without a node.
     ...status.grove.problems
       .filter(({ code }) => code !== 'network-disk')
-      .map(({ message }) => bad('problem', message)),
-    ...(status.grove.is_member ? (status.grove.advice ?? []) : []).map(({ message }) =>
-      advice('advice', message),
-    ),
+      .map(({ message, actions = [] }) => ({ ...bad('problem', message), actions })),
+    ...(status.grove.is_member ? (status.grove.advice ?? []) : []).map(({ message, actions = [] }) => ({
+      ...advice('advice', message),
+      actions,
+    })),
   ];
 }
 
@@ -39,11 +40,14 @@ function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status'
   const installed = packageVersion();
   const answers = `the node on ${hostname} answers: Grove ${version}, up ${duration(uptime_secs)}`;
   if (version === installed) return good('node', answers);
-  return advice(
-    'node',
-    `${answers}; this seedling-ctl is of Grove ${installed}`,
-    'restart the node after an upgrade',
-  );
+  return {
+    ...advice(
+      'node',
+      `${answers}; this seedling-ctl is of Grove ${installed}`,
+      'restart the node after an upgrade',
+    ),
+    node: 'restart',
+  };
 }
 
 function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
@@ -89,9 +93,9 @@ function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']
 }
 
 function rolloutFindings({ sentences }: RolloutAnswer): readonly Finding[] {
-  return sentences.map(({ text, next, mood }) => {
+  return sentences.map(({ text, next, actions = [], mood }) => {
     const state = mood === 'good' ? 'good' : mood === 'working' ? 'advice' : 'bad';
-    return { check: 'grove', state, message: text, next };
+    return { check: 'grove', state, message: text, next, actions };
   });
 }
 

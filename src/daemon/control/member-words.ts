@@ -147,11 +147,13 @@ function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, go
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
   if (!isSoon) return { text: head, reason, next: say`see that it runs and reaches the network` };
-  const later = isNewest ? '' : ', which also undoes all later versions';
+  const back = isNewest
+    ? ctlStep('grove revert', String(Math.max(1, seq - 1)))
+    : ctlStep('undo', String(seq));
   const undo =
     isTrial === true
       ? say`see what is on trial with ${ctlStep('grove trial')}, and end it with ${ctlStep('grove trial abort')}`
-      : say`see what that version changed with ${ctlStep('grove history')}, and take it back with ${ctlStep('grove revert', String(Math.max(1, seq - 1)))}${later}`;
+      : say`see what that version changed with ${ctlStep('grove history')}, and take it back with ${back}`;
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,

@@ -20,6 +20,7 @@ import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
 import { awaitMembers } from './await-members.ts';
+import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
 import {
@@ -57,6 +58,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
   return {
     ownFingerprint: parts.ownFingerprint,
     apps: createAppsControl(parts),
+    changes: changeControl(parts),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),

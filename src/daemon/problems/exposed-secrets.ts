@@ -189,5 +189,8 @@ function adviceFor(payload: Payload, whoWent: string, exposures: readonly Exposu
     exposures.flatMap(({ mayHaveRead }) => mayHaveRead).filter((key) => !certain.has(key)),
   );
   const named = (keys: ReadonlySet<string>) => [...keys].map((key) => describeSecretKey(payload, key));
-  return problemOf('secrets-exposed', whoWent, { certain: named(certain), possible: named(possible) });
+  return {
+    ...problemOf('secrets-exposed', whoWent, { certain: named(certain), possible: named(possible) }),
+    secrets: [...named(certain), ...named(possible)],
+  };
 }

@@ -8,6 +8,7 @@
 import * as z from 'zod';
 import { appDefinitionSchema } from '../../apps/definition-schema.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
+import type { ChangeProgress } from '../../protocol/gossip/change-progress.ts';
 import { paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
@@ -33,6 +34,7 @@ import type {
   ParamPublished,
   Published,
   Reverted,
+  Undone,
   ValueStatus,
 } from '../settings/types.ts';
 import type { TrialStatus } from '../trial-control.ts';
@@ -44,15 +46,19 @@ import {
   fromSchema,
   groupParams,
   labelPrefixSchema,
+  moveParams,
   paramsParams,
+  progressParams,
   recoveryKeySchema,
   recoverySchema,
+  renameGroupParams,
   requestIdSchema,
   resumeParams,
   revertParams,
   setParams,
   settingsOptions,
   stepParams,
+  undoParams,
   unsetParams,
   valuesParams,
 } from './params.ts';
@@ -217,6 +223,8 @@ export const contract = {
     params: () => z.strictObject({ time_zone: timeZoneSchema.optional() }),
     result: result<Rollout>(),
   },
+  /** On the leader: whether the members that a version concerns have confirmed it. With `values`: the last change of those. */
+  '/grove/rollout/change': { role: 'read', params: progressParams, result: result<ChangeProgress>() },
   /** The stored versions with their changes, newest first. */
   '/grove/history': {
     role: 'read',
@@ -250,6 +258,12 @@ export const contract = {
   // Members
   /** The members of the version in force. */
   '/grove/members': { role: 'read', paged: true, params: none, result: result<readonly ListedMember[]>() },
+  /** The fingerprints of revoked members, and their labels in lower case. */
+  '/grove/members/revoked': {
+    role: 'read',
+    params: none,
+    result: result<{ readonly names: readonly string[] }>(),
+  },
   /** The links to the other members, and their addresses. */
   '/grove/peers': { role: 'read', paged: true, params: none, result: result<readonly ListedPeer[]>() },
   /** Tells the node where a member can be dialled. */
@@ -364,7 +378,11 @@ export const contract = {
   '/grove/export': {
     role: 'read',
     params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
-    result: result<{ readonly seq: number; readonly text: string }>(),
+    result: result<{
+      readonly seq: number;
+      readonly text: string;
+      readonly filled_by_tokens?: readonly string[];
+    }>(),
   },
   /** Publishes the settings of an earlier version again. Changing groups needs `admin`. */
   '/grove/revert': {
@@ -372,10 +390,16 @@ export const contract = {
     params: revertParams,
     result: result<Reverted, 'changes' | 'secrets_changed' | 'secrets_restored' | 'secrets_unreadable'>(),
   },
+  /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
+  '/grove/undo': { role: 'publish', params: undoParams, result: result<Undone>() },
   /** The groups with their members. */
   '/grove/groups': { role: 'read', paged: true, params: none, result: result<readonly GroupStatus[]>() },
   /** Adds members to a group, and makes the group if it is missing. */
   '/grove/groups/add': { role: 'admin', params: groupParams, result: result<Published>() },
+  /** Moves members from one group to another. */
+  '/grove/groups/move': { role: 'admin', params: moveParams, result: result<Published>() },
+  /** Gives a group another name, also in its tokens. */
+  '/grove/groups/rename': { role: 'admin', params: renameGroupParams, result: result<Published>() },
   /** Removes members from a group, or without `members` the group itself. */
   '/grove/groups/remove': { role: 'admin', params: groupParams, result: result<Published>() },
 

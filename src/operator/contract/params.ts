@@ -149,3 +149,26 @@ export const labelPrefixSchema = z.string().superRefine((text, context) => {
 });
 
 export const followedNameSchema = z.string().refine(isFollowable, `must be ${nameRule}`);
+
+export const moveParams = () =>
+  z.strictObject({
+    from: labelSchema,
+    to: labelSchema,
+    members: z.array(nameSchema).min(1).max(applyChangesMax),
+    dry_run: z.boolean().optional(),
+    ...changeOptions,
+  });
+
+export const renameGroupParams = () =>
+  z.strictObject({
+    group: labelSchema,
+    name: labelSchema,
+    dry_run: z.boolean().optional(),
+    ...changeOptions,
+  });
+
+export const undoParams = () =>
+  z.strictObject({ seq: seqSchema.optional(), failed_on: nameSchema.optional(), ...settingsOptions });
+
+export const progressParams = () =>
+  z.strictObject({ seq: seqSchema, values: listOf(z.strictObject(placeShape())).optional() });

@@ -212,6 +212,20 @@ export class EnrolmentDesk {
     });
   }
 
+  renameGroup(from: string, to: string): void {
+    this.#options.store.renameGroup(from, to);
+  }
+
+  // i[impl settings.file-groups]
+  /** The groups of the tokens that can let machines in, or that have done so and were not withdrawn. */
+  filledGroups(): readonly string[] {
+    const filling = this.list().filter(
+      ({ state, used, withdrawn_because }) =>
+        state === 'valid' || (used > 0 && withdrawn_because !== 'operator'),
+    );
+    return [...new Set(filling.flatMap(({ groups = [] }) => groups))];
+  }
+
   /** Tokens by their short names. */
   ids(): readonly { readonly id: string; readonly hash: string }[] {
     return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));

@@ -5,6 +5,7 @@ import {
   choicesProblem,
   emptyFileProblem,
   exportSettings,
+  namesStrangers,
   parseSettingsFile,
   planSettings,
   withoutSecretLooks,
@@ -16,10 +17,19 @@ import { applySettings } from '../settings/apply.ts';
 
 // i[impl settings.methods]
 export const settingsFileMethods = [
-  implement('/grove/export', ({ control }, { seq, hash }) => {
+  implement('/grove/members/revoked', async ({ control }) => ({
+    ok: true,
+    value: { names: (await control.changes?.revokedNames()) ?? [] },
+  })),
+  implement('/grove/export', ({ control, enrolment }, { seq, hash }) => {
     const version = control.version(hash ?? seq);
     if (!version.ok) return version;
-    return { ok: true, value: { seq: version.value.seq, text: exportSettings(version.value).text } };
+    const filled = enrolment.desk.filledGroups();
+    const { text } = exportSettings(version.value, filled);
+    return {
+      ok: true,
+      value: { seq: version.value.seq, text, ...(filled.length > 0 && { filled_by_tokens: filled }) },
+    };
   }),
   implement('/grove/apply-file', async (call, { text, prune, secret, plain, expect_seq, ...options }) => {
     const parsed = parseSettingsFile(text);
@@ -29,7 +39,14 @@ export const settingsFileMethods = [
     if (misnamed !== null) return refuse('invalid_request', misnamed);
     const version = call.control.version();
     if (!version.ok) return version;
-    const plan = planSettings(parsed, version.value, { prune, secret, plain, readSource: refuseSource });
+    const revoked = namesStrangers(parsed, version.value) ? await call.control.changes?.revokedNames() : [];
+    const plan = planSettings(parsed, version.value, {
+      revoked,
+      prune,
+      secret,
+      plain,
+      readSource: refuseSource,
+    });
     if (plan.unreadable.length > 0) return refuseFile('invalid_request', plan.unreadable);
     if (plan.problems.length > 0) return refuseFile('requirements_invalid', plan.problems);
     if (plan.prunesAll) return refuse('invalid_request', `the file ${emptyFileProblem}`, { field: 'text' });

@@ -1,10 +1,12 @@
 /** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the settings on their three levels, and trials. */
 import { implement, type Method } from '../method.ts';
 import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
-import { addToGroup, removeFromGroup } from '../settings/groups.ts';
-import { readGroups, readParams, readValues } from '../settings/read.ts';
+import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
+import { readGroups, readParams, readProgress, readValues } from '../settings/read.ts';
+import { renameGroup } from '../settings/rename-group.ts';
 import { revertSettings } from '../settings/revert.ts';
 import { readTrial, takeStep } from '../settings/trial.ts';
+import { undoVersion } from '../settings/undo.ts';
 
 export const settingsMethods = [
   implement('/grove/params', ({ control }, request) => readParams(control, request)),
@@ -15,6 +17,10 @@ export const settingsMethods = [
   implement('/grove/params/apply', applySettings),
   implement('/grove/groups/add', addToGroup),
   implement('/grove/groups/remove', removeFromGroup),
+  implement('/grove/groups/move', moveBetweenGroups),
+  implement('/grove/groups/rename', renameGroup),
+  implement('/grove/undo', undoVersion),
+  implement('/grove/rollout/change', ({ control }, request) => readProgress(control, request)),
   implement('/grove/revert', revertSettings),
   implement('/grove/trial', readTrial),
   ...(['promote', 'abort'] as const).map((step) =>

@@ -1,11 +1,15 @@
 /** Changes who is in a group. */
 
+import { groupsOf } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import type { ParamsOf } from '../contract/methods.ts';
 import type { GroupRequest } from '../contract/params.ts';
+import { refuse } from '../errors.ts';
 import { Names } from './names.ts';
 import { publishSettings } from './publish.ts';
 import type { Published } from './types.ts';
+import { namedMember } from './views.ts';
 
 // i[impl settings.group-add]
 /** Makes the group if it is missing. */
@@ -42,6 +46,39 @@ export async function removeFromGroup(
   // A member that joins the group while this change waits must not lose it.
   const options = { ...request, expect_seq: request.expect_seq ?? held.value.seq };
   return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
+}
+
+// i[impl settings.group-move]
+/** One version, so that no member runs with the grove's values in between. Both groups must exist: a slip of the finger makes none. */
+export async function moveBetweenGroups(
+  call: Caller,
+  request: ParamsOf<'/grove/groups/move'>,
+): Promise<Verdict<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const [from, to, moving] = [
+    names.group(request.from),
+    names.group(request.to),
+    names.members(request.members),
+  ];
+  if (!from.ok) return from;
+  if (!to.ok) return to;
+  if (!moving.ok) return moving;
+  if (from.value === to.value) return refuse('invalid_request', 'to: name another group', { field: 'to' });
+  const stranger = moving.value.find(
+    (fp) => !groupsOf(held.value, fp).some((name) => name === from.value || name === to.value),
+  );
+  if (stranger !== undefined)
+    return refuse(
+      'not_found',
+      `${namedMember(held.value, stranger).label} is not in ${from.value}: see \`grove group list\``,
+    );
+  const groups = [
+    { name: from.value, add: [], remove: moving.value },
+    { name: to.value, add: moving.value, remove: [] },
+  ];
+  return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
 }
 
 /** The group loses its last member, and has no value. */

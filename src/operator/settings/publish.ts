@@ -19,6 +19,7 @@ import { bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
+import { regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
@@ -110,7 +111,9 @@ export async function publishChange(
     const after = preview(call, held.value, wanted, secretValues, options);
     if (!after.ok) return after;
     const told =
-      after.value === null ? { changes: [] } : describe(wanted, held.value, after.value, older, options);
+      after.value === null
+        ? { changes: [] }
+        : describe(call, wanted, held.value, after.value, older, options);
     const refusal = isGuarded && after.value !== null ? refuseOlder(older, after.value, told.changes) : null;
     if (refusal !== null) return refusal;
     if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
@@ -129,7 +132,7 @@ export async function publishChange(
   const trial = after.value.trial?.id === seq ? { trial: seq } : {};
   return {
     ok: true,
-    value: { ...fields, seq, ...trial, ...describe(wanted, before.value, after.value, older, options) },
+    value: { ...fields, seq, ...trial, ...describe(call, wanted, before.value, after.value, older, options) },
   };
 }
 
@@ -150,22 +153,25 @@ function preview(
 }
 
 function describe(
+  { control }: Caller,
   wanted: Change,
   before: Payload,
   after: Payload,
   older: readonly NamedMember[],
   { showsReaders = false, dry_run = false, force = false }: PublishOptions,
-): Pick<Published, 'changes' | 'notes' | 'new_readers'> {
+): Pick<Published, 'changes' | 'unfollowed' | 'notes' | 'new_readers'> {
   const readers = describeReaderChanges(before, after, dry_run);
   const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
+    ...regroupedNotes(control, before, after, changes),
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
     ...(readers.notes ?? []).filter((note) => refusal?.message.includes(note) !== true),
     ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
-  return notes.length === 0 ? { changes } : { changes, ...readers, notes };
+  const told = { changes, ...unfollowedNames(control, before, changes) };
+  return notes.length === 0 ? told : { ...told, ...readers, notes };
 }
 
 // i[impl roles.preview]

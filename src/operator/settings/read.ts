@@ -1,9 +1,11 @@
 /** Reads the groups and values of a node's payload. */
 
-import { groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { type ChangeProgress, groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
+import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
+import type { ParamsOf } from '../contract/methods.ts';
 import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
 import type { NodeControl } from '../control.ts';
+import { refuse } from '../errors.ts';
 import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';
@@ -62,4 +64,22 @@ export function readParams(
       : (changedAt.get(`${value.isTried === true} ${placeKey(value)}`) ?? null),
   }));
   return { ok: true, value: rows };
+}
+
+export async function readProgress(
+  control: NodeControl,
+  { seq, values }: ParamsOf<'/grove/rollout/change'>,
+): Promise<Verdict<ChangeProgress, Refusal>> {
+  if (control.changes === undefined) return refuse('unknown_method', 'this node judges only the whole grove');
+  if (values === undefined) return control.changes.progress(seq);
+  const version = control.version(seq);
+  if (!version.ok) return version;
+  const names = new Names(version.value);
+  const places: Place[] = [];
+  for (const { name, on } of values) {
+    const level = names.level(on);
+    if (!level.ok) return level;
+    places.push({ name, ...level.value });
+  }
+  return control.changes.progress(seq, places);
 }

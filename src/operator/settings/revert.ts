@@ -98,6 +98,7 @@ export async function revertSettings(
   if (!published.ok) return published;
   const notes = [
     ...(published.value.notes ?? []),
+    ...(isEmpty && typeof seq === 'number' && seq > 1 ? [undoNote(seq)] : []),
     ...newcomerNotes(versions, wanted, withGroups),
     ...(withGroups || names !== undefined ? [] : groupNotes(versions, values, edit.groups)),
     ...trialNotes(held.value),
@@ -118,8 +119,13 @@ export async function revertSettings(
   return { ok: true, value };
 }
 
+/** In git, `revert N` takes the commit N back, and operators expect that here. */
+function undoNote(seq: number): string {
+  return `A revert goes back to version ${seq}. To take back what version ${seq} changed, run \`seedling-ctl undo ${seq}\`; to go back before it, \`grove revert ${seq - 1}\`.`;
+}
+
 /** A new machine with the label of a member that is gone has replaced that member. */
-function versionsOf(earlier: Payload, held: Payload): Versions {
+export function versionsOf(earlier: Payload, held: Payload): Versions {
   const listed = new Set(earlier.members.map(({ fp }) => fp));
   const staying = new Set(held.members.map(({ fp }) => fp));
   const added = new Map(
@@ -135,7 +141,7 @@ function versionsOf(earlier: Payload, held: Payload): Versions {
   return { earlier, held, successors, newcomers };
 }
 
-function differencesOf(control: NodeControl, versions: Versions): readonly Difference[] {
+export function differencesOf(control: NodeControl, versions: Versions): readonly Difference[] {
   const { earlier, held, successors, newcomers } = versions;
   const places = new Map<string, Difference>();
   for (const was of allValues(earlier)) {
@@ -170,7 +176,7 @@ function hasSameReaders({ members, leader_fp, standby = [] }: Payload, was: Secr
 }
 
 // i[impl settings.revert-secrets]
-function editValues({ held }: Versions, differences: readonly Difference[]) {
+export function editValues({ held }: Versions, differences: readonly Difference[]) {
   const members = new Set(held.members.map(({ fp }) => fp));
   const readersOf = ({ for: readers }: Secret) => {
     const staying = readers?.map(({ fp }) => fp).filter((fp) => members.has(fp)) ?? null;
@@ -263,6 +269,6 @@ function isOfSecret({ was, is }: Difference): boolean {
   return isSecret(was) || isSecret(is);
 }
 
-function isSecret(value: Value | undefined): value is SealedValue {
+export function isSecret(value: Value | undefined): value is SealedValue {
   return value !== undefined && isSealed(value);
 }

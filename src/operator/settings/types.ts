@@ -1,5 +1,6 @@
 /** The answers about groups, levels and published changes, for the operator interface and for embedding programs. */
 import type { HistoryChange, Param } from '../../protocol/types.ts';
+import type { UnfollowedName } from '../change-control.ts';
 
 export interface NamedMember {
   readonly fingerprint: string;
@@ -61,6 +62,8 @@ export interface Published {
   readonly trial?: number;
   /** The members that this change makes readers of existing secrets. */
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
+  /** New params that no app is known to follow. Absent without any. */
+  readonly unfollowed?: readonly UnfollowedName[];
   /** Sentences to show unchanged. */
   readonly notes?: readonly string[];
 }
@@ -68,6 +71,11 @@ export interface Published {
 export interface ParamPublished extends Published, SecretReaders {
   /** Members that do not get the grove's value, because they have their own or a group's. Absent without any. */
   readonly overridden?: number;
+}
+
+export interface Undone extends Published {
+  /** The version that was taken back. */
+  readonly undone: number;
 }
 
 export interface Reverted extends Published {

@@ -69,6 +69,8 @@ export interface OwnDetails {
   readonly checked?: readonly string[];
   /** Names of the grove params that the failing apps follow. Absent when no app fails. */
   readonly failingFollows?: readonly string[];
+  /** The same for the apps that wait. */
+  readonly waitingFollows?: readonly string[];
   /** The longest time that an app may wait and be on probation after a change. */
   readonly takesSeconds: number;
   /** Absent unless the node is a member of a trial. */
@@ -89,6 +91,8 @@ export interface ReportDetails {
   readonly hasAllFollows: boolean;
   /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
   readonly failingFollows: string | null;
+  /** The same for the apps that wait. Absent when none waits, or the author cannot say. */
+  readonly waitingFollows?: string;
   /** The digests of the names that apps with a health check follow. Absent without any. */
   readonly checked?: string;
   readonly takesSeconds: number;
@@ -109,15 +113,15 @@ const digestCharacters = 5;
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
   const fields: { [field: string]: Json } = { boot, features: programFeatures, program };
-  if (own.witness !== undefined) fields['witness'] = `${own.witness.prefix}:${own.witness.boot}`;
-  if (takesSeconds > 0) fields['takes'] = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
+  if (own.witness !== undefined) fields.witness = `${own.witness.prefix}:${own.witness.boot}`;
+  if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
   if (own.trial !== undefined) {
     const { trouble: _trouble, ...counts } = own.trial;
     const trial = [own.trial, counts].find((said) => bytesOf({ trial: said }) <= room);
     if (trial !== undefined) {
-      fields['trial'] = trial as unknown as Json;
+      fields.trial = trial as unknown as Json;
       room -= bytesOf({ trial });
     }
   }
@@ -131,17 +135,20 @@ export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   addList('conflicts', own.conflicts.slice(0, conflictsMax));
   addList('troubles', own.troubles.slice(0, troublesMax));
   const follows = own.follows.slice(0, Math.max(0, Math.floor(room / digestCharacters)));
-  if (follows.length > 0) fields['follows'] = follows.map(nameDigest).join('');
-  if (follows.length < own.follows.length) fields['follows_cut'] = true;
+  if (follows.length > 0) fields.follows = follows.map(nameDigest).join('');
+  if (follows.length < own.follows.length) fields.follows_cut = true;
   room -= follows.length * digestCharacters;
   // All or nothing: a part of the list would clear a param that a failing app follows.
   const failing = own.failingFollows?.map(nameDigest).join('');
   if (failing !== undefined && bytesOf({ failing_follows: failing }) <= room) {
-    fields['failing_follows'] = failing;
+    fields.failing_follows = failing;
     room -= bytesOf({ failing_follows: failing });
   }
   const checked = (own.checked ?? []).map(nameDigest).join('');
-  if (checked !== '' && bytesOf({ checked }) <= room) fields['checked'] = checked;
+  if (checked !== '' && bytesOf({ checked }) <= room) fields.checked = checked;
+  const waiting = own.waitingFollows?.map(nameDigest).join('');
+  if (waiting !== undefined && bytesOf({ ...fields, waiting_follows: waiting }) <= bytesMax)
+    fields.waiting_follows = waiting;
   return fields;
 }
 
@@ -156,18 +163,20 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
+  const waiting = fields['waiting_follows'];
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
   const { failing_follows: failing, checked } = fields;
   return {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
-    ...readWitness(fields['witness']),
+    ...readWitness(fields.witness),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',
     hasAllFollows: words !== null && isDigests(follows) && follows_cut === undefined,
     failingFollows: isDigests(failing) ? failing : null,
+    ...(isDigests(waiting) && { waitingFollows: waiting }),
     ...(isDigests(checked) ? { checked } : {}),
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
@@ -183,7 +192,7 @@ function readTriedApps(value: Json): TriedApps | null {
   if (!isObject(value)) return null;
   const { id, followed, waiting, failing, failures } = value;
   if (!isCount(id) || !isCount(followed) || !isCount(waiting) || !isCount(failing)) return null;
-  const [trouble] = readTrouble(value['trouble'] ?? null);
+  const [trouble] = readTrouble(value.trouble ?? null);
   return {
     id,
     followed,
@@ -203,7 +212,7 @@ function readTrouble(value: Json): AppTrouble[] {
   if (!isObject(value)) return [];
   const { app, code, step, exit, count } = value;
   if (!isText(app) || !isName(app) || !isWord(code)) return [];
-  const params = listOf(value['params'], troubleParamsMax).filter(isText).filter(isName);
+  const params = listOf(value.params, troubleParamsMax).filter(isText).filter(isName);
   return [
     {
       app,

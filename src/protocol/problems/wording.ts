@@ -17,7 +17,7 @@ export type Action = {
   readonly on: 'here' | 'leader' | 'member';
   readonly fingerprint?: string;
   /** The place of this step in the sentence, in UTF-16 units, for a client that shows a button there. Absent if it has none. */
-  readonly span?: readonly [from: number, to: number];
+  readonly span?: { readonly from: number; readonly to: number };
 };
 
 export interface Wording {
@@ -40,7 +40,9 @@ export function joinWordings(parts: readonly Part[]): Wording {
     for (const action of typeof part === 'object' ? part.actions : []) {
       const { span } = action;
       actions.push(
-        span === undefined ? action : { ...action, span: [text.length + span[0], text.length + span[1]] },
+        span === undefined
+          ? action
+          : { ...action, span: { from: text.length + span.from, to: text.length + span.to } },
       );
     }
     text += typeof part === 'object' ? part.text : part;
@@ -72,7 +74,7 @@ function quoted(line: string, action: Action): Wording {
 
 /** All of these words belong to their step, so a button takes the place of them all. */
 export function asOneStep({ text, actions }: Wording): Wording {
-  return { text, actions: actions.map((action) => ({ ...action, span: [0, text.length] })) };
+  return { text, actions: actions.map((action) => ({ ...action, span: { from: 0, to: text.length } })) };
 }
 
 /** "run `apps retry shop`". */

@@ -24,6 +24,7 @@ import { triedStaysInTrial } from './tried-stays-in-trial.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
 import { valuesFollowLevels } from './values-follow-levels.ts';
 import { verdictIsTrue } from './verdict-is-true.ts';
+import { waitIsTrue } from './wait-is-true.ts';
 
 export type { Check, Finding, Violation } from '../world/world.ts';
 export { appsBehind } from './bound-params-follow.ts';
@@ -52,6 +53,7 @@ export function standardChecks(): readonly Check[] {
     claimsAreStored(),
     reportsAreGenuine(),
     verdictIsTrue(),
+    waitIsTrue(),
     requestsAreAnswered(),
     noActorFails(),
     everybodyCurrent(),

@@ -58,7 +58,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
   expect(seen(leader, member)).toMatchObject({
-    next: expect.stringContaining('which also undoes all later versions'),
+    next: expect.stringContaining(`seedling-ctl undo ${seq}`),
   });
   expect(rollout(leader).is_through).toBe(true);
 });

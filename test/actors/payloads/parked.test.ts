@@ -145,7 +145,10 @@ describe('a payload that waits and was damaged on the disk', () => {
         code: 'damaged-rows',
         message: expect.stringContaining('1 row of grove_parked_payloads'),
       }),
-      { code: 'created-in-future', message: expect.stringContaining('10 min ahead') },
+      expect.objectContaining({
+        code: 'created-in-future',
+        message: expect.stringContaining('10 min ahead'),
+      }),
     ]);
     grove.advance(10 * minute);
     await leader.set('greeting', 'morena');

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
-import { openDialog } from '../grove/dialog-state.ts';
+import { openDialog, type UndoTarget } from '../grove/dialog-state.ts';
 import { Counts, StandBar } from '../parts/counts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { now } from '../parts/time.tsx';
@@ -41,6 +41,8 @@ interface LandingProps {
 function Landing({ standing, isStale, dismiss }: LandingProps) {
   const { seq, counts, troubles, change, trial } = standing;
   const [trouble] = troubles;
+  const failedOn =
+    trouble?.stand === 'undid' || trouble?.stand === 'failing' ? trouble.fingerprint : undefined;
   return (
     <section
       ref={useHeight()}
@@ -68,7 +70,10 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
             Open the trial
           </a>
         )}
-        {change !== null && (change === seq || trouble !== undefined) && <Undo standing={standing} />}
+        {failedOn !== undefined && <Undo target={{ failed_on: failedOn }} />}
+        {failedOn === undefined && change !== null && (change === seq || trouble !== undefined) && (
+          <Undo target={{ seq: change }} text={change === seq ? 'Undo' : `Undo version ${change}`} />
+        )}
         <button type="button" class="plain square" aria-label="Hide this version" onClick={dismiss}>
           <Icon name="close" />
         </button>
@@ -94,12 +99,11 @@ function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonl
   );
 }
 
-/** Reverts to the version before the newest change of params. */
-export function Undo({ standing: { seq, change } }: { readonly standing: GroveStanding }) {
-  if (change === null || !can('/grove/revert')) return null;
+export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; readonly text?: string }) {
+  if (!can('/grove/undo')) return null;
   return (
-    <button type="button" onClick={() => (openDialog.value = { kind: 'undo', seq: change - 1 })}>
-      <Icon name="undo" /> {change === seq ? 'Undo' : `Undo version ${change}`}
+    <button type="button" onClick={() => (openDialog.value = { kind: 'undo', target })}>
+      <Icon name="undo" /> {text}
     </button>
   );
 }

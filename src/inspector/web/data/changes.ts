@@ -35,6 +35,7 @@ const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/params/unset',
   '/grove/params/apply',
   '/grove/revert',
+  '/grove/undo',
   '/grove/apply-file',
 ]);
 

@@ -90,8 +90,9 @@ const controls: { readonly [command: string]: MakeControl } = {
   },
   'grove revert': ([seq, name]) =>
     name === undefined
-      ? open(`Revert to version ${seq}`, '/grove/revert', { kind: 'undo', seq: Number(seq) })
+      ? open(`Revert to version ${seq}`, '/grove/revert', { kind: 'revert', seq: Number(seq) })
       : link('the history', 'history'),
+  undo: ([seq]) => open(`Undo version ${seq}`, '/grove/undo', { kind: 'undo', target: { seq: Number(seq) } }),
   'grove dismiss': ([hash = '']) =>
     confirm(
       'Dismiss',
@@ -155,7 +156,7 @@ export function Advice({ text, actions = [], member }: AdviceProps) {
       );
       continue;
     }
-    const [from, to] = action.span;
+    const { from, to } = action.span;
     inline.push(<WithCommands text={text.slice(shownUpTo, from)} />, <Act control={control} />);
     shownUpTo = to;
   }

@@ -18,11 +18,15 @@ export type SuccessionDialog =
     }
   | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member };
 
+/** A version, or the one that fails on the member with this fingerprint. */
+export type UndoTarget = { readonly seq: number } | { readonly failed_on: string };
+
 export type OpenDialog =
   | SuccessionDialog
   | { readonly kind: 'given'; readonly dialog: JSX.Element }
   | { readonly kind: 'add-machines' }
-  | { readonly kind: 'undo'; readonly seq: number }
+  | { readonly kind: 'undo'; readonly target: UndoTarget }
+  | { readonly kind: 'revert'; readonly seq: number }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
   /** One request, after a question. */
   | {

@@ -10,6 +10,7 @@ import { type OpenDialog, openDialog } from './dialog-state.ts';
 
 const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
 const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
+const loadUndo = async () => (await import('../history/undo-dialog.tsx')).UndoDialog;
 const loadRevert = async () => (await import('../history/revert-dialog.tsx')).RevertDialog;
 const loadSuccession = async () => (await import('../node/dialogs-succession.tsx')).SuccessionDialogs;
 
@@ -26,6 +27,8 @@ function dialogOf(open: OpenDialog) {
     case 'groups':
       return <Lazy key={open.kind} load={loadGroups} props={open} />;
     case 'undo':
+      return <Lazy key={open.kind} load={loadUndo} props={open} />;
+    case 'revert':
       return <Lazy key={open.kind} load={loadRevert} props={open} />;
     case 'confirm':
       return (

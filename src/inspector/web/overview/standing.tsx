@@ -41,7 +41,6 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
               key={line.fingerprint ?? line.text}
               line={line}
               member={named.find(({ fingerprint }) => fingerprint === line.fingerprint)}
-              standing={standing}
             />
           ))}
         </ul>
@@ -53,11 +52,10 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
 interface LineProps {
   readonly line: RolloutSentence;
   readonly member: MemberRow | undefined;
-  readonly standing: GroveStanding;
 }
 
 /** What has to be typed on the member's own machine is left to its row in the list of members. */
-function Line({ line: { text, next, actions = [], mood }, member, standing }: LineProps) {
+function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
   const isBroken = member?.stand === 'undid' || member?.stand === 'failing';
   return (
     <li class={member === undefined ? moodTones[mood] : standTones[member.stand]}>
@@ -78,7 +76,7 @@ function Line({ line: { text, next, actions = [], mood }, member, standing }: Li
           <Advice text={capitalised(next)} actions={actions} member={member} />
         </p>
       )}
-      {isBroken && <Undo standing={standing} />}
+      {isBroken && <Undo target={{ failed_on: member.fingerprint }} />}
     </li>
   );
 }

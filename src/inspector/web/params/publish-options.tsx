@@ -1,6 +1,7 @@
 /** What every change of params can have: a message for the history, and a trial on some members first. */
 
 import { useId } from 'preact/hooks';
+import { unfollowedText } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { Choice } from '../parts/choice.tsx';
@@ -59,9 +60,10 @@ export function submitText({ isTried }: PublishOptions, text = 'Publish'): strin
 export type Published = ResultOf<'/grove/params/apply'>;
 
 /** Says no more than that it was published: the strip tells whether the change works. */
-export function announce({ seq, changes, trial }: Published, more = ''): void {
+export function announce({ seq, changes, trial, unfollowed = [] }: Published, more = ''): void {
   if (changes.length === 0) notify('Nothing differs, so nothing was published.');
   else notify(`${trial === undefined ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
+  for (const name of unfollowed) notify(`${unfollowedText(name)}.`, 'bad');
 }
 
 interface OptionsProps {

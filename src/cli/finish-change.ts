@@ -1,0 +1,23 @@
+/** The end of a command that prints its changes as the history does. */
+import type { PublishedAnswer } from './answers.ts';
+import { showChanges } from './change-lines.ts';
+import { finishPublish, type WaitOptions } from './commands/rollout.ts';
+import type { CommandContext } from './context.ts';
+import { showNotes } from './output.ts';
+
+export async function finishChange(
+  context: CommandContext,
+  answer: PublishedAnswer,
+  options: WaitOptions & { readonly dryRun?: true },
+): Promise<void> {
+  const { output } = context;
+  const { seq, changes = [], notes = [] } = answer;
+  showChanges(output, changes);
+  if (changes.length === 0) output.line('nothing differs: nothing published');
+  if (options.dryRun === true) {
+    showNotes(output, notes);
+    return output.result(answer);
+  }
+  if (changes.length > 0) output.line(`published as version ${seq}`);
+  await finishPublish(context, answer, seq, options);
+}

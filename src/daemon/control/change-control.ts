@@ -1,0 +1,204 @@
+/** Answers questions about single changes from the members' reports and the stored history. */
+import { verdictsOf } from '../../../actors/index.ts';
+import type { ChangeControl, UnfollowedName } from '../../operator/change-control.ts';
+import type { HistoryEntry } from '../../operator/index.ts';
+import {
+  allValues,
+  changedNames,
+  countFollowers,
+  detailsOf,
+  judgeChange,
+  listsName,
+  payloadView,
+  placeKey,
+  placeOf,
+} from '../../protocol/index.ts';
+import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
+import { editDistance, oneEditAway } from '../../text/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload } from './grove-view.ts';
+import { readHistory } from './read-history.ts';
+
+/** All the versions that a node keeps, and how many of them are read at a time. */
+const versionsMax = 200;
+const versionsAtOnce = 10;
+/** A wait asks for the same few versions four times a second, and reading one of a large grove takes ten milliseconds. */
+const cachedVersionsMax = 6;
+const unfollowedMax = 10;
+
+type Stored = { readonly hash: string; readonly payload: Payload };
+type Sources = ControlSources & { newestUpTo(seq: number): Stored | null };
+
+export function changeControl(parts: ControlSources): ChangeControl {
+  const sources = { ...parts, newestUpTo: versionReader(parts) };
+  return {
+    progress: (seq, places) => progressOf(sources, seq, places),
+    unfollowed: (names) => unfollowed(parts, names),
+    failedOn: (fingerprint) => failedOn(sources, fingerprint),
+    revokedNames: () => revokedNames(parts),
+  };
+}
+
+async function progressOf(
+  sources: Sources,
+  seq: number,
+  places?: readonly Place[],
+): ReturnType<ChangeControl['progress']> {
+  const { system, clock, newestUpTo } = sources;
+  const changedAt = places === undefined ? seq : await lastChangeOf(sources, places, seq);
+  const [payload, verdicts, meant] = [
+    currentPayload(sources),
+    verdictsOf(system, clock),
+    newestUpTo(seq)?.payload,
+  ];
+  if (payload === null || verdicts === null || system.standing?.role !== 'leader') {
+    const message = 'only the leader hears from every member: run this there';
+    return { ok: false, reason: { code: 'requirements_invalid', message } };
+  }
+  if (meant?.seq !== seq)
+    return {
+      ok: false,
+      reason: { code: 'not_found', message: `version ${seq} is not kept here: see \`grove history\`` },
+    };
+  const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
+  const before = changedAt === null ? after : (newestUpTo(changedAt - 1)?.payload ?? after);
+  const progress = judgeChange(
+    { before, after, ...(places !== undefined && { repeated: { payload: meant, places } }) },
+    {
+      payload,
+      hash: verdicts.wanted.newest.hash,
+      members: verdicts.members,
+      payloadOf: (version) => {
+        const stored = newestUpTo(version.seq);
+        return stored?.hash === version.hash ? stored.payload : null;
+      },
+    },
+  );
+  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
+  const life = system.supervisor.getSnapshot();
+  const isStopping = life.matches('stopping') || life.status === 'done';
+  return { ok: true, value: isStopping ? { ...progress, state: 'waiting' } : progress };
+}
+
+async function lastChangeOf(
+  parts: ControlSources,
+  places: readonly Place[],
+  upToSeq: number,
+): Promise<number | null> {
+  const keys = new Set(places.map(placeKey));
+  const isMeant = (change: HistoryChange) =>
+    'name' in change &&
+    change.tried !== true &&
+    keys.has(placeKey(placeOf({ name: change.name, on: change.group ?? change.member?.fingerprint })));
+  for await (const { seq, changes } of entriesDown(parts, upToSeq)) if (changes.some(isMeant)) return seq;
+  return null;
+}
+
+// i[impl settings.unfollowed]
+function unfollowed(parts: ControlSources, names: readonly string[]): readonly UnfollowedName[] {
+  const payload = currentPayload(parts);
+  if (names.length === 0 || payload === null || parts.system.standing?.role !== 'leader') return [];
+  const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  const reports = members.flatMap(({ evidence }) => evidence.heard?.report ?? []).map(detailsOf);
+  if (reports.every(({ follows }) => follows === '')) return [];
+  const followersOf = countFollowers(reports);
+  const isFollowed = (name: string) => followersOf(name) > 0;
+  const spelt = new Set([
+    ...allValues(payload).map(({ name }) => name),
+    ...parts.store.apps.followedParams(),
+    ...reports.flatMap(({ troubles }) => troubles.flatMap(({ params = [] }) => params)),
+  ]);
+  const followed = [...spelt].filter(isFollowed);
+  const nearestTo = (name: string) =>
+    // Reports have only digests of names, so a name that the grove has no value for yet is found by trying.
+    oneEditAway(name).find(isFollowed) ??
+    followed
+      .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
+      .sort((left, right) => left.edits - right.edits)[0]?.other;
+  return names
+    .filter((name) => !isFollowed(name))
+    .slice(0, unfollowedMax)
+    .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
+}
+
+// i[impl settings.undo-failed]
+/**
+ * A report names the params whose present values an app could not take. The oldest of those values began the failure, and the others
+ * came on top. Of a report without such names, the newest change of anything that a failing app follows is taken.
+ */
+async function failedOn(sources: Sources, fingerprint: string): Promise<number | null> {
+  const member = verdictsOf(sources.system, sources.clock)?.members.find(({ fp }) => fp === fingerprint);
+  const report = member?.evidence.heard?.report;
+  if (report === undefined || report.apps.failing === 0) return null;
+  const { troubles, failingFollows } = detailsOf(report);
+  if (troubles.length > 0 && troubles.every(({ code }) => code === 'on-hold')) return null;
+  const open = new Set(troubles.flatMap(({ params = [] }) => params));
+  const isSuspect = (name: string) =>
+    open.size > 0 ? open.has(name) : failingFollows === null || listsName(failingFollows, name);
+  let found: number | null = null;
+  for await (const { seq, changes } of entriesDown(sources, report.seq)) {
+    const mayConcern = (change: HistoryChange) =>
+      'name' in change
+        ? isSuspect(change.name)
+        : 'trial' in change || ('fingerprint' in change && change.fingerprint === fingerprint);
+    if (!changes.some(mayConcern)) continue;
+    const [before, after] = [sources.newestUpTo(seq - 1), sources.newestUpTo(seq)];
+    const names =
+      before === null || after === null
+        ? []
+        : changedNames(before.payload, after.payload, fingerprint).filter(isSuspect);
+    if (names.length === 0) continue;
+    found = seq;
+    for (const name of names) open.delete(name);
+    if (open.size === 0) break;
+  }
+  return found;
+}
+
+/** The former label of a renamed member is left out: a file that still has it would take that member out of its groups. */
+async function revokedNames(parts: ControlSources): Promise<readonly string[]> {
+  const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));
+  const lastHolders = new Map<string, string>();
+  for await (const { changes } of entriesDown(parts, currentPayload(parts)?.seq ?? 0)) {
+    for (const change of changes)
+      if (change.change === 'member-removed' && !lastHolders.has(change.label.toLowerCase()))
+        lastHolders.set(change.label.toLowerCase(), change.fingerprint);
+  }
+  const labels = new Set([
+    ...parts.store.formerLabels().map((label) => label.toLowerCase()),
+    ...lastHolders.keys(),
+  ]);
+  return [
+    ...[...labels].filter((label) => !present.has(lastHolders.get(label) ?? '')),
+    ...parts.store.formerMembers().map(({ fingerprint }) => fingerprint),
+  ];
+}
+
+/** The versions in force, from `fromSeq` down. */
+async function* entriesDown(parts: ControlSources, fromSeq: number): AsyncGenerator<HistoryEntry> {
+  let beforeSeq = fromSeq + 1;
+  for (let read = 0; read < versionsMax; read += versionsAtOnce) {
+    const entries = await readHistory(parts, { limit: versionsAtOnce, beforeSeq });
+    if (entries.length === 0) return;
+    yield* entries.filter(({ set_aside_by }) => set_aside_by === undefined);
+    beforeSeq = Math.min(...entries.map(({ seq }) => seq));
+  }
+}
+
+function versionReader({ store }: ControlSources): Sources['newestUpTo'] {
+  /** By signature, the least recently used first. Weak, so that a leader keeps no old payloads after a wait. */
+  const cache = new Map<string, WeakRef<Stored>>();
+  const read = (seq: number): Stored | null => {
+    const stored = store.payloadAt(seq);
+    return stored && { hash: stored.version.hash, payload: payloadView(stored.signed.payload) };
+  };
+  return (seq) => {
+    const [head] = store.historyHeads({ limit: 1, beforeSeq: seq + 1 });
+    if (head === undefined) return null;
+    const stored = cache.get(head.signature)?.deref() ?? read(head.seq);
+    cache.delete(head.signature);
+    if (stored !== null) cache.set(head.signature, new WeakRef(stored));
+    for (const signature of [...cache.keys()].slice(0, -cachedVersionsMax)) cache.delete(signature);
+    return stored;
+  };
+}

@@ -1,0 +1,110 @@
+/** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
+import { allValues, describePlace, isSealed, placeOf } from '../../protocol/index.ts';
+import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Caller } from '../change.ts';
+import type { ParamsOf } from '../contract/methods.ts';
+import { refuse } from '../errors.ts';
+import { Names } from './names.ts';
+import { publishSettings } from './publish.ts';
+import { refuseTried } from './trial.ts';
+import type { Published } from './types.ts';
+
+// i[impl settings.group-rename]
+export async function renameGroup(
+  call: Caller,
+  request: ParamsOf<'/grove/groups/rename'>,
+): Promise<Verdict<Published, Refusal>> {
+  const version = call.control.version();
+  if (!version.ok) return version;
+  const held = version.value;
+  const names = new Names(held);
+  const group = names.group(request.group);
+  if (!group.ok) return group;
+  const taken = names.group(request.name);
+  if (taken.ok) {
+    const message = `there is a group ${taken.value} already: take another name, or use \`grove group move\``;
+    return refuse('requirements_invalid', message, { group: taken.value });
+  }
+  const [from, to] = [group.value, names.spellGroup(request.name)];
+  const tried = refuseTried(held, ({ on }) => on === from);
+  if (tried !== null) return tried;
+  const values = valuesOn(held, from);
+  const secrets = values.filter(isSealed);
+  const secretValues: string[] = [];
+  for (const secret of secrets) {
+    const text = call.control.openSecret(held, secret);
+    if (text === null)
+      return refuse(
+        'requirements_invalid',
+        `this node cannot open ${describePlace(held, secret)}: set it again on the leader first`,
+      );
+    secretValues.push(text);
+  }
+  const edit: SettingsEdit = {
+    groups: [{ name: to, add: held.groups?.find(({ name }) => name === from)?.members ?? [], remove: [] }],
+    dropGroups: [from],
+    unset: values.map(placeOf),
+    set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
+    secrets: secrets.map(({ name, kind }) => ({ name, kind, on: to })),
+  };
+  const exposed =
+    request.force === true
+      ? null
+      : refuseExposed(
+          call,
+          secrets.map((secret) => describePlace(held, secret)),
+        );
+  if (exposed !== null) return exposed;
+  // A member that joins the group while this change waits must not be left behind.
+  const options = { ...request, expect_seq: request.expect_seq ?? held.seq };
+  const published = await publishSettings(call, held, { edit, secretValues }, options);
+  if (published.ok && request.dry_run !== true) call.enrolment?.desk.renameGroup(from, to);
+  return published;
+}
+
+/** A secret is sealed for its place, so under the new name it counts as a new value, and `status` would stop warning of its former readers. */
+function refuseExposed({ control }: Caller, places: readonly string[]) {
+  const status = control.status();
+  const advice = status.is_member
+    ? status.advice?.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
+    : undefined;
+  if (advice === undefined) return null;
+  return refuse(
+    'requirements_invalid',
+    `${advice.message}. Do that before the rename, which ends this warning, or use --force`,
+    { needs_force: true },
+  );
+}
+
+/** The rename that leads from one version to the next, if nothing else differs. */
+export function renameBetween(
+  before: Payload,
+  after: Payload,
+): { readonly from: string; readonly to: string } | null {
+  const only = (one: Payload, other: Payload) =>
+    one.groups?.find(({ name }) => !other.groups?.some((group) => group.name === name));
+  const [gone, made] = [only(before, after), only(after, before)];
+  if (gone === undefined || made === undefined) return null;
+  // A secret that stays in its place has its number. One that moves is sealed anew.
+  const contentOf = (payload: Payload, renamed: string) => {
+    const level = (name = '') => (name === renamed ? ' ' : name);
+    const groups = (payload.groups ?? []).map(({ name, members }) => [level(name), ...members]);
+    const values = allValues(payload).map((value) => [
+      level(value.on),
+      value.name,
+      value.kind,
+      isSealed(value) ? value.on === renamed || value.seq : value.value,
+    ]);
+    return [...groups, ...values]
+      .map((entry) => JSON.stringify(entry))
+      .sort()
+      .join();
+  };
+  return contentOf(before, gone.name) === contentOf(after, made.name)
+    ? { from: gone.name, to: made.name }
+    : null;
+}
+
+function valuesOn({ values = [] }: Payload, group: string) {
+  return values.filter(({ on }) => on === group);
+}

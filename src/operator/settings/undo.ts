@@ -1,0 +1,224 @@
+/**
+ * Takes back what one version changed, and nothing else.
+ *
+ * `revert` makes everything as it was at a version, and so also drops the good changes that came later. An undo compares three
+ * versions instead: the one before, the one to undo, and the one in force. A value goes back only if that version changed it and it is
+ * still as that version left it. The result is a new version, which can be undone in turn.
+ */
+import { describePlace, placeKey, placeOf } from '../../protocol/index.ts';
+import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import { type Caller, namingTheLeader } from '../change.ts';
+import type { ParamsOf } from '../contract/methods.ts';
+import type { HistoryEntry, NodeControl } from '../control.ts';
+import { refuse } from '../errors.ts';
+import { editGroups } from './groups.ts';
+import { Names } from './names.ts';
+import { publishChange, publishSettings } from './publish.ts';
+import { renameBetween, renameGroup } from './rename-group.ts';
+import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
+import type { Published, Undone } from './types.ts';
+
+type UndoRequest = ParamsOf<'/grove/undo'>;
+type Outcome = Promise<Verdict<Published, Refusal>>;
+
+interface ThreeVersions {
+  readonly before: Payload;
+  readonly after: Payload;
+  readonly held: Payload;
+}
+
+/** All the versions that a node keeps. */
+const versionsMax = 200;
+/** Versions that are searched for the newest change. */
+const recentMax = 20;
+
+// i[impl settings.undo]
+export async function undoVersion(call: Caller, request: UndoRequest): Promise<Verdict<Undone, Refusal>> {
+  const { control } = call;
+  const held = control.version();
+  if (!held.ok) return held;
+  const { leader_fp } = held.value;
+  if (leader_fp !== control.ownFingerprint)
+    return {
+      ok: false,
+      reason: namingTheLeader(call, refuse('requirements_invalid', 'not the leader', { leader_fp }).reason),
+    };
+  const seq = await meantVersion(control, held.value, request);
+  if (!seq.ok) return seq;
+  // Publishes only on top of the compared version, so that a simultaneous change is not half undone.
+  const options = {
+    ...request,
+    expect_seq: request.expect_seq ?? held.value.seq,
+    message: request.message ?? `Undo version ${seq.value}`,
+  };
+  const published = await undo(call, held.value, seq.value, options);
+  return published.ok ? { ok: true, value: { ...published.value, undone: seq.value } } : published;
+}
+
+async function meantVersion(
+  control: NodeControl,
+  held: Payload,
+  { seq, failed_on }: UndoRequest,
+): Promise<Verdict<number, Refusal>> {
+  if (failed_on === undefined) {
+    if (seq !== undefined) return { ok: true, value: seq };
+    // The leader hands out keys in versions of its own, which no operator means.
+    const newest = (await entriesOf(control, recentMax)).find(
+      ({ actor, changes, leader }) =>
+        changes.length > 0 || leader !== undefined || (actor !== null && actor.kind !== 'node'),
+    );
+    return { ok: true, value: newest?.seq ?? held.seq };
+  }
+  if (seq !== undefined)
+    return refuse('invalid_request', 'failed_on: not together with seq', { field: 'failed_on' });
+  const member = new Names(held).member(failed_on);
+  if (!member.ok) return member;
+  const failed = (await control.changes?.failedOn(member.value)) ?? null;
+  return failed === null
+    ? refuse('not_found', 'no stored change is known to fail on this member')
+    : { ok: true, value: failed };
+}
+
+async function undo(call: Caller, held: Payload, seq: number, options: UndoRequest): Outcome {
+  const { control } = call;
+  const after = control.version(seq);
+  if (!after.ok) return after;
+  const [entry, previous] = await entriesOf(control, recentMax, seq + 1);
+  if (entry === undefined || previous === undefined)
+    return refuse(
+      'not_found',
+      `version ${seq} is the first that this node has, so there is nothing to go back to`,
+    );
+  const before = control.version(previous.seq);
+  if (!before.ok) return before;
+  if (!changesSettings(entry)) {
+    const step = entry.changes.findLast((change) => 'trial' in change);
+    if (step !== undefined) return undoTrial(call, held, step.trial, options);
+    const last = (await entriesOf(control, recentMax)).find(changesSettings);
+    const hint =
+      last === undefined
+        ? ''
+        : `. The newest change of settings is taken back by \`seedling-ctl undo ${last.seq}\``;
+    return refuse(
+      'requirements_invalid',
+      `version ${seq} is no change of values or groups, and undo changes no members or leaders${hint}`,
+    );
+  }
+  const renamed = renameBetween(before.value, after.value);
+  if (renamed !== null && held.groups?.some(({ name }) => name === renamed.to))
+    return renameGroup(call, { ...options, group: renamed.to, name: renamed.from });
+  return undoSettings(call, { before: before.value, after: after.value, held }, options);
+}
+
+/** The groups and own values that come and go with a member are part of its invitation or revocation. */
+function changesSettings({ changes }: HistoryEntry): boolean {
+  if (changes.some(({ change }) => change === 'member-added' || change === 'member-removed')) return false;
+  return changes.some((change) => ('name' in change ? change.tried !== true : 'group' in change));
+}
+
+/** Every step of a trial stands for the tried change. */
+async function undoTrial(call: Caller, held: Payload, id: number, options: UndoRequest): Outcome {
+  if (held.trial?.id === id) return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
+  const promotion = (await entriesOf(call.control, versionsMax)).find(
+    (entry) =>
+      changesSettings(entry) &&
+      entry.changes.some((change) => change.change === 'trial-promoted' && change.trial === id),
+  );
+  if (promotion !== undefined) return undo(call, held, promotion.seq, options);
+  return {
+    ok: true,
+    value: { seq: held.seq, changes: [], notes: [`Trial ${id} was aborted, which took its values back.`] },
+  };
+}
+
+async function undoSettings(call: Caller, versions: ThreeVersions, options: UndoRequest): Outcome {
+  const { control } = call;
+  const { before, after, held } = versions;
+  const [whole, since] = [versionsOf(before, held), versionsOf(after, held)];
+  const keyNow = ({ name, on }: Place) =>
+    placeKey(placeOf({ name, on: since.successors.get(on ?? '') ?? on }));
+  const changed = new Set(
+    differencesOf(control, versionsOf(before, after)).map(({ place }) => keyNow(place)),
+  );
+  const changedAgain = new Set(differencesOf(control, since).map(({ place }) => placeKey(place)));
+  const open = differencesOf(control, whole).filter(({ place }) => changed.has(placeKey(place)));
+  const taken = open.filter(({ place }) => !changedAgain.has(placeKey(place)));
+  const left = open
+    .filter((difference) => !taken.includes(difference))
+    .map(({ place }) => describePlace(held, place));
+
+  const secretValues: string[] = [];
+  for (const { place, was } of taken) {
+    if (!isSecret(was)) continue;
+    const text = control.openSecret(before, was);
+    // Half an undo could put a certificate back without its key.
+    if (text === null)
+      return refuse(
+        'requirements_invalid',
+        `this node cannot open the earlier value of ${describePlace(held, place)}: set it again, and then undo the rest`,
+      );
+    secretValues.push(text);
+  }
+  const values = editValues(whole, taken);
+  const edit = { ...values, ...undoGroups(versions, since.successors, values.unset) };
+  const isEmpty = Object.values(edit).every((list) => list.length === 0);
+  const later = `${left.join(', ')} changed again after version ${after.seq}`;
+  if (isEmpty && left.length > 0)
+    return refuse(
+      'requirements_invalid',
+      `${later}: undo the later version first, or run \`seedling-ctl grove revert ${before.seq} NAME\``,
+    );
+  const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues };
+  const published = await publishSettings(
+    call,
+    held,
+    planned,
+    isEmpty ? { ...options, dry_run: true } : options,
+  );
+  if (!published.ok || left.length === 0) return published;
+  return {
+    ok: true,
+    value: { ...published.value, notes: [...(published.value.notes ?? []), `Not taken back: ${later}.`] },
+  };
+}
+
+/** A group that the version made goes only if it has got no other member and no other value since. */
+function undoGroups(
+  { before, after, held }: ThreeVersions,
+  successors: ReadonlyMap<string, string>,
+  unset: readonly Place[],
+): Required<Pick<SettingsEdit, 'groups' | 'dropGroups'>> {
+  const listsOf = ({ groups = [] }: Payload) =>
+    new Map(
+      groups.map(({ name, members }) => [name, new Set(members.flatMap((fp) => successors.get(fp) ?? []))]),
+    );
+  const [was, became] = [listsOf(before), listsOf(after)];
+  const gone = new Set(unset.map(placeKey));
+  const inUse = new Set(
+    [...(held.values ?? []).filter((value) => !gone.has(placeKey(value))), ...(held.trial?.set ?? [])].map(
+      ({ on }) => on,
+    ),
+  );
+  const lists = new Map<string, readonly string[]>();
+  const dropGroups: string[] = [];
+  for (const name of new Set([...was.keys(), ...became.keys()])) {
+    const present = held.groups?.find((group) => group.name === name)?.members;
+    // A later version removed the group.
+    if (present === undefined && became.has(name)) continue;
+    const staying = (present ?? []).filter((fp) => was.get(name)?.has(fp) || !became.get(name)?.has(fp));
+    const returning = [...(was.get(name) ?? [])].filter((fp) => !became.get(name)?.has(fp));
+    if (!was.has(name) && staying.length === 0 && !inUse.has(name)) dropGroups.push(name);
+    else lists.set(name, [...staying, ...returning]);
+  }
+  return { groups: editGroups(held, lists), dropGroups };
+}
+
+/** Newest first, without the versions that were set aside. */
+async function entriesOf(
+  control: NodeControl,
+  limit: number,
+  beforeSeq?: number,
+): Promise<readonly HistoryEntry[]> {
+  const history = await control.history({ limit, ...(beforeSeq !== undefined && { beforeSeq }) });
+  return history.ok ? history.value.filter(({ set_aside_by }) => set_aside_by === undefined) : [];
+}

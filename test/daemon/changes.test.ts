@@ -1,0 +1,220 @@
+/** Waiting for one change, taking one back, and changes of groups, on whole nodes through the command line. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { groveOf, type OperatedNode } from './secret-nodes.ts';
+
+type Three = [OperatedNode, OperatedNode, OperatedNode];
+
+function fileOn({ dataDir }: OperatedNode, text: string): string {
+  writeFileSync(join(dataDir, 'given.yaml'), text);
+  return join(dataDir, 'given.yaml');
+}
+
+/** An app that fails while one of its values is `bad`. */
+async function install(node: OperatedNode, app: string, ...names: readonly string[]): Promise<void> {
+  const params = names.map((name) => ({ name, default_value: 'default' }));
+  const follow = Object.fromEntries(names.map((name) => [name, name]));
+  const on_change = ['/bin/sh', '-c', '! env | grep -q "^PARAM_.*=bad$"'];
+  await node.run('apps', 'apply', fileOn(node, JSON.stringify({ app, params, follow, on_change })));
+}
+
+function until(leader: OperatedNode, label: string, wanted: object) {
+  return expect
+    .poll(() => leader.control.rollout().members.find((member) => member.label === label), {
+      timeout: 20_000,
+    })
+    .toMatchObject(wanted);
+}
+
+/** A leader, and two members that have not joined: `a` in north and `b` in south. */
+async function twoGroups(): Promise<OperatedNode> {
+  const [leader] = (await groveOf()) as Three;
+  for (const [label, group] of [
+    ['a', 'north'],
+    ['b', 'south'],
+  ] as const) {
+    await leader.run('grove', 'invite', label.repeat(64), label, '--group', group);
+    await leader.run('set', 'ntp', `${group}.example`, '--on', group);
+  }
+  return leader;
+}
+
+// g[verify report.change] i[verify ctl.wait-change]
+describe('the --wait of a change', () => {
+  it('ends with 4 while the only member that gets or follows a value is off, also when it is repeated', async () => {
+    const [leader, , away] = (await groveOf('hub', 'away')) as Three;
+    await install(away, 'web', 'release');
+    await leader.run('set', 'motd', 'seen', '--on', 'away', '--wait');
+    await away.close();
+    await until(leader, 'away', { state: 'off' });
+    const both = fileOn(leader, 'set: {other: x}\nmembers: {away: {set: {own: y}}}');
+    const own = ['set', 'ntp', 'new', '--on', 'away'];
+    for (const words of [own, own, ['set', 'release', 'new'], ['grove', 'apply', both]])
+      expect(await leader.attempt(...words, '--timeout', '1')).toMatchObject({
+        exitCode: 4,
+        stderr: expect.stringContaining('not followed everywhere'),
+      });
+    await leader.run('set', 'motd', 'seen', '--on', 'away', '--wait');
+    expect(await leader.run('set', 'other', 'y', '--wait')).toContain('has not reached away');
+  });
+
+  it('ends with 4 when a colleague puts the old value back', async () => {
+    const [leader, site] = (await groveOf('site')) as Three;
+    await install(site, 'web', 'release');
+    await leader.run('set', 'release', 'good', '--wait');
+    const waiting = leader.attempt('set', 'release', 'bad', '--wait');
+    await until(leader, 'site', { state: 'failing' });
+    await leader.run('set', 'release', 'good');
+    expect(await waiting).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('overtaken') });
+  });
+
+  // i[verify settings.undo-failed]
+  it('only warns of an app that fails with other params, and the leader knows which version failed there', async () => {
+    const [leader, site] = (await groveOf('site')) as Three;
+    await install(site, 'web', 'release', 'colour');
+    await install(site, 'clock', 'ntp');
+    const { seq } = await leader.json('set', 'release', 'bad');
+    await until(leader, 'site', { state: 'failing' });
+    await leader.run('set', 'colour', 'red');
+    for (const _ of ['published', 'repeated'])
+      expect(await leader.run('set', 'ntp', 'new', '--wait')).toContain('warning: apps fail on site');
+    for (const words of [['rollout'], ['set', 'ntp', 'new', '--all'], ['set', 'release', 'bad']])
+      expect((await leader.attempt(...words, '--timeout', '0.3')).exitCode).toBe(4);
+    await expect.poll(() => leader.control.changes?.failedOn(site.fingerprint)).toBe(seq);
+    await leader.run('undo', String(seq), '--wait', '--all');
+    expect(await site.json('params')).toMatchObject([{ name: 'colour' }, { name: 'ntp' }]);
+  });
+
+  // i[verify settings.unfollowed] g[verify report.missing]
+  it('takes an app on its default for well, and names the followed name that is nearest to a new one', async () => {
+    const [leader, site] = (await groveOf('site')) as Three;
+    await install(site, 'clock', 'ntp-server');
+    await until(leader, 'site', { state: 'up-to-date', apps: { followed: 1 } });
+    expect(await leader.run('set', 'ntp-sever', 'x', '--wait')).toMatch(/warning: .*ntp-sever.*ntp-server/);
+    expect(await leader.run('set', 'ntp-server', 'x', '--wait')).not.toContain('warning');
+    expect((await leader.json('set', 'time-server', 'x', '--dry-run')).warnings).toEqual([
+      expect.stringContaining('ntp-server'),
+    ]);
+    await leader.run('unset', 'ntp-server', '--wait', '--all');
+  });
+});
+
+// i[verify settings.undo]
+describe('undo', () => {
+  it('takes back one version with its secrets and groups, and leaves what changed later', async () => {
+    const leader = await twoGroups();
+    const start = await leader.json('grove', 'export');
+    await leader.run('set', 'key', '--kind', 'password', '--file', fileOn(leader, 'first'));
+    await leader.run('set', 'key', '--file', fileOn(leader, 'second'));
+    await leader.run('undo');
+    expect((await leader.json('set', 'key', '--file', fileOn(leader, 'first'))).changes).toEqual([]);
+    const file = fileOn(
+      leader,
+      'set: {one: x, two: x}\ngroups: {north: {members: []}, east: {members: [a], set: {ntp: east}}}',
+    );
+    const seq = String((await leader.json('grove', 'apply', file)).seq);
+    expect(await leader.run('grove', 'revert', seq)).toContain(`undo ${seq}`);
+    await leader.run('set', 'two', 'later');
+    expect(await leader.run('undo', seq)).toContain('Not taken back: two');
+    expect(await leader.json('grove', 'export')).toEqual({
+      ...start,
+      set: { two: { kind: 'text', value: 'later' } },
+    });
+    expect(await leader.attempt('undo', seq)).toMatchObject({ exitCode: 1 });
+  });
+
+  it('refuses a revocation, and names the newest change of settings', async () => {
+    const leader = await twoGroups();
+    await leader.run('grove', 'revoke', 'a');
+    expect(await leader.attempt('undo')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('undo 5'),
+    });
+  });
+
+  it('aborts a running trial, and takes a promoted one back by the number of its start', async () => {
+    const [leader] = (await groveOf()) as Three;
+    await install(leader, 'web', 'release');
+    await leader.run('set', 'release', 'one', '--try-on', 'office');
+    await leader.run('undo');
+    expect((await leader.json('grove', 'trial')).trial.state).toBe('aborted');
+    const { seq } = await leader.json('set', 'release', 'two', '--try-on', 'office');
+    await leader.run('grove', 'trial', 'promote', '--force');
+    await leader.run('undo', String(seq));
+    expect(await leader.json('params')).toEqual([]);
+  });
+});
+
+describe('groups', () => {
+  // i[verify settings.group-move] i[verify settings.group-effects]
+  it('move a member in one version, which names its new values', async () => {
+    const leader = await twoGroups();
+    const move = ['grove', 'group', 'move', 'north', 'south', 'a'];
+    expect(await leader.json(...move)).toMatchObject({
+      seq: 6,
+      notes: ['For a: ntp changes from "north.example" to "south.example".'],
+    });
+    expect(await leader.json(...move)).toMatchObject({ seq: 6, changes: [] });
+    for (const words of [
+      ['south', 'nrth', 'a'],
+      ['south', 'north', 'office'],
+      ['south', 'south', 'a'],
+    ])
+      expect((await leader.attempt('grove', 'group', 'move', ...words)).exitCode).toBe(1);
+  });
+
+  // i[verify settings.group-rename]
+  it('keep their values, secrets and tokens through a rename and its undo', async () => {
+    const [leader] = (await groveOf('site')) as Three;
+    await leader.run('grove', 'group', 'add', 'north', 'site');
+    await leader.run('set', 'ntp', 'x', '--on', 'north');
+    await leader.run(
+      'set',
+      'key',
+      '--on',
+      'north',
+      '--kind',
+      'password',
+      '--file',
+      fileOn(leader, 'hush'),
+      '--wait',
+    );
+    await leader.run('grove', 'token', 'create', '--group', 'north');
+    const expectName = async (name: string) => {
+      expect(await leader.json('grove', 'group', 'list')).toMatchObject([
+        { name, members: [{ label: 'site' }], params: ['key', 'ntp'] },
+      ]);
+      expect(await leader.json('grove', 'token', 'list')).toMatchObject([{ groups: [name] }]);
+    };
+    expect(await leader.run('grove', 'group', 'rename', 'north', 'upper')).not.toMatch(/For site|new value/);
+    await expectName('upper');
+    await leader.run('undo');
+    await expectName('north');
+    await leader.run('grove', 'group', 'remove', 'north', 'site');
+    expect(await leader.attempt('grove', 'group', 'rename', 'north', 'upper')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('could read key on north'),
+    });
+  });
+
+  // i[verify settings.file-groups]
+  it('in a file outlast enrolments and revocations, but no rename and no empty list', async () => {
+    const leader = await twoGroups();
+    await leader.run('grove', 'token', 'create', '--group', 'north');
+    await leader.run('set', 'own', 'x', '--on', 'b');
+    const exported = fileOn(leader, await leader.run('grove', 'export'));
+    await leader.run('grove', 'invite', 'c'.repeat(64), 'c', '--group', 'north');
+    await leader.run('grove', 'revoke', 'b');
+    const warning = expect.stringContaining('b, which was revoked');
+    expect(await leader.json('grove', 'apply', exported, '--prune')).toMatchObject({
+      changes: [],
+      warnings: [warning, warning],
+    });
+    await leader.run('grove', 'rename', 'a', 'anna');
+    const apply = (members: string) =>
+      leader.attempt('grove', 'apply', fileOn(leader, `groups:\n  north:\n    members: ${members}\n`));
+    expect(await apply('[a, c]')).toMatchObject({ exitCode: 1 });
+    expect(await apply('')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('[]') });
+  });
+});
