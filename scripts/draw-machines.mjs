@@ -32,7 +32,7 @@ Drawn from \`machines/\` by \`npm run docs\`; a test fails when this page is sta
 [machines/README.md](../machines/README.md).
 
 On an arrow stand the event and, in brackets, the guard that lets it pass; *else* applies when no earlier guard holds.
-An arrow that shows only a guard is taken as soon as the guard holds. An arrow from *any state* starts wherever the
+An arrow that shows only a guard is taken as soon as the guard holds. An arrow from *any state* or *anywhere* starts wherever the
 machine is, unless that state hears the event itself. The table below a machine lists what its states hear, or ignore
 on purpose, without leaving, and the actors that run while a state lasts and stop with it. Delays are defaults; whoever
 creates the actor system may provide others.
@@ -45,15 +45,40 @@ creates the actor system may provide others.
  * @returns {Promise<string>}
  */
 export async function drawMachines(root, load) {
+  const pictures = await drawPictures(root, load);
   const chapters = (await readMachines(root, load)).map(({ title, file, about, machine, delays }) => {
     const path = posix.join('machines', `${file}.ts`);
     const opener = `${about} [\`${path}\`](../${path})`;
     if (Object.keys(machine.states).length === 0)
       return `## ${title}\n\n${opener}\n\nIt is plain actor logic around a pure function, without states.\n`;
-    const diagram = `\`\`\`mermaid\n${diagramOf(machine, delays)}\n\`\`\``;
+    const picture = pictureOf(title);
+    const diagram = pictures.has(picture)
+      ? `![${title}: its states and transitions](${picture})`
+      : `\`\`\`mermaid\n${diagramOf(machine, delays)}\n\`\`\``;
     return `## ${title}\n\n${opener}\n\n${diagram}\n\n${statesOf(machine, delays)}\n`;
   });
   return [opening, ...chapters].join('\n');
+}
+
+/**
+ * The charts with a table of places (`src/inspector/charts/arrangements.ts`) as SVG, by their path below docs/.
+ * @param {string} root the project's folder
+ * @param {(file: string) => Promise<Record<string, any>>} load imports a file of machines/, named without its ending
+ * @returns {Promise<Map<string, string>>}
+ */
+export async function drawPictures(root, load) {
+  const { arranged, describeMachine, drawingAsSvg } = await load('../src/inspector/charts/index');
+  const pictures = new Map();
+  for (const { machine, ...naming } of await readMachines(root, load)) {
+    const drawing = arranged(describeMachine(machine, naming));
+    if (drawing !== null) pictures.set(pictureOf(naming.title), drawingAsSvg(naming, drawing));
+  }
+  return pictures;
+}
+
+/** @param {string} title */
+function pictureOf(title) {
+  return `images/chart-${title.toLowerCase().replaceAll(' ', '-')}.svg`;
 }
 
 /**
@@ -101,8 +126,10 @@ function firstSentence(source) {
 async function main() {
   const root = fileURLToPath(new URL('..', import.meta.url));
   const built = new URL('../dist/machines/', import.meta.url);
-  const page = await drawMachines(root, (file) => import(new URL(`${file}.js`, built).href));
-  writeFileSync(join(root, 'docs/machines.md'), page);
+  /** @param {string} file */
+  const load = (file) => import(new URL(`${file}.js`, built).href);
+  writeFileSync(join(root, 'docs/machines.md'), await drawMachines(root, load));
+  for (const [path, svg] of await drawPictures(root, load)) writeFileSync(join(root, 'docs', path), svg);
 }
 
 if (process.argv[1] !== undefined && resolve(process.argv[1]) === fileURLToPath(import.meta.url)) {

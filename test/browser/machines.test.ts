@@ -39,7 +39,7 @@ describe('the machines view', () => {
   });
 
   // w[verify view.folded] w[verify view.overview] w[verify view.machines-address] w[verify view.readable]
-  it('has one publish and the supervisor’s states on a laptop’s screen, and the actor in its address', async ({
+  it('has one publish and the supervisor’s transitions on a laptop’s screen, and the actor in its address', async ({
     clinics,
     browser,
   }) => {
@@ -61,6 +61,7 @@ describe('the machines view', () => {
 
     await keyboard(page).press(page.locator('[data-actor="supervisor"]'));
     await page.locator('.ways dt', { hasText: 'leaving' }).waitFor();
+    await page.locator('.chart.outline .edge', { hasText: 'grove.departed' }).waitFor();
     const letters = page.locator('[data-state="member.leading"].active .name');
     await expect.poll(() => outOfSight(page, '[data-state]', '.chart-frame')).toEqual([]);
     expect((await letters.boundingBox())?.height).toBeGreaterThan(11);
@@ -86,7 +87,16 @@ describe('the machines view', () => {
     browser,
   }) => {
     const page = await browser.open(clinics.member, { view: 'machines' });
-    for (const machine of ['supervisor', 'peer', 'dialLoop', 'dialAttempt', 'publisher', 'applier', 'tree']) {
+    for (const machine of [
+      'supervisor',
+      'links',
+      'peer',
+      'dialLoop',
+      'dialAttempt',
+      'publisher',
+      'applier',
+      'tree',
+    ]) {
       await page.getByRole('link', { name: 'All machines' }).click();
       await page.locator(`[data-machine="${machine}"] h3 button`).click();
       await page.locator(`[data-chart="${machine}"] [data-state]`).first().waitFor();

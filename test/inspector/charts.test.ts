@@ -9,6 +9,7 @@ import {
   type Drawing,
   describeMachine,
   drawSvg,
+  laptopScale,
   layOut,
 } from '../../src/inspector/charts/index.ts';
 
@@ -89,6 +90,23 @@ describe('the chart of each machine', () => {
       }
     }
   });
+
+  // w[verify view.readable]
+  it.each(['supervisor', 'dialLoop'])(
+    'of the %s fits a laptop’s screen, and no words of an arrow are covered',
+    (name) => {
+      const outline = drawn.find(({ chart }) => chart.name === name)?.chart.outline as Drawing;
+      expect(laptopScale(outline), 'see src/inspector/charts/arrangements.ts').toBeGreaterThanOrEqual(0.8);
+      const labels = outline.edges.flatMap(({ label }) => label ?? []);
+      const boxes = [
+        ...labels,
+        ...outline.states.filter(({ kind }) => kind === 'atomic' || kind === 'final'),
+      ];
+      expect(labels.filter((label) => boxes.some((box) => box !== label && shareGround(label, box)))).toEqual(
+        [],
+      );
+    },
+  );
 
   it('is one SVG document, with markup of the definition as text', () => {
     for (const { chart } of drawn) {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { setup } from 'xstate';
-import { drawMachines } from '../../scripts/draw-machines.mjs';
+import { drawMachines, drawPictures } from '../../scripts/draw-machines.mjs';
 import { diagramOf, statesOf } from '../../scripts/machine-diagram.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -12,6 +12,8 @@ describe('docs/machines.md', () => {
   it('is what `npm run docs` draws', async () => {
     const drawn = await drawMachines(root, (file) => import(`${root}machines/${file}.ts`));
     expect(readFileSync(new URL('../../docs/machines.md', import.meta.url), 'utf8')).toBe(drawn);
+    for (const [path, svg] of await drawPictures(root, (file) => import(`${root}machines/${file}.ts`)))
+      expect(readFileSync(`${root}docs/${path}`, 'utf8')).toBe(svg);
   });
 });
 

@@ -73,7 +73,7 @@ function triggerOf(
     return `after ${delay}${Number.isFinite(ms) ? ` ${formatDelay(ms)}` : ''}`;
   }
   const [, outcome, actor] = /^xstate\.(done|error)\.actor\.(.*)$/.exec(event) ?? [];
-  if (outcome === undefined) return event;
+  if (outcome === undefined) return event === '*' ? 'any other event' : event;
   return `${actor === '*' ? 'an actor' : actor} ${outcome === 'done' ? 'is done' : 'fails'}`;
 }
 

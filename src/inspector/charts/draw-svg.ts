@@ -3,7 +3,10 @@ import type { Chart, ChartLine, Drawing, DrawnEdge, DrawnMark, DrawnState, Point
 import { fontSize, lineHeight, nameHeight, padding } from './metrics.ts';
 
 export function drawSvg(chart: Chart, detail: 'full' | 'outline' = 'full'): string {
-  const drawing = chart[detail];
+  return drawingAsSvg(chart, chart[detail]);
+}
+
+export function drawingAsSvg(chart: Pick<Chart, 'title' | 'about'>, drawing: Drawing): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="${viewBox(drawing)}" width="${drawing.width + 16}" height="${drawing.height + 16}" font-family="Atkinson Hyperlegible Mono, ui-monospace, monospace" font-size="${fontSize}">`,
     `<title>${quote(chart.title)}: ${quote(chart.about)}</title>`,
@@ -72,7 +75,7 @@ function edge(drawn: DrawnEdge): string {
   const back =
     label === null || lines.length === 0
       ? ''
-      : `<rect x="${label.x}" y="${label.y}" width="${label.width}" height="${label.height}" rx="3" fill="#fff" fill-opacity=".85"/>`;
+      : `<rect x="${label.x}" y="${label.y}" width="${label.width}" height="${label.height}" rx="3" fill="#fff"/>`;
   return `<g><path d="${pathData(drawn)}" fill="none" stroke="#56655e" marker-end="url(#tip)"/>${back}${placedLines(drawn).map(line).join('')}</g>`;
 }
 

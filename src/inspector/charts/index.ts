@@ -4,6 +4,6 @@
  */
 export type * from './chart.ts';
 export { describeMachine, formatDelay, type MachineNaming } from './describe-machine.ts';
-export { drawSvg, pathData, placedLines, viewBox } from './draw-svg.ts';
-export { forPage, layOut } from './lay-out.ts';
+export { drawingAsSvg, drawSvg, pathData, placedLines, viewBox } from './draw-svg.ts';
+export { arranged, forPage, layOut } from './lay-out.ts';
 export { fontSize, laptopScale, nameHeight, padding } from './metrics.ts';

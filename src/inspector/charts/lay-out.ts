@@ -1,5 +1,6 @@
 /** Places a described machine on a plane: sizes from the text, positions and routes from ELK, which the caller brings. */
 import type { ELK, ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs';
+import { arrangements } from './arrangements.ts';
 import type {
   Box,
   Chart,
@@ -30,11 +31,56 @@ import {
 export async function layOut(description: MachineDescription, elk: Pick<ELK, 'layout'>): Promise<Chart> {
   const { name, title, about, delays, transitions, begins } = description;
   const full = await draw(description, elk, 'full', levelOptions);
-  const outline = await draw(description, elk, 'outline', levelOptions);
+  const outline = arranged(description) ?? (await draw(description, elk, 'outline', levelOptions));
   const down = await draw(description, elk, 'compact', compactOptions);
   const across = await draw(description, elk, 'compact', { ...compactOptions, 'elk.direction': 'RIGHT' });
   const compact = laptopScale(down) >= laptopScale(across) ? down : across;
   return { name, title, about, delays, transitions, begins, full, outline, compact };
+}
+
+// w[impl view.readable]
+/** The outline by the machine's table of places; null without a table that has every state and arrow. */
+export function arranged({ name, root, transitions }: MachineDescription): Drawing | null {
+  const { states = {}, marks = {}, arrows = {} } = arrangements[name] ?? {};
+  const isPlaced = (state: ChartState): boolean => state.path in states && state.states.every(isPlaced);
+  const bundles = bundlesOf(transitions, 'outline');
+  const edges = [...bundles.map(edgeOf), ...initialEdges(root)];
+  const routed = edges.flatMap((edge) => {
+    const route = arrows[`${edge.sources} → ${edge.targets}`.replaceAll('state:', '')];
+    return route === undefined ? [] : [along(edge, route)];
+  });
+  if (!isPlaced(root) || routed.length < edges.length) return null;
+  const boxes = new Map<string, Box>();
+  for (const [path, [x, y, width, height]] of Object.entries(states))
+    boxes.set(idOf(path), { x, y, width, height });
+  for (const [id, [x, y]] of Object.entries(marks)) {
+    const [width, height] = id.startsWith('any:') ? [anyWidth, anyHeight] : [markSize, markSize];
+    boxes.set(id, { x: x - width / 2, y: y - height / 2, width, height });
+  }
+  const { width, height } = boxOf(boxes, idOf(''));
+  return {
+    width,
+    height,
+    states: statesOf(root, boxes, new Map(), 0),
+    marks: marksOf(boxes),
+    edges: edgesOf(routed, bundles),
+  };
+}
+
+/** The edge as ELK would return it with this route. */
+function along(edge: ElkExtendedEdge, route: string): ElkExtendedEdge {
+  const points = [...route.matchAll(/(\d+),(\d+)/g)].map(([, x, y]) => ({ x: Number(x), y: Number(y) }));
+  const [startPoint, endPoint] = [points[0], points.at(-1)];
+  const [from, to] = points.slice(Math.max(0, route.split(' ').indexOf('|') - 1));
+  if (!startPoint || !endPoint || !from || !to) throw new Error(`the route "${route}" needs two points`);
+  const labels = (edge.labels ?? []).map(({ width = 0, height = 0 }) => {
+    return { x: (from.x + to.x - width) / 2, y: (from.y + to.y - height) / 2, width, height };
+  });
+  return {
+    ...edge,
+    labels,
+    sections: [{ id: edge.id, startPoint, endPoint, bendPoints: points.slice(1, -1) }],
+  };
 }
 
 export function forPage(chart: Chart): PageChart {

@@ -17,7 +17,7 @@ export interface Zoom {
 const scaleMin = 0.08;
 const scaleMax = 3;
 const readable = 0.95;
-const margin = 14;
+const margin = 6;
 /** The buttons stand there. */
 const topMargin = 48;
 

@@ -31,14 +31,18 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   // Failed dials repeat all day while a member is off, so they are routine and no failures.
   if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded|rolledBack/.test(label)) return 'failure';
-  if (/^(hello|peers|link\.heard|standing\.changed|app\.happened|pending\.|grove\.payload-)/.test(label)) {
+  if (
+    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|pending\.|grove\.payload-)/.test(
+      label,
+    )
+  ) {
     return 'routine';
   }
   if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
   // The answers of an app's helpers say no more than the states that they lead to.
   if (concerns(/^(app|paramActuator)$/) && label !== 'params.changed') return isOwn ? 'routine' : 'app';
   if (/^(version|candidate|patch|payload)/.test(label)) return 'version';
-  return concerns(/^(peer|wire|endpoint|join)$/) || /^(peer|link)\./.test(label) ? 'link' : 'version';
+  return concerns(/^(links|peer|wire|endpoint|join)$/) || /^(peer|link)\./.test(label) ? 'link' : 'version';
 }
 
 export type Tone = 'good' | 'busy' | 'bad';
@@ -49,9 +53,10 @@ export const toneTitles: { readonly [tone in Tone]: string } = {
   bad: 'in trouble',
 };
 
-const steady = /^(leading|trusted|linked|looking|ready|idle|connected|outside|passed|promoted)$/;
+const steady =
+  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|connected|outside|passed|promoted)$/;
 const troubled =
-  /^(failed|revoked|removed|suspected.*|degraded|refusing|retrying|rolledBack|undoing|unrecorded|paused|aborted)$/;
+  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|retrying|rolledBack|undoing|unrecorded|paused|aborted)$/;
 
 /** An actor without states is steady. */
 export function toneOf(value: StateValue | null): Tone {
