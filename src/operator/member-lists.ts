@@ -1,5 +1,6 @@
 /** Adds to the lists of members and of peers how each one stands. */
 
+import { setTimeout } from 'node:timers/promises';
 import type { Json } from '../protocol/types.ts';
 import type { MethodName } from './contract/methods.ts';
 import type { MemberProgress } from './contract/results.ts';
@@ -20,6 +21,7 @@ export function withStanding(method: Method): Method {
       if (!listed.ok) return listed;
       const rows = listed.value as readonly Row[];
       const standings = call.control.standings(new Set(rows.map(({ fingerprint }) => fingerprint)));
+      await pauseAfter(standings);
       const known = new Map(standings.map((member) => [member.fingerprint, member]));
       const members = rows.map((row) => {
         const standing = known.get(row.fingerprint);
@@ -34,9 +36,17 @@ export function withStanding(method: Method): Method {
           program,
           is_older,
         };
-        return { ...row, ...progress };
+        // A spread of both takes several times as long, which blocks a leader of 2,000 members.
+        return Object.assign({}, row, progress);
       });
       return { ok: true, value: members as unknown as Json };
     },
   };
+}
+
+const membersPerTurnMax = 500;
+
+/** Judging a large grove and encoding the answer each take tens of milliseconds, so links and timers get a turn in between. */
+export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
+  if (judged.length > membersPerTurnMax) await setTimeout();
 }

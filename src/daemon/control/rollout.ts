@@ -89,7 +89,10 @@ export function standingsOf(
   const scene = sceneOf(parts);
   if (scene === null) return [];
   const asked = scene.verdicts.members.filter(({ fp }) => fingerprints.has(fp));
-  const revoked = revokedMembers(scene).filter(({ fingerprint }) => fingerprints.has(fingerprint));
+  const revoked = revokedMembers(
+    scene,
+    recentRemovals(scene).filter(({ fingerprint }) => fingerprints.has(fingerprint)),
+  );
   return [...inWords(scene, asked, doubtOf(scene) !== null), ...revoked];
 }
 
@@ -98,7 +101,7 @@ export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
   const scene = sceneOf(parts);
   if (scene === null) return null;
   const { members, wanted, isThrough } = scene.verdicts;
-  const states = new Map<MemberStanding['state'], number>([['revoked', revokedMembers(scene).length]]);
+  const states = new Map<MemberStanding['state'], number>([['revoked', recentRemovals(scene).length]]);
   for (const { verdict } of members) states.set(verdict.state, (states.get(verdict.state) ?? 0) + 1);
   const lost = members.filter(({ verdict }) => verdict.lostAfter?.seq === wanted.newest.seq).length;
   return { states, lost, older: members.filter(runsOlderProgram).length, isThrough, ...trialOf(scene) };
@@ -256,13 +259,24 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
 }
 
 /** Members removed within the last day, so that the operator sees that they are out. */
-function revokedMembers({ parts: { store }, nowMs, offsetMs, say: moment }: Scene): MemberStanding[] {
-  const newest = [...store.formerMembers()].sort((left, right) => right.removedAtSeq - left.removedAtSeq);
+function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene) {
+  return store
+    .formerMembers()
+    .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
+    .slice(0, revokedShownMax)
+    .map((former) => ({ ...former, removedMs: receivedMsOf(store, former.removedAtSeq) ?? 0 }))
+    .filter(
+      ({ removedAtSeq, removedMs }) =>
+        nowMs + offsetMs - removedMs < revokedShownMs && receivedMsOf(store, removedAtSeq - 1) !== null,
+    );
+}
+
+/** The label of each takes the reading of a whole payload: the last one that listed the member. */
+function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStanding[] {
+  const { parts, offsetMs, say: moment } = scene;
   const revoked: MemberStanding[] = [];
-  for (const { fingerprint, removedAtSeq } of newest.slice(0, revokedShownMax)) {
-    const removedMs = receivedMsOf(store, removedAtSeq) ?? 0;
-    if (nowMs + offsetMs - removedMs >= revokedShownMs) break;
-    const label = labelAt(store, removedAtSeq - 1, fingerprint);
+  for (const { fingerprint, removedAtSeq, removedMs } of removals) {
+    const label = labelAt(parts.store, removedAtSeq - 1, fingerprint);
     if (label === null) continue;
     revoked.push({
       fingerprint,

@@ -8,6 +8,7 @@ import type { ParamsOf } from '../contract/methods.ts';
 import type { HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { findMember, findRevoked } from '../find-member.ts';
+import { pauseAfter } from '../member-lists.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { readMembers } from '../settings/read.ts';
 import { whoAsked } from '../who-asked.ts';
@@ -72,10 +73,11 @@ export const groveMethods = [
     const outcome = await execute(call, { type: 'add-address', fingerprint: named, address }, []);
     return outcome.ok ? { ok: true, value: { fingerprint: named, address } } : outcome;
   }),
-  implement('/grove/rollout', (call, { time_zone }) => ({
-    ok: true,
-    value: call.control.rollout(time_zone),
-  })),
+  implement('/grove/rollout', async (call, { time_zone }) => {
+    const rollout = call.control.rollout(time_zone);
+    await pauseAfter(rollout.members);
+    return { ok: true, value: rollout };
+  }),
   implement('/grove/history', async (call, { limit, before_seq, name }) => {
     const history = await call.control.history({
       ...(limit === undefined ? {} : { limit }),

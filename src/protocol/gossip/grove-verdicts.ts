@@ -73,10 +73,10 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       : () => null;
   const members = presences.map(({ fp, label, presence }, index): JudgedMember => {
     const evidence: MemberEvidence = {
-      ...presence,
       cutOffMs: cutOffMs(fp),
       hasConflict: conflicts.has(fp),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
+      ...presence,
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),
     };
     const verdict = judgeMember(evidence, wanted, nowMs);
@@ -163,7 +163,7 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
   const isBeforeStart = lastMs < startedMs;
   if (links.size > 0 && !(isBeforeStart && seenMs !== null && isMesh(payload))) return known;
   if (isBeforeStart && nowMs < startedMs + linkedWithinMs)
-    return { ...known, isAwaited: true, seenMs: lastMs };
+    return { heard, link, loss, isAwaited: true, hasJoined: true, seenMs: lastMs };
   // A member that the leader heard through others was cut off with the leader's last link.
   const sinceMs = isBeforeStart ? lastMs : Math.max(lastMs, grove.relay.lost.at(-1)?.sinceMs ?? lastMs);
   // Without a stored report nothing says which version the member had, so no version is blamed.
