@@ -93,8 +93,10 @@ export class Reporter {
 
   #note(standing: Standing, publishedMs: number, changed: readonly string[]): void {
     const { seq, hash } = standing.version;
-    const earlier = this.versions.filter((version) => version.seq < seq).slice(1 - versionsMax);
-    this.versions = [...earlier, { seq, hash, publishedMs, changed }];
+    const end = this.versions.findLastIndex((version) => version.seq < seq) + 1;
+    const versions = this.versions.slice(Math.max(0, end + 1 - versionsMax), end);
+    versions.push({ seq, hash, publishedMs, changed });
+    this.versions = versions;
     this.#standing = standing;
   }
 

@@ -64,6 +64,12 @@ const base = setup({
     changesListing: ({ context, event }) => nodeIn(event).revoked !== context.revoked,
     changesMembers: ({ context, event }) =>
       !context.revoked && expectType(event, 'node.changed').membersRemoved !== undefined,
+    /** As after nearly every publish. */
+    concernsNoLink: ({ context: { revoked, revocationVoices }, event }) => {
+      const { node, membersRemoved } = expectType(event, 'node.changed');
+      const isAsBefore = node.standing !== null && node.revoked === revoked && membersRemoved === undefined;
+      return isAsBefore && revocationVoices.length === 0;
+    },
     hasCompanions: ({ context }) => context.companions.length > 0,
     isRevoked: ({ context }) => context.revoked,
     failsTooOften: ({ context, event }) =>
@@ -211,6 +217,7 @@ export const linksMachine = base
         initial: 'deciding',
         on: {
           'node.changed': [
+            { guard: 'concernsNoLink', actions: 'noteNode' },
             { guard: 'isOutside', target: 'shut', actions: ['closeLeaving', 'trustNobody', 'noteNode'] },
             { guard: 'changesListing', target: '.deciding', actions: ['forgetVoices', 'noteNode'] },
             { guard: 'changesMembers', actions: ['forgetVoices', 'noteNode', 'trustMembers'] },
