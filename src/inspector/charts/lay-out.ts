@@ -146,7 +146,7 @@ async function draw(
   const bundles = bundlesOf(transitions, detail);
   const lines = new Map<string, readonly ChartLine[]>();
   const graph = nodeOf(root, { detail, options, lines, bundles, transitions });
-  const beginnings = initialEdges(root).slice(0, detail === 'compact' ? 1 : undefined);
+  const beginnings = initialEdges(root).filter(({ id }) => detail !== 'compact' || id === 'begin:');
   const edges = [...bundles.map(edgeOf), ...beginnings];
   // Without levels to cross, ELK wants the edges in the node that holds their ends.
   if (detail === 'compact') graph.edges = edges;
