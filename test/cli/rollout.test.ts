@@ -141,7 +141,7 @@ it('a member that was lost after the awaited version fails the wait, although a 
   await expect.poll(() => node.own.param('greeting')).toBe('hei');
   await westport.crash();
   settle();
-  await node.own.set('greeting', 'talofa');
+  await node.own.set('motd', 'talofa');
   settle();
   expect(node.control.rollout().is_through).toBe(true);
   const looks = vi.spyOn(node.control, 'rollout');
@@ -156,6 +156,28 @@ it('a member that was lost after the awaited version fails the wait, although a 
 it('an undo ends the wait at once', async () => {
   await fail(westport, { confirm: { command: ['/bin/healthy'], for: '5s', within: '20s' } });
   expect((await run('grove rollout --timeout 3600')).exitCode).toBe(4);
+  expect((await run('set greeting bad --timeout 3600')).exitCode).toBe(4);
+});
+
+// g[verify report.change]
+it('an app that undid or still tries other params neither ends nor holds up the wait of a change', async () => {
+  const confirm = (time: string) => ({ confirm: { command: ['/bin/healthy'], for: time, within: '10m' } });
+  for (const name of ['banner', 'motd']) await node.own.set(name, 'old');
+  await follow(westport, 'banner', confirm('20s'));
+  await follow(westport, 'motd', confirm('100s'));
+  await fail(westport, { ...confirm('5s'), spread: '60s' });
+  const failed = node.own.seq;
+  const stateAfter = async (ms: number) => {
+    node.grove.advance(ms);
+    const progress = await node.control.changes?.progress(node.own.seq);
+    return progress?.ok && progress.value.state;
+  };
+  await node.own.set('motd', 'new');
+  await node.own.set('banner', 'new');
+  expect([await stateAfter(10_000), await stateAfter(30_000)]).toEqual(['waiting', 'confirmed']);
+  expect(await node.control.changes?.failedOn(westport.fingerprint)).toBe(failed);
+  await node.own.set('greeting', 'mended');
+  expect([await stateAfter(3_000), await stateAfter(120_000)]).toEqual(['waiting', 'confirmed']);
 });
 
 // i[verify ctl.wait]
@@ -191,7 +213,12 @@ it.each([
     'only warns of a member that fails in other apps',
     'good',
     0,
-    { warnings: [expect.stringContaining('apps fail on Westport')] },
+    {
+      warnings: [
+        expect.stringContaining('apps fail on Westport'),
+        expect.stringContaining('not reached Mobile van'),
+      ],
+    },
   ],
   ['fails for a member that fails with the promoted value', 'bad', 4, {}],
 ])('the wait for a promotion %s', async (_title, value, code, more) => {

@@ -81,7 +81,7 @@ groups:
   north: {members: clinic-1, set: {motto: cold}}
   south: {unset: [motto]}
   emptied:
-    members:
+    members: []
 members:
   1.10: {set: {token: {kind: password, env: TOKEN}}}
 `;

@@ -181,7 +181,10 @@ export async function awaitRollout(
     ended = { ...judged, answer, missing: labelsOf(awaited), lost: labelsOf(lost) };
     for (const { takes_seconds = 0 } of awaited) appsSeconds = Math.max(appsSeconds, takes_seconds);
     const isOver = performance.now() - began >= (timeout ?? timeoutDefaultSeconds + appsSeconds) * 1_000;
-    const isUndone = awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
+    const isUndone =
+      progress !== null && all !== true
+        ? progress.state === 'rolled-back'
+        : awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
     // The caller prints the last answer.
     if (ended.isThrough || progress?.state === 'overtaken' || isOver || isUndone || isInterrupted())
       return ended;

@@ -38,7 +38,8 @@ export interface GroveNow {
 
 /** Members are named by their fingerprints. */
 export interface ChangeProgress {
-  readonly state: 'waiting' | 'confirmed' | 'overtaken';
+  /** `rolled-back`: every awaited member has undone the values, and does not try them again. */
+  readonly state: 'waiting' | 'confirmed' | 'overtaken' | 'rolled-back';
   /** The members that keep the change from being confirmed. */
   readonly awaited: readonly string[];
   /** Members that get a value, do not have it yet, and are not waited for. */
@@ -99,10 +100,11 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     .flat();
   const awaited = new Set((holding.length > 0 ? holding : unproven).map(({ fp }) => fp));
   const overtaken = [...values.values()].filter(isOvertaken).map(({ name }) => name);
+  const unconfirmed = holding.length > 0 && holding.every(hasRolledBack) ? 'rolled-back' : 'waiting';
   const others = (members: readonly JudgedMember[]) =>
     members.flatMap(({ fp }) => (awaited.has(fp) ? [] : [fp]));
   return {
-    state: overtaken.length > 0 ? 'overtaken' : awaited.size > 0 ? 'waiting' : 'confirmed',
+    state: overtaken.length > 0 ? 'overtaken' : awaited.size > 0 ? unconfirmed : 'confirmed',
     awaited: [...awaited],
     away: others(
       receivers.filter(
@@ -205,6 +207,13 @@ function hasConfirmed({ fp, names, verdict, evidence }: Receiver, seq: number, n
   if (report.hash === now.hash) return true;
   const held = awayStates.includes(verdict.state) ? now.payloadOf(report) : null;
   return held !== null && !changedNames(held, now.payload, fp).some((name) => names.includes(name));
+}
+
+function hasRolledBack({ names, verdict, evidence: { heard } }: Receiver): boolean {
+  if (heard === null || verdict.state !== 'failing') return false;
+  return detailsOf(heard.report).troubles.some(
+    ({ code, params = [] }) => code === 'app-rolled-back' && params.some((name) => names.includes(name)),
+  );
 }
 
 /** With these problems a member cannot say how its apps stand. */
