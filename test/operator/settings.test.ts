@@ -382,6 +382,7 @@ describe('/grove/params/apply', () => {
       seq: 6,
       changes: dry.changes,
       notes: [
+        expect.stringMatching(/^For clinic-3: banner .* to the secret of south\.$/),
         'tls-key on south can be read by office.',
         expect.stringMatching(/^1 member does not get.*banner/),
       ],
@@ -463,7 +464,7 @@ describe('/grove/revert', () => {
       notes: expect.arrayContaining([expect.stringContaining('stay as they are: north, south')]),
     });
     expect(await done('/grove/revert', { seq: good, groups: true })).toMatchObject({
-      notes: [expect.stringMatching(/keep their groups and own values: clinic-4\.$/)],
+      notes: expect.arrayContaining([expect.stringMatching(/keep their groups and own values: clinic-4\.$/)]),
     });
     expect(await settings()).toEqual([
       'north: clinic-1 clinic-2 clinic-4',

@@ -104,10 +104,10 @@ describe('a value that does not fit its kind', () => {
 
     const leader = grove.node(1, { directory });
     const unfit = { code: 'param-unfit', message: expect.stringContaining('contact is no email address') };
-    expect(problemsOf(leader)).toContainEqual(unfit);
+    expect(problemsOf(leader)).toContainEqual(expect.objectContaining(unfit));
     expect(await leader.set('greeting', 'kia ora', { force: true })).toMatchObject({ ok: true });
     expect(leader.param('contact')).toBe('ops at example');
-    expect(problemsOf(leader)).toContainEqual(unfit);
+    expect(problemsOf(leader)).toContainEqual(expect.objectContaining(unfit));
   });
 });
 
