@@ -1,5 +1,9 @@
-/** New secrets after a takeover: whom the leader waits for, and who gets keys meanwhile. */
+/** New secrets after a takeover or a restore: whom the leader waits for, and who gets keys meanwhile. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { revive } from '../../src/backup/revival.ts';
 import { payloadView, secretsOf } from '../../src/protocol/index.ts';
 import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 
@@ -94,4 +98,24 @@ it('a new leader renews the secret of a member that is off, and one forced secre
   await leader.change({ kind: 'share-keys' });
   grove.advance(1_000);
   expect(opened(back)).toEqual(['fourth']);
+});
+
+it('a restored leader does not count the reports in its backup', async () => {
+  const { old, fourth: off, start } = await formed();
+  grove.advance(20_000);
+  const { files } = revive(
+    [{ name: 'grove.db', mode: 0o600, bytes: old.store.image() }],
+    new Date(old.clock.now()),
+  );
+  for (const node of [off, old]) await node.stop();
+  const directory = grove.directory();
+  for (const { name, bytes } of files) writeFileSync(join(directory, name), bytes);
+  const leader = grove.node(1, { directory });
+  grove.advance(60_000);
+  expect(await setSecret(leader, 'first', null)).toMatchObject({
+    reason: { details: { unheard: [off.fingerprint] } },
+  });
+  start(off);
+  grove.advance(20_000);
+  expect((await setSecret(leader, 'first', null)).ok).toBe(true);
 });

@@ -232,7 +232,7 @@ describe('for a person', () => {
     node = await startNode({ loopbackOnly: true });
     await lead();
     await node.addMember('clinic-2');
-    const expected = /^problem: .*loopback only.*\nadvice: .*standby.*\n$/;
+    const expected = /^problem: .*loopback only.*\nadvice: .*recovery-key.*\n$/;
     expect((await run(['status'])).stderr).toMatch(expected);
     expect((await run(['grove', 'status'])).stderr).toMatch(expected);
   });

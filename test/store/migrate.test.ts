@@ -196,6 +196,15 @@ describe('a database of a newer version', () => {
   });
 });
 
+// g[verify enrolment.labels]
+it('takes the labels that no token may give out from the history of an earlier program', () => {
+  writeAtVersion(3);
+  const store = openStore({ directory: directory.path });
+  const labels = store.formerLabels();
+  store.close();
+  expect(labels).toContain('node-2');
+});
+
 /** As a program of that version would have left it: plain SQL, none of today's code but the migrations. */
 function writeAtVersion(version: number): void {
   const database = new SqliteDatabase(file);

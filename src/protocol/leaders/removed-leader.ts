@@ -52,14 +52,21 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    const mayHaveRecoveryKey =
-      origin === null || (origin.leaders.includes(fingerprint) && origin.first !== fingerprint);
+    // The operator has the key that the first leader made. A recovery on that node is expected only if a standby had taken the grove from it.
+    const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, held));
+    const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     // The operator has recovered the grove on a member that a thief had removed.
     if (isRecovery && !mayHaveRecoveryKey) continue;
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
     return { fingerprint, label, removedAtSeq, mayHaveRecoveryKey };
   }
   return null;
+}
+
+/** Rank 0 is a hand-over. */
+function wasTakenFrom(fingerprint: string, held: Payload): boolean {
+  const successor = held.terms?.[chainOf(held).lastIndexOf(fingerprint) + 1];
+  return successor !== undefined && 'rank' in successor && successor.rank > 0;
 }
 
 function hasEnded(
