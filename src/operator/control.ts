@@ -146,6 +146,8 @@ export interface PeerStatus {
   readonly addresses: readonly string[];
   /** An address at which a dial reached the member, of this node or of a peer. Absent when none is known. */
   readonly reached_at?: string;
+  /** On the leader: the address that an operator or an invite gave for a member that has linked. */
+  readonly given_at?: string;
   /** Its links come from an address that is not its own, and no dial has reached it. */
   readonly behind_nat?: true;
   readonly last_connected_at: string | null;
@@ -323,6 +325,8 @@ export interface NodeControl extends TrialControl {
   leadingKeys(): readonly LeadingKey[];
   /** Notes on this node that the machine with a removed key is destroyed. */
   markDestroyed(fingerprint: string): void;
+  /** Waits a few seconds for the addresses of hubs that have just joined. */
+  hubsNamedAddresses?(): Promise<void>;
   /** Whether the member ever had a link to any node. With `byReport`: whether it has reported. Waits a few seconds for that. */
   isHeardSoon(fingerprint: string, options?: { readonly byReport?: boolean }): Promise<boolean>;
   readonly apps: AppsControl;

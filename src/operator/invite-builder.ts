@@ -9,6 +9,7 @@ import {
   parseNamedAddress,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../protocol/types.ts';
+import type { PeerStatus } from './control.ts';
 import { refuse } from './errors.ts';
 import type { MethodNode } from './method.ts';
 
@@ -32,31 +33,25 @@ export function buildInvite(
   const peers = node.control.peers();
   if (!peers.ok) return peers;
 
-  const isName = (address: string) => parseNamedAddress(address) !== null;
   const own = node.dialableAddresses().map((address) => ({ address, fingerprint: status.own_fp }));
-  const members = (connected: boolean, isReached: boolean) =>
+  const members = (connected: boolean, isHub: boolean) =>
     peers.value
-      .filter((peer) => peer.connected === connected && (peer.reached_at !== undefined) === isReached)
+      .filter((peer) => peer.connected === connected && canBeDialled(peer) === isHub)
       .filter(({ fingerprint, behind_nat }) => fingerprint !== invited && behind_nat !== true)
-      .flatMap(({ addresses, reached_at, fingerprint }) =>
-        [reached_at ?? addresses.find((address) => !isName(address)), addresses.find(isName)].flatMap(
-          (address) => (address === undefined ? [] : [{ address, fingerprint }]),
-        ),
-      );
-  const reached = members(true, true).toSorted(
-    (left, right) => Number(isPrivateAddress(left.address)) - Number(isPrivateAddress(right.address)),
-  );
-  const others = [...members(true, false), ...members(false, true)];
-  const names = [...own, ...reached, ...others]
+      .map((peer) => addressesOf(peer).map((address) => ({ address, fingerprint: peer.fingerprint })));
+  const isPrivate = ([first]: typeof own) => Number(isPrivateAddress(first?.address ?? ''));
+  const reached = members(true, true).toSorted((left, right) => isPrivate(left) - isPrivate(right));
+  const others = [...members(true, false), ...members(false, true)].flat();
+  const names = [...own, ...reached.flat(), ...others]
     .filter(({ address }) => isName(address))
     .slice(0, inviteNamesMax);
   const numbers = (some: typeof own) => some.filter(({ address }) => !isName(address));
   const ownNumbers = numbers(own).slice(0, ownAddressesMax);
   const inviters = [
     ...ownNumbers.filter(({ address }) => !isPrivateAddress(address)),
-    ...numbers(reached).slice(0, earlyMembersMax),
+    ...numbers(reached.slice(0, earlyMembersMax).flat()),
     ...ownNumbers.filter(({ address }) => isPrivateAddress(address)),
-    ...numbers(reached).slice(earlyMembersMax),
+    ...numbers(reached.slice(earlyMembersMax).flat()),
     ...numbers(others),
   ]
     .filter(({ address, fingerprint }) => inviteFromParts(address, fingerprint, status.leader_fp).ok)
@@ -74,6 +69,28 @@ export function buildInvite(
       ...recoveryKeyOf(payload.value.payload),
     },
   };
+}
+
+/** A dial has reached the member, or an operator said where it is. */
+export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached_at' | 'given_at'>): boolean {
+  return reached_at !== undefined || given_at !== undefined;
+}
+
+/** The member's best IP address, the best one of the other IP version for a site that has only that, and its name. */
+function addressesOf(peer: PeerStatus): readonly string[] {
+  const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
+    (address) => address !== undefined,
+  );
+  const [best, ...numbers] = known.filter((address) => !isName(address));
+  const ofOtherVersion = canBeDialled(peer)
+    ? numbers.filter((address) => address.startsWith('[') !== best?.startsWith('['))
+    : [];
+  const second = ofOtherVersion.find((address) => !isPrivateAddress(address)) ?? ofOtherVersion[0];
+  return [best, second, known.find(isName)].filter((address) => address !== undefined);
+}
+
+function isName(address: string): boolean {
+  return parseNamedAddress(address) !== null;
 }
 
 function recoveryKeyOf(payload: Json): Pick<Invite, 'recovery_key'> {

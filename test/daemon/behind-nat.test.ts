@@ -260,6 +260,31 @@ describe('a member that passes an enrolment on', () => {
   });
 });
 
+// g[verify enrolment.reachable]
+it.each(['before', 'after'])(
+  'a token has both IP versions of a hub that dialled first, with --at %s its join',
+  async (when) => {
+    const [office, hub] = await Promise.all([start(), start({ advertise: ['[::1]:1'] })]);
+    await office.run('grove', 'init', '--label', 'office');
+    // As a forwarded port that does not lead back into the leader's own network.
+    const at = when === 'before' ? closedPort : hub.address;
+    const { invite } = await office.json(
+      'grove',
+      'invite',
+      hub.fingerprint,
+      'hub',
+      ...(when === 'before' ? ['--at', at] : []),
+    );
+    await hub.run('grove', 'join', invite);
+    if (when === 'after') await office.run('grove', 'invite', 'hub', '--at', at);
+    const { inviters } = must(
+      decodeEnrolmentToken((await office.json('grove', 'token', 'create')).token),
+    ).invite;
+    const ofHub = inviters.filter(({ fingerprint }) => fingerprint === hub.fingerprint);
+    expect(ofHub.map(({ address }) => address)).toEqual([at, '[::1]:1']);
+  },
+);
+
 it('an invite names a member that has just joined, so that the two meet if the leader dies', async () => {
   const [office, first, second] = await Promise.all([start({ quic: true }), start({ quic: true }), start()]);
   await office.run('grove', 'init', '--label', 'office');

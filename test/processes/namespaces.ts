@@ -1,5 +1,5 @@
 /**
- * Two machines on one: network namespaces joined by a cable, on which a test can lose what it likes. Nothing outside them
+ * Several machines on one: network namespaces joined by cables, on which a test can lose what it likes. Nothing outside them
  * is reached or changed.
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
@@ -52,6 +52,59 @@ export async function layCable(): Promise<Cable> {
     close: () => {
       // The kernel removes a namespace with its last process.
       for (const holder of [left, right]) holder.kill('SIGKILL');
+    },
+  };
+}
+
+export interface Internet {
+  inPublic(): Promise<Machine>;
+  /** With a router of its own, which gives each connection a random port and lets only answers in. */
+  behindNat(): Promise<Machine>;
+  close(): void;
+}
+
+const natRules = `table ip nat {
+  chain out { type nat hook postrouting priority 100; oifname "eth0" masquerade fully-random; }
+  chain own { type filter hook input priority 0; iifname "eth0" drop; }
+  chain through { type filter hook forward priority 0; iifname "eth0" ct state != { established, related } drop; }
+}`;
+
+/** Machines around one router, which has no way out. */
+export async function layInternet(): Promise<Internet> {
+  const core = await hold(own);
+  const holders = [core];
+  /** A new machine with the address `network`.2, on a cable to its gateway. */
+  const plug = async (gateway: readonly string[], network: string): Promise<Machine> => {
+    const holder = await hold([...entering(core), 'unshare', '--net']);
+    const port = `port${holders.push(holder)}`;
+    const shell = (enter: readonly string[], ...lines: readonly string[]) =>
+      run(enter, 'sh', '-ec', lines.join('\n'));
+    await shell(
+      gateway,
+      'echo 1 > /proc/sys/net/ipv4/ip_forward',
+      `ip link add ${port} type veth peer name eth0 netns ${holder.pid}`,
+      `ip address add ${network}.1/24 dev ${port}`,
+      `ip link set ${port} up`,
+    );
+    await shell(
+      entering(holder),
+      `ip address add ${network}.2/24 dev eth0`,
+      'ip link set eth0 up',
+      'ip link set lo up',
+      `ip route add default via ${network}.1`,
+    );
+    return machine(entering(holder), `${network}.2`);
+  };
+  const inPublic = () => plug(entering(core), `198.18.${holders.length}`);
+  return {
+    inPublic,
+    behindNat: async () => {
+      const router = await inPublic();
+      await router.run('nft', natRules);
+      return plug(router.enter, `192.168.${holders.length}`);
+    },
+    close: () => {
+      for (const holder of holders) holder.kill('SIGKILL');
     },
   };
 }

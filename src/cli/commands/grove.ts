@@ -26,7 +26,7 @@ export function addChangeOptions(command: Command): Command {
     .addOption(new Option('--expect-seq <n>', 'refuse if another change came first').argParser(wholeNumber))
     .option(
       '--force',
-      'publish without waiting for the members after a start, and although some run an older Grove',
+      'publish without waiting for the members after a start, and although some run an older Grove or lose their last hub',
     );
 }
 

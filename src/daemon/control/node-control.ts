@@ -15,7 +15,7 @@ import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/typ
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
 import { findProblems } from '../problems/problems.ts';
-import { reachOf, wasDialled } from '../problems/reach.ts';
+import { givenAddressOf, hubsNamedAddresses, reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { createAppsControl } from './apps-control.ts';
@@ -62,6 +62,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),
+    hubsNamedAddresses: () => hubsNamedAddresses(parts),
     isHeardSoon: (fingerprint, options) => isHeardSoon(parts, fingerprint, options),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
@@ -271,6 +272,7 @@ function peersOf(parts: ControlSources, payload: Payload): readonly PeerStatus[]
         seq: linkOf(spread, link?.linkId ?? null)?.theirs.seq ?? null,
         addresses: row?.addresses.map(({ address }: { readonly address: string }) => address) ?? [],
         ...reachOf(row),
+        ...(payload.leader_fp === parts.ownFingerprint && givenAddressOf(row)),
         last_connected_at: row?.lastConnectedAt ?? null,
         last_seen_at: row?.lastSeenAt ?? null,
         last_error: row?.lastError ?? null,

@@ -16,6 +16,7 @@ import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../prot
 import type { ListedToken } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
+import { canBeDialled } from '../invite-builder.ts';
 import type { Timers } from '../timers.ts';
 import {
   opensGate,
@@ -42,7 +43,10 @@ export interface DeskControl {
         readonly leader_fp: string;
       };
   members(): Verdict<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
-  peers(): Verdict<readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at'>[], Refusal>;
+  peers(): Verdict<
+    readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
+    Refusal
+  >;
   /** Needed for tokens with groups only. */
   version?(): Verdict<Payload, Refusal>;
 }
@@ -384,16 +388,12 @@ export class EnrolmentDesk {
 }
 
 // g[impl enrolment.reachable]
-/** The leader, and the first members of the invite that a dial has reached. */
+/** The leader, and the first members of the invite that can be dialled. */
 function askedWithToken({ inviters, leader_fp }: Invite, control: DeskControl): readonly string[] {
   const peers = control.peers();
-  const reached = new Set(
-    (peers.ok ? peers.value : [])
-      .filter((peer) => peer.reached_at !== undefined)
-      .map((peer) => peer.fingerprint),
-  );
+  const reached = new Set((peers.ok ? peers.value : []).filter(canBeDialled).map((peer) => peer.fingerprint));
   const members = inviters.map(({ fingerprint }) => fingerprint).filter((member) => reached.has(member));
-  return [leader_fp, ...members.slice(0, enrolmentLimits.tokenMembersMax)];
+  return [leader_fp, ...[...new Set(members)].slice(0, enrolmentLimits.tokenMembersMax)];
 }
 
 function rethrow(error: unknown): never {

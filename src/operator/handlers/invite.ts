@@ -11,6 +11,7 @@ import { buildInvite } from '../invite-builder.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { Names } from '../settings/names.ts';
 import { publishChange } from '../settings/publish.ts';
+import { refuseStranding } from '../stranded-members.ts';
 
 // i[impl settings.invite]
 const inviteMethod = implement(
@@ -59,6 +60,10 @@ const inviteMethod = implement(
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
     const replaced = holdersOf(call, invited, replace);
+    // Without `at`, nothing says that the new machine is not where the old one was.
+    const stranding =
+      at === undefined ? null : refuseStranding(call.control, replaced[0], { ...options, successorAt: at });
+    if (stranding !== null) return stranding;
     const outcome =
       groups.length === 0
         ? await change(call, wanted, options, counted)
@@ -132,6 +137,8 @@ const renameMethod = implement(
     // The member gets the groups and own values of the one that it replaces.
     const mayInherit = replace === true && held.ok && usesLevels(held.value);
     const replaced = holdersOf(call, wanted, replace);
+    const stranding = refuseStranding(call.control, replaced[0], options);
+    if (stranding !== null) return stranding;
     const outcome = mayInherit
       ? await publishChange(call, wanted, options, { answered: counted })
       : await change(call, wanted, options, counted);

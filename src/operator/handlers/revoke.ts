@@ -10,6 +10,7 @@ import { findMember } from '../find-member.ts';
 import { implement, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { findNamed } from '../schemas.ts';
+import { refuseStranding } from '../stranded-members.ts';
 
 // g[impl removal.revoke]
 export const revokeMethod = implement(
@@ -25,6 +26,8 @@ export const revokeMethod = implement(
     const { fingerprint } = key.value;
     const status = call.control.status();
     if (!status.is_member) return refuse('not_found', 'this node is in no grove');
+    const stranding = refuseStranding(call.control, key.value, options);
+    if (stranding !== null) return stranding;
     // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
     const mayRecover = status.role === 'leader' && fingerprint !== status.own_fp;
     let { expect_seq } = options;

@@ -24,6 +24,7 @@ export const tokenMethods = [
       if (!checked.ok) return checked;
       const { groups } = checked.value;
       const notes = [...checked.value.notes, ...tokenNotes(call.control, groups)];
+      await call.control.hubsNamedAddresses?.();
       const created = desk.create({
         usesMax: uses,
         expiresSeconds: expires_secs,

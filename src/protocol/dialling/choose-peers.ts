@@ -110,10 +110,12 @@ function ownWordOf(fingerprint: string, row: BookRow | undefined): readonly stri
 }
 
 function tellable(addresses: readonly string[], listensOnLoopback: boolean): readonly string[] {
-  return addresses
-    .filter((text) => {
-      const address = parseAddress(text);
-      return address !== null && isTellable(address, listensOnLoopback);
-    })
-    .slice(0, addressesPerPeerMax);
+  const all = addresses.filter((text) => {
+    const address = parseAddress(text);
+    return address !== null && isTellable(address, listensOnLoopback);
+  });
+  // Bridges of containers must not crowd out the only address that a site with the other IP version can dial.
+  const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));
+  const last = Math.max(other, addressesPerPeerMax - 1);
+  return all.filter((_, index) => index < addressesPerPeerMax - 1 || index === last);
 }
