@@ -3,6 +3,7 @@ import { type Refused, refuse } from './errors.ts';
 
 /** Ascending: each role may do all that the roles before it may. */
 export const roles = ['read', 'publish', 'admin'] as const;
+/** `read`, `publish` or `admin`. */
 export type Role = (typeof roles)[number];
 
 // i[impl roles.refusal]

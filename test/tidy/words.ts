@@ -20,8 +20,9 @@ const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
 
 /** The page has its own tests, and the simulation speaks to developers. */
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
+/** The reference of the methods is for programmers, and has the comments of the code. */
 const manual =
-  /^docs\/(?:apps|install|system-apps|templates|operating|recipes|reference|monitoring)\b.*\.md$/;
+  /^docs\/(?:apps|install|system-apps|templates|operating|recipes|reference(?!\/methods)|monitoring)\b.*\.md$/;
 
 export function checkWords(tree: Tree): readonly Finding[] {
   const inCode = codeFiles(tree)

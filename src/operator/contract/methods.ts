@@ -496,7 +496,7 @@ export const contract = {
   '/apps/list': { role: 'read', paged: true, params: none, result: result<readonly AppSummary[]>() },
   /** An app's definition, values and last operations. */
   '/apps/show': { role: 'read', params: appParams, result: result<ShownApp, 'difference' | 'output'>() },
-  /** Creates an app. The parameters are its definition. */
+  /** Creates an app. The parameters are the fields of its definition file. */
   '/apps/create': {
     role: 'admin',
     params: () => appDefinitionSchema,

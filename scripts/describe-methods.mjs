@@ -1,0 +1,198 @@
+#!/usr/bin/env node
+/**
+ * A step of `npm run docs`: writes docs/reference/methods.md from the contract of the operator interface. Roles, paging and parameters
+ * come from the table as it runs. Results are types, which exist only in the sources, so their declarations are copied from there.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseAst } from 'rolldown/parseAst';
+import * as z from 'zod';
+
+/**
+ * @typedef {import('../src/operator/contract/entry.ts').Entry} Entry
+ * @typedef {z.core.JSONSchema.JSONSchema} JsonSchema
+ * @typedef {{ readonly path: string, readonly text: string, readonly body: ReturnType<typeof parseAst>['body'] }} Source
+ * @typedef {{ readonly source: Source, readonly text: string }} Declaration
+ */
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+
+const opening = `# Methods
+
+Written from \`src/operator/contract\` by \`npm run docs\`; a test fails when this page is stale.
+
+A request is \`{"method": …, "params": {…}}\`, and its answer is \`{"result": …}\` or an [error](errors.md). The role is the least
+that [the operator's key](../operating/keys.md) needs. A parameter or field with \`?\` may be absent. A paged method also takes \`limit\`
+and \`offset\`. Later releases may add fields to a result. [The specification](../spec/operator.md) has the rules of each method.
+`;
+
+/** @param {ReadonlyMap<string, Entry>} entries */
+export function describeMethods(entries) {
+  const source = sourceOf(join(root, 'src/operator/contract/methods.ts'));
+  const types = new Types();
+  const methods = [...entries].flatMap(([name, entry]) => {
+    const { heading, summary, result, later } = writtenOf(source, name);
+    const { role, dryRunRole, paged } = entry;
+    const params = paramsOf(entry.params());
+    const links = types.linksIn({ source, text: result });
+    return [
+      ...(heading === undefined ? [] : [`## ${heading}\n`]),
+      `### \`${name}\`\n\n${summary}\n`,
+      `- Role: \`${role}\`${dryRunRole === undefined ? '' : `; \`${dryRunRole}\` with \`dry_run: true\``}`,
+      ...(paged === undefined ? [] : [`- Paged: ${paged === true ? 'the result' : `\`${paged}\``}`]),
+      `- Parameters: ${params.map((param) => `\`${param}\``).join(', ') || 'none'}`,
+      `- Result: \`${result}\`${links === '' ? '' : `, see ${links}`}`,
+      ...(later === undefined ? [] : [`- Earlier releases lack: \`${later}\``]),
+      '',
+    ];
+  });
+  return [opening, ...methods, '## Types\n', ...types.sections()].join('\n');
+}
+
+/**
+ * The comments before an entry, and the type arguments of its `result`.
+ * @param {Source} source
+ * @param {string} name
+ */
+function writtenOf({ text }, name) {
+  const start = text.indexOf(`\n  '${name}': {`);
+  const [, heading, summary] =
+    /(?:\/\/ (.*)\s+)?\/\*\*((?:(?!\/\*\*)[\s\S])*)\*\/$/.exec(text.slice(0, start)) ?? [];
+  const [, written] = /result<(.*?)>\(\)/s.exec(text.slice(start)) ?? [];
+  if (summary === undefined || written === undefined)
+    throw new Error(`${name} needs a comment and a result in the contract`);
+  // The second argument follows the last comma that is outside all brackets.
+  const [result = '', later] = oneLine(written)
+    .replaceAll('readonly ', '')
+    .split(/, (?=[^>}]*$)/);
+  return { heading, summary: oneLine(summary.replace(/^ *\*/gm, '')), result, later };
+}
+
+/** @param {string} text */
+function oneLine(text) {
+  return text.replace(/\s+/g, ' ').trim();
+}
+
+/**
+ * A schema that converts its input first, as that of an app's definition, knows only the converted types. It gives the names alone.
+ * @param {z.ZodType} schema
+ */
+function paramsOf(schema) {
+  const fields = fieldsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
+  return schema instanceof z.ZodObject ? fields : fields.map((field) => field.split(':')[0]);
+}
+
+/**
+ * Fields that take anything are those that the node ignores.
+ * @param {JsonSchema} schema
+ * @returns {string[]}
+ */
+function fieldsOf({ properties = {}, required = [] }) {
+  return Object.entries(properties).flatMap(([name, field]) => {
+    if (typeof field === 'boolean' || Object.keys(field).length === 0) return [];
+    const usual = field.default === undefined ? '' : ` = ${JSON.stringify(field.default)}`;
+    return [`${name}${required.includes(name) ? '' : '?'}: ${typeOf(field)}${usual}`];
+  });
+}
+
+/**
+ * @param {JsonSchema} schema
+ * @returns {string}
+ */
+function typeOf(schema) {
+  const { type = 'any', anyOf, items, minimum, maximum = Number.MAX_SAFE_INTEGER } = schema;
+  if (anyOf !== undefined) return anyOf.map(typeOf).join(' | ');
+  if (schema.enum !== undefined) return schema.enum.map((word) => JSON.stringify(word)).join(' | ');
+  if (typeof items === 'object' && !Array.isArray(items)) return `[${typeOf(items)}, …]`;
+  if (schema.properties !== undefined) return `{ ${fieldsOf(schema).join(', ')} }`;
+  return minimum !== undefined && maximum < Number.MAX_SAFE_INTEGER
+    ? `${minimum} to ${maximum}`
+    : [type].flat().join(' | ');
+}
+
+/** Collects the declarations of the types that results name, directly or through other types. */
+class Types {
+  /** @type {Map<string, Declaration>} By heading. */
+  #found = new Map();
+
+  /** @param {Declaration} declaration */
+  linksIn({ source, text }) {
+    const names = new Set(
+      text.replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '').match(/(?<!^interface |^type )\b[A-Z]\w+/gm),
+    );
+    return [...names].flatMap((name) => this.#link(source, name)).join(', ');
+  }
+
+  /**
+   * @param {Source} source
+   * @param {string} name
+   */
+  #link(source, name) {
+    const declared = findType(source, name);
+    if (declared === null) return [];
+    // Two modules may declare different types under one name.
+    const isTaken = (this.#found.get(name) ?? declared).text !== declared.text;
+    const heading = isTaken ? `${name} in ${dirname(declared.source.path).split('/').at(-1)}` : name;
+    this.#found.set(heading, declared);
+    return [`[${name}](#${heading.toLowerCase().replaceAll(' ', '-')})`];
+  }
+
+  sections() {
+    const sections = [];
+    // The loop also visits the types that `linksIn` adds.
+    for (const [heading, declaration] of this.#found) {
+      // A type that is computed from a table leads to the table's own types, which no answer has.
+      const links = /\bkeyof\b/.test(declaration.text) ? '' : this.linksIn(declaration);
+      sections.push(
+        `### ${heading}\n\n\`\`\`ts\n${declaration.text}\n\`\`\`\n${links === '' ? '' : `\nSee ${links}.\n`}`,
+      );
+    }
+    return sections.sort();
+  }
+}
+
+/**
+ * Follows imports and re-exports to a type's declaration, and gives it with its comment. Null for a type of the language.
+ * @param {Source} source
+ * @param {string} name
+ * @returns {Declaration | null}
+ */
+function findType(source, name) {
+  const { path, text, body } = source;
+  for (const [index, statement] of body.entries()) {
+    const declared = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
+    const isType = declared?.type === 'TSInterfaceDeclaration' || declared?.type === 'TSTypeAliasDeclaration';
+    if (isType && declared.id.name === name) {
+      const before = text.slice(body[index - 1]?.end, statement.start);
+      const comment = before.endsWith('*/\n') ? before.slice(before.lastIndexOf('/**')) : '';
+      return { source, text: comment + text.slice(declared.start, declared.end).replaceAll('readonly ', '') };
+    }
+    const from = 'source' in statement ? statement.source?.value : undefined;
+    const mayBring =
+      statement.type === 'ExportAllDeclaration' ||
+      text.slice(statement.start, statement.end).split(/\W/).includes(name);
+    const found =
+      from?.startsWith('.') && mayBring ? findType(sourceOf(resolve(dirname(path), from)), name) : null;
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+/** @type {Map<string, Source>} */
+const sources = new Map();
+
+/** @param {string} path */
+function sourceOf(path) {
+  const known = sources.get(path);
+  if (known !== undefined) return known;
+  const text = readFileSync(path, 'utf8');
+  const source = { path, text, body: parseAst(text, { lang: 'ts' }).body };
+  sources.set(path, source);
+  return source;
+}
+
+if (resolve(process.argv[1] ?? '') === fileURLToPath(import.meta.url)) {
+  const { entries } = await import(join(root, 'dist/src/operator/contract/methods.js'));
+  writeFileSync(join(root, 'docs/reference/methods.md'), describeMethods(entries));
+}
