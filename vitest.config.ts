@@ -16,6 +16,16 @@ const measuredTests = 'test/browser/load.test.ts';
 const pictures =
   isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
 
+/** These play with real processes, as a whole, what cheaper tests prove in parts. Only a long run has them. */
+const repetitions = isLongRun
+  ? []
+  : [
+      // `simulation/apps.test.ts` kills an app's node at every step.
+      'test/processes/apps-kill.test.ts',
+      // `actors/gossip` has the reports over two hops and the states of members.
+      'test/browser/two-hops.test.ts',
+    ];
+
 /** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */
 const [together, alone] = [0, 1];
 
@@ -33,14 +43,15 @@ export default defineConfig({
   test: {
     pool: 'forks',
     setupFiles: ['test/xstate-warnings.ts'],
-    // Three for two processors, because many tests wait.
-    maxWorkers: 3,
+    // Four for two processors, because many tests wait.
+    maxWorkers: 4,
     // Loading the sources takes more than a second of the processor, which nearly every file would need again.
     isolate: false,
     // Only tests that wait for time-outs are concurrent: all of a file wait together.
     maxConcurrency: 20,
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // These end a test that hangs. No test may reach them because the machine is busy.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     teardownTimeout: 10_000,
     // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll waits for.
     expect: { poll: { timeout: 40_000, interval: 100 } },
@@ -71,6 +82,7 @@ export default defineConfig({
         test: {
           name: 'processes',
           include: [processTests],
+          exclude: repetitions,
           sequence: { groupOrder: together },
         },
       },
@@ -79,9 +91,7 @@ export default defineConfig({
         test: {
           name: 'browser',
           include: [browserTests],
-          exclude: [measuredTests, ...pictures],
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
+          exclude: [measuredTests, ...pictures, ...repetitions],
           sequence: { groupOrder: together },
         },
       },
@@ -90,7 +100,6 @@ export default defineConfig({
         test: {
           name: 'browser-measured',
           include: [measuredTests],
-          testTimeout: 120_000,
           // Runs alone, because its measurements depend on the processor's load.
           fileParallelism: false,
           sequence: { groupOrder: alone },

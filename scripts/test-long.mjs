@@ -44,7 +44,7 @@ const steps = [
     title: 'kills of any node at any moment',
     script: vitest,
     options: ['run', 'test/processes/kill.test.ts', 'test/processes/apps-kill'],
-    env: { KILL_ROUNDS: '60', APPS_KILL_ROUNDS: '60' },
+    env: { KILL_ROUNDS: '60', APPS_KILL_ROUNDS: '60', LONG_RUN: '1' },
   },
   {
     title: 'passwords and values through every template helper',
@@ -65,13 +65,14 @@ const steps = [
     env: { LEAK_ROUNDS: '1000' },
   },
   {
-    title: 'variations of trees, simulated groves, models and enrolment, and the pictures of the manual',
+    title: 'variations of trees, simulated groves, models and real processes, and the pictures of the manual',
     script: vitest,
     options: [
       'run',
       'test/simulation',
       'test/models',
-      'test/processes/enrolment',
+      'test/processes',
+      'test/browser/two-hops',
       'test/browser/screenshots',
     ],
     env: { LONG_RUN: '1', TREE_SEEDS: '20' },

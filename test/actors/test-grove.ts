@@ -1,9 +1,7 @@
 /** Whole nodes, everything real but the network and the clock: `createGroveSystem` on SQLite, stepped by hand. */
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
-import { fdatasyncSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { fdatasyncSync, rmSync } from 'node:fs';
 import { createGroveSystem, type GroveSystem, type SettledRequest } from '../../actors/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
@@ -26,6 +24,7 @@ import { type FlushFile, type NodeStore, openStore } from '../../src/store/index
 import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';
+import { quickDirectory } from '../support/quick-directory.ts';
 
 export const operator: RequestActor = { kind: 'ctl', id: 'f0', display: 'ada' };
 const started = Date.UTC(2026, 4, 7, 12, 0, 0);
@@ -112,7 +111,7 @@ export class TestGrove {
   }
 
   directory(): string {
-    const directory = mkdtempSync(join(tmpdir(), 'grove-actors-'));
+    const directory = quickDirectory('grove-actors-');
     this.#directories.push(directory);
     return directory;
   }

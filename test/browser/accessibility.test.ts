@@ -1,4 +1,5 @@
 /** Every view and the dialogs: axe-core finds nothing serious, light and dark, and every control has a name for a screen reader. */
+
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { variations } from '../long-run.ts';
@@ -73,10 +74,7 @@ describe('access', () => {
   });
 
   // w[verify view.access]
-  it.each([
-    { size: 'a laptop', shape: {} },
-    { size: 'a phone', shape: phone },
-  ])(
+  it.each(variations({ size: 'a phone', shape: phone }, { size: 'a laptop', shape: {} }))(
     'is given to every view on $size, and nothing is wider than the window',
     { timeout: 300_000 },
     async ({ shape }) => {

@@ -1,8 +1,8 @@
 /** Runs `seedling-ctl` in this process and captures its output. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+
+import { rmSync } from 'node:fs';
 import { runCtl } from '../../src/cli/index.ts';
+import { quickDirectory } from '../support/quick-directory.ts';
 
 export interface CtlRun {
   readonly exitCode: number;
@@ -54,6 +54,6 @@ export async function ctl(argv: readonly string[], options: CtlOptions = {}): Pr
 
 /** A directory that stands for the user's own, and how to remove it. */
 export function temporaryDirectory(): { readonly path: string; remove(): void } {
-  const path = mkdtempSync(join(tmpdir(), 'ctl-'));
+  const path = quickDirectory('ctl-');
   return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }

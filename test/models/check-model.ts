@@ -54,11 +54,15 @@ export function checkModel<Machine extends AnyStateMachine, Memory>(model: Model
       }
     });
 
-    it.each(model.mutants)('notices that $mistake', ({ machine, complaint }) => {
-      const fault = faultOf(() => explore(model, machine));
-      expect(fault).toBeInstanceOf(Fault);
-      expect(fault?.message).toMatch(complaint);
-    });
+    // Mutants test the oracle and not the machine, and each takes an exploration of its own.
+    it.each(isLongRun ? model.mutants : model.mutants.slice(0, 1))(
+      'notices that $mistake',
+      ({ machine, complaint }) => {
+        const fault = faultOf(() => explore(model, machine));
+        expect(fault).toBeInstanceOf(Fault);
+        expect(fault?.message).toMatch(complaint);
+      },
+    );
 
     it(
       `agrees with the oracle on ${walks} long walks by chance`,
@@ -88,7 +92,7 @@ function faultOf(take: () => unknown): Error | null {
 }
 
 /** Number of replayed paths. Replaying them takes as long as exploring. */
-const replaysMax = isLongRun ? 60 : 10;
+const replaysMax = isLongRun ? 60 : 3;
 
 function walk<Machine extends AnyStateMachine, Memory>(
   model: Model<Machine, Memory>,

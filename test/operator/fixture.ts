@@ -3,8 +3,7 @@
  * time passes while a request waits for the actors, and when a test calls `grove.advance`.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { GroveEvent } from '../../machines/grove-events.ts';
@@ -26,6 +25,7 @@ import type { Json, RequestActor } from '../../src/protocol/types.ts';
 import { createEndpoint, createNodeSigner, type Identity, loadIdentity } from '../../src/transport/index.ts';
 import type { Connection, Endpoint } from '../../src/transport/types.ts';
 import { TestGrove, type TestNode, until } from '../actors/test-grove.ts';
+import { quickDirectory } from '../support/quick-directory.ts';
 
 export interface OperatorNode {
   readonly directory: string;
@@ -70,7 +70,7 @@ export interface NodeOptions {
 }
 
 export async function startNode(options: NodeOptions = {}): Promise<OperatorNode> {
-  const directory = mkdtempSync(join(tmpdir(), 'operator-'));
+  const directory = quickDirectory('operator-');
   if (options.authorizedKeys !== undefined)
     writeFileSync(join(directory, 'authorized_keys'), options.authorizedKeys);
   const identity = loadIdentity(directory);

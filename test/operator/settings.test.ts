@@ -1,7 +1,6 @@
 /** The methods about groups, levels and revert, on a real leader whose members are only invited. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+
+import { rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type GroveNode, startNode } from '../../src/daemon/index.ts';
 import {
@@ -14,6 +13,7 @@ import {
 import { decodeEnrolmentToken } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
+import { quickDirectory } from '../support/quick-directory.ts';
 
 type Params = { readonly [key: string]: Json };
 
@@ -25,7 +25,7 @@ let client: ClosableOperatorClient;
 let fingerprints: Map<string, string>;
 
 beforeEach(async () => {
-  dataDir = mkdtempSync(join(tmpdir(), 'grove-settings-'));
+  dataDir = quickDirectory('grove-settings-');
   node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   client = await connect(readLocalOperatorKey(dataDir));
   fingerprints = new Map([['office', node.fingerprint]]);

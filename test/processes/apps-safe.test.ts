@@ -1,8 +1,10 @@
 /** Safe changes with real nodes, sockets and files, and the upgrade from each release. */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { variations } from '../long-run.ts';
 import { releasedCommandLine, unpackReleased } from '../released/program.ts';
 import { Notes, publish, request, settled, show, startGrove } from './apps-support.ts';
 import { createPlace, type Place, type Watch } from './support.ts';
@@ -62,7 +64,7 @@ it('both ends of a link confirm a change by new connections, and undo one whose 
 });
 
 // g[verify apps.upgrade] i[verify app.older-nodes]
-it.each(['f6b46d1', 'ea6f906'] as const)(
+it.each(variations<'ea6f906' | 'f6b46d1'>('ea6f906', 'f6b46d1'))(
   'an upgrade from %s changes no file and runs no command',
   async (release) => {
     const old = await place.start('a', { program: unpackReleased(place.directory('released'), release) });

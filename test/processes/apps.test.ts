@@ -1,7 +1,9 @@
 /** Apps on three real nodes: changes of grove params run the members' commands as often as the rules say. */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isLongRun } from '../long-run.ts';
 import {
   createApp,
   type Member,
@@ -78,58 +80,62 @@ describe('a mapped param on three nodes', () => {
   });
 
   // g[verify actuation.deferral] g[verify actuation.once-per-payload] g[verify actuation.restart]
-  it('a slow app receives the last of five publishes, four of them combined into one run, and nothing more after a restart', async () => {
-    const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
-    const notes = new Notes(place, 'slow');
-    const gate = join(place.path, 'gate');
-    const four = new Notes(place, 'four');
-    const names = ['one', 'two', 'three', 'four'];
-    await createApp(member.watch, 'slow', notes.and('while [ ! -e "$1" ]; do sleep 0.02; done', gate));
-    await createApp(member.watch, 'four', four.command, { params: names.map((name) => ({ name })) });
-    await publish(leader.watch, member.watch, 'hail', 'first');
-    const map = { app: 'slow', app_param: 'greeting', grove_param: 'hail' };
-    await request(member.watch, '/grove/map', map);
-    for (const value of ['second', 'third', 'fourth', 'fifth', 'sixth'])
-      await publish(leader.watch, member.watch, 'hail', value);
-    await member.watch.event(({ type }) => type === 'grove.param-deferred', 'a deferral');
-    expect(paramOf('greeting', await show(member.watch, 'slow'))).toBe('first');
-    writeFileSync(gate, '');
-    expect(paramOf('greeting', await settled(member.watch, 'slow'))).toBe('sixth');
-    expect(notes.brief).toEqual([
-      ['bound', ['first']],
-      ['changed', ['sixth']],
-    ]);
+  // In `npm test`, `simulation/apps.test.ts` shows this.
+  it.runIf(isLongRun)(
+    'a slow app receives the last of five publishes, four of them combined into one run, and nothing more after a restart',
+    async () => {
+      const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
+      const notes = new Notes(place, 'slow');
+      const gate = join(place.path, 'gate');
+      const four = new Notes(place, 'four');
+      const names = ['one', 'two', 'three', 'four'];
+      await createApp(member.watch, 'slow', notes.and('while [ ! -e "$1" ]; do sleep 0.02; done', gate));
+      await createApp(member.watch, 'four', four.command, { params: names.map((name) => ({ name })) });
+      await publish(leader.watch, member.watch, 'hail', 'first');
+      const map = { app: 'slow', app_param: 'greeting', grove_param: 'hail' };
+      await request(member.watch, '/grove/map', map);
+      for (const value of ['second', 'third', 'fourth', 'fifth', 'sixth'])
+        await publish(leader.watch, member.watch, 'hail', value);
+      await member.watch.event(({ type }) => type === 'grove.param-deferred', 'a deferral');
+      expect(paramOf('greeting', await show(member.watch, 'slow'))).toBe('first');
+      writeFileSync(gate, '');
+      expect(paramOf('greeting', await settled(member.watch, 'slow'))).toBe('sixth');
+      expect(notes.brief).toEqual([
+        ['bound', ['first']],
+        ['changed', ['sixth']],
+      ]);
 
-    const apply = async (value: string) =>
-      request(leader.watch, '/grove/params/apply', {
-        set: names.map((name) => ({ name, kind: 'text', value })),
-      });
-    const { seq } = (await apply('a')) as { seq: number };
-    await member.watch.event(
-      ({ type, seq: at }) => type === 'grove.payload-applied' && at === seq,
-      'the four',
-    );
-    for (const name of names) {
-      await request(member.watch, '/grove/map', { app: 'four', app_param: name, grove_param: name });
+      const apply = async (value: string) =>
+        request(leader.watch, '/grove/params/apply', {
+          set: names.map((name) => ({ name, kind: 'text', value })),
+        });
+      const { seq } = (await apply('a')) as { seq: number };
+      await member.watch.event(
+        ({ type, seq: at }) => type === 'grove.payload-applied' && at === seq,
+        'the four',
+      );
+      for (const name of names) {
+        await request(member.watch, '/grove/map', { app: 'four', app_param: name, grove_param: name });
+        await settled(member.watch, 'four');
+      }
+      const next = ((await apply('b')) as { seq: number }).seq;
+      await member.watch.event(
+        ({ type, seq: at }) => type === 'grove.param-applied' && at === next,
+        'them again',
+      );
       await settled(member.watch, 'four');
-    }
-    const next = ((await apply('b')) as { seq: number }).seq;
-    await member.watch.event(
-      ({ type, seq: at }) => type === 'grove.param-applied' && at === next,
-      'them again',
-    );
-    await settled(member.watch, 'four');
-    expect(four.brief).toHaveLength(5);
-    expect(four.runs[4]?.changed.map(({ name }) => name).toSorted()).toEqual(names.toSorted());
+      expect(four.brief).toHaveLength(5);
+      expect(four.runs[4]?.changed.map(({ name }) => name).toSorted()).toEqual(names.toSorted());
 
-    const { listening } = member.daemon;
-    await member.daemon.stop();
-    const again = await place.start('b', { listen: listening });
-    const watch = await place.follow(again);
-    await publish(leader.watch, watch, 'other', 'x');
-    await settled(watch, 'four');
-    expect([notes.brief.length, four.brief.length]).toEqual([2, 5]);
-  });
+      const { listening } = member.daemon;
+      await member.daemon.stop();
+      const again = await place.start('b', { listen: listening });
+      const watch = await place.follow(again);
+      await publish(leader.watch, watch, 'other', 'x');
+      await settled(watch, 'four');
+      expect([notes.brief.length, four.brief.length]).toEqual([2, 5]);
+    },
+  );
 });
 
 describe('secret params', () => {

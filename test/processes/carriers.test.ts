@@ -1,10 +1,12 @@
 /** Groves whose nodes have different carriers: QUIC, TCP, or both. */
+
 import { execFile } from 'node:child_process';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { copyInstallation } from '../../scripts/copy-installation.mjs';
+import { variations } from '../long-run.ts';
 import { unusedPort } from '../unused-port.ts';
 import { formGrove, publishTo } from './publishing.ts';
 import { createPlace, type Place } from './support.ts';
@@ -53,10 +55,12 @@ describe('a grove of nodes with different carriers', () => {
   });
 
   // t[verify dial.carriers]
-  it.each([
-    ['TCP', 'QUIC', '--no-quic', '--no-tcp'],
-    ['QUIC', 'TCP', '--no-tcp', '--no-quic'],
-  ])('spreads payloads from a leader on %s to a member on %s, through one that has both', async (...used) => {
+  it.each(
+    variations<[string, string, string, string]>(
+      ['TCP', 'QUIC', '--no-quic', '--no-tcp'],
+      ['QUIC', 'TCP', '--no-tcp', '--no-quic'],
+    ),
+  )('spreads payloads from a leader on %s to a member on %s, through one that has both', async (...used) => {
     const [, , leaderOption, memberOption] = used;
     const [leader, both, member] = [
       await place.start('leader', { argv: [leaderOption], listen: [`127.0.0.1:${await unusedPort()}`] }),

@@ -1,7 +1,9 @@
 /** Running nodes whose database was damaged while they were off. */
+
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isLongRun } from '../long-run.ts';
 import { createPlace, type Place } from './support.ts';
 
 describe('a leader whose disk damaged the newest payload', () => {
@@ -64,7 +66,8 @@ describe('a leader whose disk damaged an earlier version', () => {
   afterEach(() => place.clear());
 
   // i[verify daemon.repaired] i[verify daemon.damage]
-  it('says that only the history lacks it, and publishes', async () => {
+  // In `npm test`, `store/repair-grove.test.ts` shows this.
+  it.runIf(isLongRun)('says that only the history lacks it, and publishes', async () => {
     const first = await place.start('a');
     await first.ask('grove', 'init', '--label', 'a');
     await first.ask('grove', 'param', 'set', 'door', 'open');

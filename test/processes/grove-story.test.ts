@@ -1,8 +1,10 @@
 /** The first day of a grove, as its operators live it: three nodes started by hand, one of them away for a while. */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { encodeInvite } from '../../src/protocol/index.ts';
+import { isLongRun } from '../long-run.ts';
 import { createPlace, ctlProgram, type Daemon, type Place, type Watch } from './support.ts';
 
 const execute = promisify(execFile);
@@ -11,41 +13,47 @@ describe('three nodes on one machine', () => {
   let place: Place;
   afterEach(() => place.clear());
 
-  it('form a grove, one of them while the leader is away, and share what the leader sets', async () => {
-    place = createPlace();
-    const first = await place.start('a');
-    const b = await place.start('b');
-    const c = await place.start('c');
+  // In `npm test`, the conversation `join-through-a-member` shows this.
+  it.runIf(isLongRun)(
+    'form a grove, one of them while the leader is away, and share what the leader sets',
+    async () => {
+      place = createPlace();
+      const first = await place.start('a');
+      const b = await place.start('b');
+      const c = await place.start('c');
 
-    expect(await first.ask('grove', 'init', '--label', 'a')).toMatchObject({ seq: 1 });
-    const invited = (await first.ask('grove', 'invite', b.fingerprint, 'b')) as { invite: string };
-    expect(await first.ask('grove', 'invite', c.fingerprint, 'c')).toMatchObject({
-      seq: 3,
-      members_count: 3,
-    });
-    expect(await b.ask('grove', 'join', invited.invite)).toMatchObject({ seq: 3 });
+      expect(await first.ask('grove', 'init', '--label', 'a')).toMatchObject({ seq: 1 });
+      const invited = (await first.ask('grove', 'invite', b.fingerprint, 'b')) as { invite: string };
+      expect(await first.ask('grove', 'invite', c.fingerprint, 'c')).toMatchObject({
+        seq: 3,
+        members_count: 3,
+      });
+      expect(await b.ask('grove', 'join', invited.invite)).toMatchObject({ seq: 3 });
 
-    // The leader is away. Any member lets an invited node in.
-    expect(await first.stop()).toEqual({ code: 0, signal: null });
-    const joined = await c.ask('grove', 'join', b.listening[0], b.fingerprint, first.fingerprint);
-    expect(joined).toMatchObject({ seq: 3, leader_fp: first.fingerprint });
+      // The leader is away. Any member lets an invited node in.
+      expect(await first.stop()).toEqual({ code: 0, signal: null });
+      const joined = await c.ask('grove', 'join', b.listening[0], b.fingerprint, first.fingerprint);
+      expect(joined).toMatchObject({ seq: 3, leader_fp: first.fingerprint });
 
-    // The node restarts with a new port that no other node knows.
-    const a = await place.start('a');
-    const watches = await Promise.all([a, b, c].map((daemon) => daemon.follow()));
-    for (const watch of watches) await watch.until(() => linkedTo(watch, 2), 'a link to both others');
+      // The node restarts with a new port that no other node knows.
+      const a = await place.start('a');
+      const watches = await Promise.all([a, b, c].map((daemon) => daemon.follow()));
+      for (const watch of watches) await watch.until(() => linkedTo(watch, 2), 'a link to both others');
 
-    const setAt = performance.now();
-    expect(await a.ask('grove', 'param', 'set', 'greeting', 'hello')).toMatchObject({ seq: 4 });
-    const answeredMs = performance.now() - setAt;
-    await Promise.all([b, c].map((daemon) => paramArrived(daemon, watches, 'hello')));
-    const arrivedMs = performance.now() - setAt;
-    console.info(
-      `grove param set: answered after ${answeredMs.toFixed(0)} ms, listed on both others after ${arrivedMs.toFixed(0)} ms`,
-    );
-    const hashes = await Promise.all([a, b, c].map(async (daemon) => (await statusOf(daemon)).payload_hash));
-    expect(new Set(hashes).size).toBe(1);
-  });
+      const setAt = performance.now();
+      expect(await a.ask('grove', 'param', 'set', 'greeting', 'hello')).toMatchObject({ seq: 4 });
+      const answeredMs = performance.now() - setAt;
+      await Promise.all([b, c].map((daemon) => paramArrived(daemon, watches, 'hello')));
+      const arrivedMs = performance.now() - setAt;
+      console.info(
+        `grove param set: answered after ${answeredMs.toFixed(0)} ms, listed on both others after ${arrivedMs.toFixed(0)} ms`,
+      );
+      const hashes = await Promise.all(
+        [a, b, c].map(async (daemon) => (await statusOf(daemon)).payload_hash),
+      );
+      expect(new Set(hashes).size).toBe(1);
+    },
+  );
 
   it('are operated by the installed programs alike', async () => {
     place = createPlace();

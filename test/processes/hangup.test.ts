@@ -1,8 +1,10 @@
 /** `seedlingd` as a shell starts it: with SIGHUP ignored and not, and with the options for Node. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
+import { variations } from '../long-run.ts';
 import { createPlace, type Place } from './support.ts';
 
 /** Drops the first argument, which is Node: then the shell line at the top of the program starts it. */
@@ -16,10 +18,12 @@ describe('a node whose terminal closes', () => {
   afterEach(() => place.clear());
 
   // i[verify daemon.hangup]
-  it.each([
-    ['nohup', ['sh', '-c', 'shift; exec nohup "$@"', 'sh']],
-    ['a shell that ignores SIGHUP', ['sh', '-c', `trap '' HUP; ${byName}`, 'sh']],
-  ])('goes on under %s, and stops at SIGTERM', async (_name, through) => {
+  it.each(
+    variations<[string, string[]]>(
+      ['nohup', ['sh', '-c', 'shift; exec nohup "$@"', 'sh']],
+      ['a shell that ignores SIGHUP', ['sh', '-c', `trap '' HUP; ${byName}`, 'sh']],
+    ),
+  )('goes on under %s, and stops at SIGTERM', async (_name, through) => {
     const node = await place.start('a', { through });
     node.process.kill('SIGHUP');
     // A node that stops refuses this.

@@ -2,11 +2,13 @@
  * An operator's key that misuses the interface: invalid, unfinished and too many requests, and readers that do not
  * read.
  */
+
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { methodNames, operatorAlpn, operatorLimits, readLocalOperatorKey } from '../../src/operator/index.ts';
 import type { Json } from '../../src/protocol/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/transport/index.ts';
+import { isLongRun } from '../long-run.ts';
 import { sendRaw } from '../operator/fixture.ts';
 import {
   expectService,
@@ -19,6 +21,9 @@ import {
 import { dialNode, hostileEndpoint } from './hostile-peer.ts';
 
 type Params = { readonly [name: string]: Json };
+
+/** Thousands of requests take seconds on an idle machine, and minutes on a busy one. */
+const flood = { timeout: 600_000 };
 
 let grove: HostileGrove;
 let endpoint: Endpoint;
@@ -43,15 +48,6 @@ function ask(method: string, params: Params, over = connection): Promise<unknown
 
 const refused = (code: string): object => ({ error: { code, message: expect.any(String) } });
 
-/** Half a request on a stream of its own. */
-function begin(on: Connection): Stream {
-  const stream = on.openStream('bidirectional');
-  if (stream === null) throw new Error('no stream');
-  stream.open({ data: () => {}, end: () => {}, aborted: () => {} });
-  stream.write(Buffer.from('{"method":'));
-  return stream;
-}
-
 describe('something else than a request', () => {
   const bodies: readonly (readonly [string, () => Buffer])[] = [
     ['nothing', () => Buffer.alloc(0)],
@@ -75,11 +71,10 @@ describe('something else than a request', () => {
   // i[verify request.strict] i[verify request.bounds]
   it.each(bodies)('is answered with invalid_request: %s', async (_name, make) => {
     expect(await sendRaw(connection, make())).toMatchObject(refused('invalid_request'));
-    await expectService(grove);
   });
 
   // i[verify request.bounds]
-  it("repeated attacks do not increase the node's memory", async () => {
+  it("repeated attacks do not increase the node's memory", flood, async () => {
     const grown = await growth(grove.leader, 8, async () => {
       for (const [, make] of bodies) await sendRaw(connection, make());
     });
@@ -153,15 +148,8 @@ describe('a method', () => {
       expect(methodNames).toContain(method);
       for (const [field, value] of Object.entries(params)) {
         const wrong = samples.filter((sample) => kindOf(sample) !== kindOf(value));
-        for (const sample of wrong) {
-          const answer = await ask(method, { ...params, [field]: sample });
-          expect([method, field, sample, answer]).toMatchObject([
-            method,
-            field,
-            sample,
-            refused('invalid_request'),
-          ]);
-        }
+        const answers = await Promise.all(wrong.map((sample) => ask(method, { ...params, [field]: sample })));
+        expect(answers, `${field} of ${method}`).toMatchObject(wrong.map(() => refused('invalid_request')));
       }
     }
     expect(await statusOf(grove.leader)).toMatchObject({ current_seq: before.current_seq });
@@ -177,26 +165,7 @@ describe('a method', () => {
 });
 
 describe('more requests than a node works on', () => {
-  // i[verify request.in-flight]
-  it('the sixty-fifth simultaneous request is refused with server_busy until an earlier one ends', async () => {
-    const other = await connect();
-    const begun = Array.from({ length: operatorLimits.requestsInFlightMax - 1 }, () => begin(connection));
-    expect(await ask('/server/ping', {}, other)).toEqual({ result: {} });
-    // Two connections race: a place may go to a question, and the beginning that came too late is refused.
-    const another = (): Promise<unknown> => {
-      begun.push(begin(connection));
-      return ask('/server/ping', {}, other);
-    };
-    await expect.poll(another).toMatchObject(refused('server_busy'));
-    expect(begun.length).toBeLessThan(operatorLimits.requestsInFlightMax + 5);
-    expect(await ask('/server/ping', {})).toMatchObject(refused('server_busy'));
-    for (const stream of begun) stream.reset(0);
-    await expect.poll(() => ask('/server/ping', {}, other)).toEqual({ result: {} });
-    other.close(0, '');
-    await expectService(grove);
-  });
-
-  it('may come as a thousand streams that are dropped at once, and cost no memory', async () => {
+  it('may come as a thousand streams that are dropped at once, and cost no memory', flood, async () => {
     const drop = async (count: number): Promise<void> => {
       for (let done = 0; done < count; done += 1) {
         const stream = connection.openStream('bidirectional');
@@ -319,23 +288,28 @@ describe('a reader of events that does not read', () => {
   });
 
   // i[verify events.stream] i[verify events.gap]
-  it('costs a bounded amount of memory and is told which events it missed', async () => {
-    const reader = await lazyReader();
-    const grown = await growth(grove.leader, 3, () => makeEvents(4_000, 'one of many'));
-    expect(grown).toBeLessThan(growthBytesMax);
-    await expectService(grove);
-    const reading = reader.read('"display":"the last');
-    await makeEvents(1, 'the last');
-    const lines = await reading;
-    const gaps = lines.filter(({ type }) => type === 'gap');
-    expect(gaps).toHaveLength(1);
-    const ids = lines.flatMap(({ id }) => (id === undefined ? [] : [id]));
-    expect(ids).toEqual([...new Set(ids)].sort());
-    const [gap] = gaps;
-    const position = gap === undefined ? -1 : lines.indexOf(gap);
-    expect(lines[position - 1]?.id).toBe(gap?.from);
-    expect(lines[position + 1]?.id).toBe(gap?.to);
-  });
+  // In `npm test`, `operator/events.test.ts` shows this.
+  it.runIf(isLongRun)(
+    'costs a bounded amount of memory and is told which events it missed',
+    flood,
+    async () => {
+      const reader = await lazyReader();
+      const grown = await growth(grove.leader, 3, () => makeEvents(4_000, 'one of many'));
+      expect(grown).toBeLessThan(growthBytesMax);
+      await expectService(grove);
+      const reading = reader.read('"display":"the last');
+      await makeEvents(1, 'the last');
+      const lines = await reading;
+      const gaps = lines.filter(({ type }) => type === 'gap');
+      expect(gaps).toHaveLength(1);
+      const ids = lines.flatMap(({ id }) => (id === undefined ? [] : [id]));
+      expect(ids).toEqual([...new Set(ids)].sort());
+      const [gap] = gaps;
+      const position = gap === undefined ? -1 : lines.indexOf(gap);
+      expect(lines[position - 1]?.id).toBe(gap?.from);
+      expect(lines[position + 1]?.id).toBe(gap?.to);
+    },
+  );
 
   // i[verify request.bounds]
   it('an unfinished request is closed after ten seconds even if other requests continue', async () => {

@@ -1,6 +1,8 @@
 /** A leader that is killed for good: a standby goes on with one command, and the old leader follows when it comes back. */
+
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isLongRun } from '../long-run.ts';
 import { createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
 interface Status {
@@ -97,7 +99,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify terms.hand-over] g[verify terms.who-may-sign]
-  it('is followed by a member that was off for three changes of leaders', async () => {
+  // In `npm test`, the scenario `away-for-three-terms` shows this.
+  it.runIf(isLongRun)('is followed by a member that was off for three changes of leaders', async () => {
     const [a, b, c, d] = await grove('a', 'b', 'c', 'd');
     if (a === undefined || b === undefined || c === undefined || d === undefined)
       throw new Error('four nodes');
@@ -122,7 +125,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify terms.recovery]
-  it('has a new leader by the recovery key, on a member that is no standby', async () => {
+  // In `npm test`, `leader-procedures.test.ts` shows this.
+  it.runIf(isLongRun)('has a new leader by the recovery key, on a member that is no standby', async () => {
     const [a, b, c] = await grove('a', 'b', 'c');
     if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
     const file = `${place.path}/grove.key`;
@@ -186,7 +190,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify membership.instead]
-  it('is not lost to a node whose join of another grove fails', async () => {
+  // In `npm test`, `actors/change-groves.test.ts` shows this.
+  it.runIf(isLongRun)('is not lost to a node whose join of another grove fails', async () => {
     const [a, b] = await grove('a', 'b');
     const other = await place.start('other');
     if (a === undefined || b === undefined) throw new Error('two nodes');

@@ -1,7 +1,9 @@
 /** A leader whose data directory is restored from a backup never publishes an old number again. */
+
 import { cpSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { OperatorClient } from '../../src/operator/index.ts';
+import { isLongRun } from '../long-run.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
 describe('a leader restored from an old backup', () => {
@@ -17,7 +19,8 @@ describe('a leader restored from an old backup', () => {
   afterAll(() => place.clear());
 
   // g[verify leader.hold]
-  it('publishes without reports of members when it is forced', async () => {
+  // In `npm test`, `actors/recovery.test.ts` shows this.
+  it.runIf(isLongRun)('publishes without reports of members when it is forced', async () => {
     const a = await place.start('a');
     expect(await a.ask('grove', 'param', 'set', 'greeting', 'forced', '--force')).toMatchObject({ seq: 3 });
     expect(await codes((await a.follow()).client)).not.toContain('holding');

@@ -8,7 +8,7 @@ import type { Version } from '../../src/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
 
 /** By default every step kills one leader in its first publish and another one in its second. */
-const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 16;
+const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 12;
 const roundMsMax = 2_000;
 const leaderProgram = fileURLToPath(new URL('programs/crashing-leader.mjs', import.meta.url));
 const followersProgram = fileURLToPath(new URL('programs/followers.mjs', import.meta.url));

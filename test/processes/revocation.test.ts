@@ -1,5 +1,7 @@
 /** A removed member: how it learns of the removal, what it keeps, and that every member refuses it. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isLongRun } from '../long-run.ts';
 import { askUntil, createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
 interface Status {
@@ -87,78 +89,86 @@ describe('a member that is revoked', () => {
   });
 
   // g[verify store.revoked] g[verify gossip.trust]
-  it('is still removed after a restart, and returns only with a new invitation', async () => {
-    const atC = await c.follow();
-    await a.ask('grove', 'revoke', c.fingerprint);
-    await atC.event(lostLinkTo(a), 'the end of the link');
-    await c.stop();
-    c = await place.start('c', { listen: c.listening });
-    expect(await c.ask('grove', 'status')).toMatchObject({ state: 'revoked', current_seq: 5 });
-    await c.stop();
-    expect(c.log()).toContainEqual(expect.objectContaining({ level: 40, code: 'revoked' }));
-    c = await place.start('c', { listen: c.listening });
+  // In `npm test`, `actors/revoked.test.ts` shows this.
+  it.runIf(isLongRun)(
+    'is still removed after a restart, and returns only with a new invitation',
+    async () => {
+      const atC = await c.follow();
+      await a.ask('grove', 'revoke', c.fingerprint);
+      await atC.event(lostLinkTo(a), 'the end of the link');
+      await c.stop();
+      c = await place.start('c', { listen: c.listening });
+      expect(await c.ask('grove', 'status')).toMatchObject({ state: 'revoked', current_seq: 5 });
+      await c.stop();
+      expect(c.log()).toContainEqual(expect.objectContaining({ level: 40, code: 'revoked' }));
+      c = await place.start('c', { listen: c.listening });
 
-    await c.ask('grove', 'leave');
-    const refused = await c.ctl('grove', 'join', b.listening[0], b.fingerprint, a.fingerprint);
-    expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
-    expect(refused.stderr).toContain('this node was revoked: the leader has to invite it again');
+      await c.ask('grove', 'leave');
+      const refused = await c.ctl('grove', 'join', b.listening[0], b.fingerprint, a.fingerprint);
+      expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
+      expect(refused.stderr).toContain('this node was revoked: the leader has to invite it again');
 
-    const { invite } = (await a.ask('grove', 'invite', c.fingerprint, 'c again')) as { invite: string };
-    expect(await c.ask('grove', 'join', invite)).toMatchObject({ seq: 6 });
-    expect(await c.ask('grove', 'status')).toMatchObject({ state: 'following' });
-  });
+      const { invite } = (await a.ask('grove', 'invite', c.fingerprint, 'c again')) as { invite: string };
+      expect(await c.ask('grove', 'join', invite)).toMatchObject({ seq: 6 });
+      expect(await c.ask('grove', 'status')).toMatchObject({ state: 'following' });
+    },
+  );
 
   // g[verify gossip.suspicion] g[verify gossip.trust]
-  it('a member that was removed while it was stopped is refused by every member and told the reason by the leader', async () => {
-    await c.stop();
-    await a.ask('grove', 'revoke', c.fingerprint);
-    const atB = await b.follow('');
-    await atB.event(({ type, seq }) => type === 'grove.payload-applied' && seq === 5, 'the revocation');
-    await a.stop();
+  // In `npm test`, `actors/gossip/gossip.test.ts` shows this.
+  it.runIf(isLongRun)(
+    'a member that was removed while it was stopped is refused by every member and told the reason by the leader',
+    async () => {
+      await c.stop();
+      await a.ask('grove', 'revoke', c.fingerprint);
+      const atB = await b.follow('');
+      await atB.event(({ type, seq }) => type === 'grove.payload-applied' && seq === 5, 'the revocation');
+      await a.stop();
 
-    // A report by a single member is not believed, but that member refuses the link.
-    c = await place.start('c', { listen: c.listening, argv: ['--log-level', 'debug'] });
-    const atC = await c.follow('');
-    await askUntil(
-      atC.client,
-      '/grove/peers',
-      (peers) => (String(peerOf(peers, b)?.last_error).includes('revoked: seq=5') ? true : null),
-      'the refusal',
-    );
-    expect(await statusOf(atC)).toMatchObject({ state: 'following', current_seq: 4, connected_peers: 0 });
-    expect((await statusOf(atC)).problems.map(({ code }) => code)).toContain('no-links');
+      // A report by a single member is not believed, but that member refuses the link.
+      c = await place.start('c', { listen: c.listening, argv: ['--log-level', 'debug'] });
+      const atC = await c.follow('');
+      await askUntil(
+        atC.client,
+        '/grove/peers',
+        (peers) => (String(peerOf(peers, b)?.last_error).includes('revoked: seq=5') ? true : null),
+        'the refusal',
+      );
+      expect(await statusOf(atC)).toMatchObject({ state: 'following', current_seq: 4, connected_peers: 0 });
+      expect((await statusOf(atC)).problems.map(({ code }) => code)).toContain('no-links');
 
-    // The leader is.
-    a = await place.start('a', { listen: a.listening });
-    await c.stop();
-    c = await place.start('c', { listen: c.listening });
-    const again = await c.follow('');
-    const status = await askUntil(
-      again.client,
-      '/grove/status',
-      (answer) => {
-        const { state, ...others } = answer as unknown as Status;
-        return state === 'suspected-revoked' ? others : null;
-      },
-      'the suspicion',
-    );
-    expect(status).toMatchObject({ is_member: true, current_seq: 4, connected_peers: 0 });
-    expect(status.problems).toContainEqual(
-      expect.objectContaining({
-        code: 'suspected-revoked',
-        message: expect.stringContaining('ask the operator of the leader'),
-      }),
-    );
-    expect(await c.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'hello' }]);
-    for (const watch of [await a.follow(''), atB]) {
-      const revoked = await watch.event(({ type }) => type === 'grove.member-revoked', 'the revocation');
-      const later = watch.events.slice(watch.events.indexOf(revoked));
-      expect(later.filter(gotLinkTo(c))).toEqual([]);
-    }
-    await b.stop();
-    const refused = { level: 40, msg: 'a connection was refused', fingerprint: c.fingerprint };
-    expect(b.log()).toContainEqual(expect.objectContaining({ ...refused, code: 4, reason: 'seq=5' }));
-  });
+      // The leader is.
+      a = await place.start('a', { listen: a.listening });
+      await c.stop();
+      c = await place.start('c', { listen: c.listening });
+      const again = await c.follow('');
+      const status = await askUntil(
+        again.client,
+        '/grove/status',
+        (answer) => {
+          const { state, ...others } = answer as unknown as Status;
+          return state === 'suspected-revoked' ? others : null;
+        },
+        'the suspicion',
+      );
+      expect(status).toMatchObject({ is_member: true, current_seq: 4, connected_peers: 0 });
+      expect(status.problems).toContainEqual(
+        expect.objectContaining({
+          code: 'suspected-revoked',
+          message: expect.stringContaining('ask the operator of the leader'),
+        }),
+      );
+      expect(await c.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'hello' }]);
+      for (const watch of [await a.follow(''), atB]) {
+        const revoked = await watch.event(({ type }) => type === 'grove.member-revoked', 'the revocation');
+        const later = watch.events.slice(watch.events.indexOf(revoked));
+        expect(later.filter(gotLinkTo(c))).toEqual([]);
+      }
+      await b.stop();
+      const refused = { level: 40, msg: 'a connection was refused', fingerprint: c.fingerprint };
+      expect(b.log()).toContainEqual(expect.objectContaining({ ...refused, code: 4, reason: 'seq=5' }));
+    },
+  );
 });
 
 async function statusOf({ client }: Watch): Promise<Status> {

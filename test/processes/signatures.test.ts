@@ -1,7 +1,9 @@
 /** Groves whose nodes sign with different libraries. */
+
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { copyInstallation } from '../../scripts/copy-installation.mjs';
+import { variations } from '../long-run.ts';
 import { formGrove } from './publishing.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
@@ -11,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => place.clear());
 
-it.each(['leader', 'member'])(
+it.each(variations('leader', 'member'))(
   'a %s without libsodium shares a grove with a node that has it',
   async (role) => {
     const installed = copyInstallation(place.directory('installation'), ['sodium-native']);

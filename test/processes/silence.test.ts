@@ -2,11 +2,13 @@
  * Connections that end in silence: between machines whose network drops packets, and to a node that was killed. Both ends need
  * half a minute to notice, so these tests wait together.
  */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, type ExpectStatic, it as plain, type TestContext } from 'vitest';
 import type { Rollout } from '../../src/operator/control.ts';
 import type { EventLine } from '../../src/operator/index.ts';
+import { variations } from '../long-run.ts';
 import { type Cable, canSeparate, layCable, type Machine } from './namespaces.ts';
 import { type Child, createPlace, ctlProgram, type Daemon, type Place, startChild } from './support.ts';
 
@@ -78,10 +80,10 @@ async function converge({ leader, member, expect }: Own<Grove>, letter: string):
 
 describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   // g[verify dial.own-addresses] g[verify dial.wake]
-  for (const [who, end, ip] of [
+  for (const [who, end, ip] of variations<[string, 'left' | 'right', string]>(
     ['leader', 'left', '10.30.0.11'],
     ['member', 'right', '10.30.0.12'],
-  ] as const)
+  ))
     it(`dial each other again without a command when the ${who} gets another IP address`, async ({
       place,
       cable,
@@ -103,11 +105,11 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   }, 400_000);
 
   // t[verify dial.carriers]
-  for (const [where, ends] of [
+  for (const [where, ends] of variations<[string, ('left' | 'right')[]]>(
     ['towards the leader', ['left']],
     ['towards the member', ['right']],
     ['both ways', ['left', 'right']],
-  ] as const)
+  ))
     it(`form a grove though the network loses all UDP ${where}`, async ({ place, cable, expect }) => {
       for (const end of ends) await cable[end].lose('meta l4proto udp');
       await converge(await formGrove({ place, cable, expect }), 'a');

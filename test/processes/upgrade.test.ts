@@ -1,6 +1,8 @@
 /** A grove of the released version that is upgraded while it runs, one node after the other. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
+import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import type { AppAnswer } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place, type Watch } from './support.ts';
@@ -34,10 +36,12 @@ describe('a grove of the released version', () => {
   });
   afterEach(() => place.clear());
 
-  it.each([
-    ['leader first', ['leader', 'office', 'clinic']],
-    ['leader last', ['clinic', 'office', 'leader']],
-  ] as const)(
+  it.each(
+    variations<[string, Name[]]>(
+      ['leader first', ['leader', 'office', 'clinic']],
+      ['leader last', ['clinic', 'office', 'leader']],
+    ),
+  )(
     'keeps its links and values when it is upgraded node by node, the %s',
     async (_title, order) => {
       const started = await Promise.all(

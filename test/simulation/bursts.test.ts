@@ -1,4 +1,5 @@
 /** Payloads and reports while publishes follow each other closely. */
+
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { isLongRun, variations } from '../long-run.ts';
@@ -47,11 +48,13 @@ it.each(variations(6_200, 5_000, 6_600, 7_800))(
 );
 
 // g[verify gossip.burst]
-it.each([
-  { nodes: 3, seed: 2, at: 10_600 },
-  { nodes: 4, seed: 1, at: 9_400 },
-  { nodes: 4, seed: 2, at: 10_600 },
-])(
+it.each(
+  variations(
+    { nodes: 3, seed: 2, at: 10_600 },
+    { nodes: 4, seed: 1, at: 9_400 },
+    { nodes: 4, seed: 2, at: 10_600 },
+  ),
+)(
   'a member whose eager link goes silent in a burst lags less than three seconds ($nodes nodes, seed $seed)',
   ({ nodes, seed, at }) => {
     const { world } = play({ seed, nodes, warmUp: 1, plan: burstWithSilentLink(at), keepsTrace: true });

@@ -1,4 +1,5 @@
 /** Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand members. */
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bookOf, verdictsOf } from '../../actors/index.ts';
 import { waitingPayloadsMax } from '../../actors/links/send-slots.ts';
@@ -8,6 +9,7 @@ import { reachable } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { partition } from '../../src/simulation/world/conditions.ts';
 import type { SimulatedNode } from '../../src/simulation/world/simulated-node.ts';
 import { World, type WorldOptions } from '../../src/simulation/world/world.ts';
+import { variations } from '../long-run.ts';
 
 const minute = 60_000;
 
@@ -163,7 +165,7 @@ describe('behind two hubs', () => {
 
 describe('where all reach all', () => {
   // g[verify dial.metered] g[verify hint.metered]
-  it.each([7, 12])(
+  it.each(variations(7, 12))(
     'a metered member of %i keeps one link for under 2.5 MB a day, and others cost under 15',
     (nodes) => {
       const metered = [3, 4, 5];

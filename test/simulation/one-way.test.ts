@@ -1,4 +1,5 @@
 /** The daemon, the inspector and the simulation run the same machines in the same way. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { startNode } from '../../src/daemon/node.ts';
 import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import type { WorldInspector } from '../../src/simulation/world/simulated-node.ts';
-import { isLongRun } from '../long-run.ts';
+import { isLongRun, variations } from '../long-run.ts';
 
 function play(name: string, inspector: WorldInspector | null) {
   const scenario = scenarioNamed(name);
@@ -25,7 +26,7 @@ function play(name: string, inspector: WorldInspector | null) {
   return played;
 }
 
-it.each(['everything', 'leader-dies'])(
+it.each(variations('everything', 'leader-dies'))(
   'the scenario %s has the same trace with and without an inspector',
   (name) => {
     expect(play(name, { of: () => () => {} }).hash).toBe(play(name, null).hash);

@@ -76,12 +76,12 @@ export function walk(
   property = '',
 ): void {
   visit(node, parent, property);
-  for (const [name, value] of Object.entries(node)) {
-    for (const child of Array.isArray(value) ? value : [value]) {
-      if (isNode(child)) {
-        walk(child, visit, node, name);
-      }
-    }
+  // This loop runs millions of times, so it makes no lists.
+  for (const name in node) {
+    const value = node[name];
+    if (isNode(value)) walk(value, visit, node, name);
+    else if (Array.isArray(value))
+      for (const child of value) if (isNode(child)) walk(child, visit, node, name);
   }
 }
 
