@@ -1,5 +1,5 @@
 /**
- * Seeded sequences of every publishing command on real nodes. After each command every key that ever was a member tries every secret. The
+ * Seeded sequences of the commands with which one leader publishes, on real nodes. After each command every key that ever was a member tries every secret. The
  * test knows nothing of the leader's rule: only what the operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
  */
 import { expect, it } from 'vitest';
@@ -83,6 +83,10 @@ class Operator {
       () => maybeForced('revert', version()),
       () => maybeForced('revert', version(), '--groups'),
       () => maybeForced('revert', version(), '--secrets'),
+      () => maybeForced('undo'),
+      () => maybeForced('undo', version()),
+      () => admitting('group', 'move', group(), group(), member()),
+      () => plain('group', 'rename', group(), group()),
       () => this.#oldFile(),
       () => this.#oldFile(),
       () => plain('rename', member(), this.#fresh()),

@@ -109,3 +109,28 @@ it('a first value for every member of a secret of groups or members is refused, 
   await setSecret(leader, 'group-key', 'two', '--for-all');
   expect(await setSecret(leader, 'group-key', 'three')).not.toContain(warning);
 });
+
+// g[verify secret.unasked-readers]
+it('neither a revert, an undo nor an old file puts a member back into a group with a renewed secret, unless forced', async () => {
+  const {
+    nodes: [leader],
+    seq,
+  } = await groveWithLevelSecrets();
+  const file = join(leader.dataDir, 'settings.yaml');
+  writeFileSync(file, await leader.run('grove', 'export'));
+  await leader.run('grove', 'group', 'remove', 'north', 'clinic-2');
+  await setSecret(leader, 'group-key', 'two', '--on', 'north');
+  expect(await leader.json('grove', 'revert', String(seq))).toMatchObject({ changes: [] });
+  const named = expect.stringContaining('clinic-2 could then read group-key on north');
+  for (const words of [
+    ['revert', String(seq), '--groups'],
+    ['undo', String(seq + 1)],
+    ['apply', file],
+  ]) {
+    expect(await leader.run('grove', ...words, '--dry-run')).toEqual(named);
+    expect(await leader.attempt('grove', ...words)).toMatchObject({ exitCode: 1, stderr: named });
+  }
+  expect(await leader.run('grove', 'apply', file, '--force')).toContain(
+    'clinic-2 can now read group-key on north',
+  );
+});
