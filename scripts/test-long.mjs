@@ -98,6 +98,11 @@ const steps = [
     script: simulation,
     options: ['--scenario', 'groups-and-trials', '--seeds', '2000'],
   },
+  {
+    title: 'seeds of changes of a service that meet a second fault',
+    script: simulation,
+    options: ['--scenario', 'apps-second-fault', '--seeds', '2000'],
+  },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,

@@ -4,7 +4,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { GrovePorts } from '../../actors/index.ts';
-import { noSafety } from '../../src/apps/rules/index.ts';
+import { type PhaseChange, settledPhase } from '../../src/apps/rules/index.ts';
 import type { Played } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
@@ -111,11 +111,11 @@ function firstRoundAt({ world }: Played): number {
 }
 
 describe('what goes wrong with apps is found', () => {
-  it('when a node forgets at its start that a change was on trial', () => {
+  it('when a node forgets at its start that a change was on probation', () => {
     const run = played('apps-undo-at-every-step', {
       ports: (ports) => {
         for (const { app } of ports.store.apps.safety())
-          ports.store.apps.changeSafety(app, { safety: noSafety });
+          ports.store.apps.changeSafety(app, { phase: settledPhase });
         return ports;
       },
     });
@@ -167,5 +167,39 @@ describe('what goes wrong with apps is found', () => {
       },
     });
     expect(run.violations.map(({ detail }) => detail).join()).toMatch(/saw other values/);
+  });
+});
+
+describe('a service that does not come back to what worked is found', () => {
+  const withEndings =
+    (change: (step: PhaseChange) => PhaseChange) =>
+    (ports: GrovePorts): GrovePorts => {
+      const { apps } = ports.store;
+      const finishOperation: typeof apps.finishOperation = (end) =>
+        apps.finishOperation(
+          end.safety !== undefined && 'phase' in end.safety ? { ...end, safety: change(end.safety) } : end,
+        );
+      return { ...ports, store: { ...ports.store, apps: { ...apps, finishOperation } } };
+    };
+
+  it.each<[string, number, (step: PhaseChange) => PhaseChange]>([
+    [
+      'a failed undo is given up',
+      26,
+      ({ phase, ...step }) => ({
+        ...step,
+        phase:
+          phase.is === 'undoing' && phase.failures > 0
+            ? { is: 'stopped', why: 'planted', resumes: phase }
+            : phase,
+      }),
+    ],
+    ['an undo uses the newest definition', 2, (step) => ({ ...step, lastGood: null })],
+    ['a tried value is good after its probation', 61, (step) => ({ ...step, triedParams: [] })],
+  ])('when %s', (_mistake, seed, change) => {
+    expect(found(played('apps-second-fault', { seed }))).toEqual([]);
+    expect(found(played('apps-second-fault', { seed, ports: withEndings(change) }))).toContain(
+      'service-runs-what-worked',
+    );
   });
 });

@@ -65,8 +65,11 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     anyChanged: differing.length > 0 || open?.phase === 'replacing',
     isAfterFailure: request.isAfterFailure,
   };
-  if (!progress.anyChanged && !isAnyStepDue(run, operation, progress))
-    return (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress));
+  if (!progress.anyChanged && !isAnyStepDue(run, operation, progress)) {
+    // No probation follows, so these files become the good ones without being accepted.
+    const stale = run.hasNewFiles && open?.tried === null ? closeJournal(run, undefined) : null;
+    return stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress));
+  }
   const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
   if (refusal !== null) return refusal;
 

@@ -73,11 +73,13 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const { apps } = parts.store;
   const failing = apps
     .failingApps()
-    .map(({ app, installed, held, attempts, lastError, isUndone }): Problem => {
+    .map(({ app, installed, held, attempts, lastError, step, isUndone }): Problem => {
       const failure = { app, error: lastError ?? '' };
       if (isUndone) return problemOf('app-rolled-back', failure);
       if (held) return problemOf('app-held', failure);
-      return installed ? problemOf('app-failing', failure, attempts) : problemOf('install-failed', failure);
+      return installed || step === 'prepare'
+        ? problemOf('app-failing', failure, attempts)
+        : problemOf('install-failed', failure);
     });
   const misfits = apps
     .misfits()
@@ -91,7 +93,7 @@ function appProblems(parts: ControlSources): readonly Problem[] {
       ),
     );
   const rows = apps.appsCount() === 0 ? [] : apps.apps();
-  const holds = rows.flatMap(({ definition: { name }, safety: { hold } }) =>
+  const holds = rows.flatMap(({ definition: { name }, hold }) =>
     hold === null ? [] : [problemOf('app-held', { app: name, until: hold.until })],
   );
   return [failing, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap((some) =>

@@ -3,11 +3,14 @@
  * even while nodes crash. Once faults are over no param waits, and the last command of each app received the current
  * values.
  */
+
 import type { AppRow, MappingRow } from '../../ports/index.ts';
 import { isWrongValue } from '../plan/app-deeds.ts';
+import { serviceApp } from '../plan/service-deeds.ts';
 import type { ParamValues } from '../world/programs.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
+import { isServiceBehind } from './service-runs-what-worked.ts';
 import { payloadOnDisk, storedText, textByTheRules } from './values-by-the-rules.ts';
 
 export function boundParamsFollow(): Check {
@@ -24,7 +27,10 @@ export function boundParamsFollow(): Check {
 
 /** Honest nodes with an app that still has to take a grove value or to run a command for one. */
 export function appsBehind(world: World): readonly SimulatedNode[] {
-  return world.honest.filter((node) => node.hasApps && node.process !== null && firstUntold(node) !== null);
+  return world.honest.filter(
+    (node) =>
+      node.hasApps && node.process !== null && (firstUntold(node) !== null || isServiceBehind(world, node)),
+  );
 }
 
 function firstStray(node: SimulatedNode): string | null {
@@ -52,8 +58,9 @@ function wantedText(
 
 function firstUntold(node: SimulatedNode): string | null {
   const { apps } = node.store;
-  // An app that refuses a value goes on with its earlier ones.
-  const isWilling = (app: string) => !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
+  // An app that refuses a value goes on with its earlier ones. A service has a check of its own.
+  const isWilling = (app: string) =>
+    app !== serviceApp && !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
   const waits = apps.mappings().find(({ app, pendingSeq }) => pendingSeq !== null && isWilling(app));
   if (waits !== undefined) return `${nameOf(waits)} still waits`;
   const untold = apps.untoldApps().find(isWilling);

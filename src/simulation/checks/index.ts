@@ -20,6 +20,7 @@ import { requestsAreAnswered } from './requests-are-answered.ts';
 import { revokedLinksClose } from './revoked-links-close.ts';
 import { secretOnlyForReaders } from './secret-only-for-readers.ts';
 import { seqNeverFalls } from './seq-never-falls.ts';
+import { serviceRunsWhatWorked } from './service-runs-what-worked.ts';
 import { triedStaysInTrial } from './tried-stays-in-trial.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
 import { valuesFollowLevels } from './values-follow-levels.ts';
@@ -50,6 +51,7 @@ export function standardChecks(): readonly Check[] {
     promotedOnReports(),
     oneCommandAnApp(),
     filesAreGood(),
+    serviceRunsWhatWorked(),
     claimsAreStored(),
     reportsAreGenuine(),
     verdictIsTrue(),

@@ -2,9 +2,11 @@
  * Checks that a member with apps stores exactly its own values of each payload, that a removed one keeps them, and that at the end
  * every app runs with them.
  */
+
 import { isSealed } from '../../protocol/index.ts';
 import type { Param, Payload } from '../../protocol/types.ts';
 import { isWrongValue } from '../plan/app-deeds.ts';
+import { serviceApp } from '../plan/service-deeds.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, Finding, World } from '../world/world.ts';
 import {
@@ -58,7 +60,8 @@ export function valuesBehind(world: World): readonly Finding[] {
     const payload = node.hasApps && node.process !== null ? payloadOnDisk(node) : null;
     if (payload === null || !lists(payload, node) || node.onDisk?.hash !== world.leader.onDisk?.hash)
       return [];
-    const follows = node.store.apps.mappings();
+    // A service has a check of its own.
+    const follows = node.store.apps.mappings().filter(({ app }) => app !== serviceApp);
     // An app that refuses one of its values goes on with all its earlier ones.
     const refusing = follows.filter(({ groveParam }) => isWrongValue(textByTheRules(node, groveParam) ?? ''));
     const isOwed = (param: string) =>

@@ -8,6 +8,7 @@ import type { HubDeed } from './hub-deeds.ts';
 import type { LevelDeed } from './level-deeds.ts';
 import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
+import type { ServiceDeed } from './service-deeds.ts';
 
 /** How a lying member breaks the protocol. */
 export type Lie =
@@ -76,6 +77,7 @@ export type Deed =
   | LevelDeed
   | RescueDeed
   | HubDeed
+  | ServiceDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
   | { readonly do: 'revoke'; readonly node: number; readonly by?: number }

@@ -2,6 +2,7 @@
  * Applies the actions of a plan to a world. An action without a target (a start of a running node) is skipped,
  * because shrinking a plan leaves such actions behind.
  */
+
 import { nextRecovery, signRecovery } from '../../protocol/index.ts';
 import type { SuccessionChange } from '../../protocol/types.ts';
 import { expectReports } from '../checks/reports-come-in-time.ts';
@@ -16,6 +17,7 @@ import { carryOutOnLevels } from './level-deeds.ts';
 import { lyingOf } from './lies.ts';
 import { carryOutRescue } from './rescue-deeds.ts';
 import { setSecret } from './secret-deeds.ts';
+import { carryOutOnService } from './service-deeds.ts';
 import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
 
 /** Disk backups and other state while a plan runs. */
@@ -169,6 +171,12 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       return;
     case 'strict-window':
       node.strictTimestampWindow = action.on;
+      return;
+    case 'service':
+    case 'service-fault':
+    case 'service-edit':
+    case 'service-restored':
+      carryOutOnService(world, node, action);
       return;
     default:
       carryOutOnApp(node, action, world);

@@ -1,4 +1,5 @@
 /** Plans that come from a file: every action by its own shape, with bounds. */
+
 import * as z from 'zod';
 import { isName } from '../../protocol/index.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
@@ -6,6 +7,7 @@ import { type Action, lies } from './action.ts';
 import { hubSchemas } from './hub-deeds.ts';
 import { levelSchemas } from './level-deeds.ts';
 import { rescueSchemas } from './rescue-deeds.ts';
+import { serviceSchemas } from './service-deeds.ts';
 
 /** Actions of one plan. */
 const actionsMax = 100_000;
@@ -65,6 +67,7 @@ const actionSchema = z.discriminatedUnion('do', [
   ...rescueSchemas,
   ...hubSchemas,
   ...levelSchemas,
+  ...serviceSchemas,
   action({
     do: z.literal('crash'),
     node,

@@ -1,4 +1,5 @@
 /** The library of scenarios, by name. */
+
 import {
   appsFollow,
   failingCommands,
@@ -38,6 +39,7 @@ import { patientThief, removedAsksOn } from './removals.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
+import { secondFaults } from './services.ts';
 import { tokensEnd } from './tokens.ts';
 import { groupsAndTrials } from './trials.ts';
 
@@ -86,6 +88,7 @@ export const scenarios: readonly Scenario[] = [
   failingCommands,
   memberAway,
   undoAtEveryStep,
+  secondFaults,
   fullDisks,
   slowDisks,
   ...leaderChanges,

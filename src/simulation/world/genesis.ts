@@ -115,7 +115,7 @@ function templateStores(payload: Payload, leader: Founder | undefined, shared: S
   if (leader === undefined) return { leader: undefined, follower: undefined };
   const { signed, digest } = signPayload(toJson(payload), leader.signer);
   const imageFor = (role: 'leader' | 'follower') => {
-    const store = openStore({ directory: ':memory:', payloadCells: shared.cells });
+    const store = openStore({ directory: ':memory:', image: emptyDatabase(), payloadCells: shared.cells });
     store.commitPayload({
       role,
       groveId: payload.grove_id,
@@ -136,4 +136,15 @@ function templateStores(payload: Payload, leader: Founder | undefined, shared: S
     return image;
   };
   return { leader: imageFor('leader'), follower: imageFor('follower') };
+}
+
+let emptyImage: Uint8Array | undefined;
+
+/** Made once, because the migrations would take a sixth of a small run's time. */
+function emptyDatabase(): Uint8Array {
+  if (emptyImage !== undefined) return emptyImage;
+  const store = openStore({ directory: ':memory:' });
+  emptyImage = store.image();
+  store.close();
+  return emptyImage;
 }

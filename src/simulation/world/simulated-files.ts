@@ -7,6 +7,8 @@ export interface SimulatedFile extends FileContent {
 
 export class SimulatedFiles {
   readonly journal = new Map<string, JournalEntry>();
+  /** While it says so, the node can write neither a file nor the journal. */
+  isFull: () => boolean = () => false;
   readonly #files = new Map<string, SimulatedFile>();
   #writes = 0;
 

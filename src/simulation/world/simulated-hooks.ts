@@ -125,6 +125,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
       write: ({ name }, entry) => {
         reach('before-journal');
         if (isDead()) return { ok: false, failure: { kind: 'file', message: 'the process is gone' } };
+        if (entry !== null && this.files.isFull()) return noRoom;
         if (entry === null) this.files.journal.delete(name);
         else this.files.journal.set(name, entry);
         reach('after-journal');
@@ -247,6 +248,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     const changed = this.files.text(target) !== text;
     reach('before-file');
     if (isDead()) return () => {};
+    if (changed && text !== null && this.files.isFull()) return this.#soon(() => done(noRoom));
     if (changed) this.files.write(target, text, content?.mode);
     reach('after-file');
     const file = { target, seal: this.files.file(target)?.seal ?? 'missing', madeFrom };
@@ -272,6 +274,8 @@ export class SimulatedHooks implements HookRunner, AppActions {
     return () => this.#timers.clearTimeout(timer);
   }
 }
+
+const noRoom = { ok: false, failure: { kind: 'file', message: 'the disk is full' } } as const;
 
 function aloneWith(timers: Timers): HookHost {
   return {

@@ -317,7 +317,8 @@ export class World implements NodeWorld {
     const { number } = node;
     const message = this.shared.read(line);
     const detail = this.traffic.sent(number, line, message);
-    const isUnknown = message.ok && message.value.type === 'unknown';
+    // No check reads probes, so they come as unknown messages.
+    const isUnknown = message.ok && message.value.type === 'unknown' && message.value.name !== 'probe';
     assert(node.lies !== null || !isUnknown, 'honest nodes send messages they know, and patches that fit');
     if (message.ok && message.value.type !== 'unknown') {
       for (const check of this.#sentChecks) check.sent?.(this, node, message.value, link);

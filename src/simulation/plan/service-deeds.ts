@@ -1,0 +1,121 @@
+/**
+ * A service on a simulated machine, its app, and what goes wrong around it. The app writes the grove's `release` into two files.
+ * Its command stops the service and starts it on those files, so the service is down after a failed command.
+ */
+import * as z from 'zod';
+import { type AppDefinition, afterRestore } from '../../apps/rules/index.ts';
+import type { HookRun } from '../../ports/index.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { World } from '../world/world.ts';
+
+export const serviceApp = 'service';
+export const serviceFiles = ['/srv/service/one.conf', '/srv/service/two.conf'] as const;
+export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as const;
+
+export type ServiceDeed = {
+  readonly node: number;
+} /** Applies the app. `broken`: with a wrong template and a command that always fails. */ & (
+  | { readonly do: 'service'; readonly link: boolean; readonly broken?: boolean }
+  /** This command, or every write of the app's files and journal, fails for a while. */
+  | { readonly do: 'service-fault'; readonly part: (typeof serviceParts)[number]; readonly ms: number }
+  | { readonly do: 'service-edit' }
+  /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
+  | { readonly do: 'service-restored'; readonly newMachine: boolean }
+);
+
+const time = z
+  .number()
+  .min(0)
+  .max(366 * 24 * 3_600_000);
+const ofNode = { at: time, node: z.int().min(0).max(1_000_000) };
+
+export const serviceSchemas = [
+  z.strictObject({ ...ofNode, do: z.literal('service'), link: z.boolean(), broken: z.boolean().optional() }),
+  z.strictObject({ ...ofNode, do: z.literal('service-fault'), part: z.enum(serviceParts), ms: time }),
+  z.strictObject({ ...ofNode, do: z.literal('service-edit') }),
+  z.strictObject({ ...ofNode, do: z.literal('service-restored'), newMachine: z.boolean() }),
+] as const;
+
+export interface Service {
+  /** The text of its files when it was started; null while it is down. */
+  runs: string | null;
+  hasPackage: boolean;
+  /** The texts with which it has passed a health check. */
+  readonly healthy: Set<string>;
+  /** When the fault of each part ends. */
+  readonly faults: Map<string, number>;
+}
+
+const services = new WeakMap<SimulatedNode, Service>();
+
+export function serviceOf(node: SimulatedNode): Service | undefined {
+  return services.get(node);
+}
+
+export function carryOutOnService(world: World, node: SimulatedNode, deed: ServiceDeed): void {
+  const service = services.get(node) ?? addService(world, node);
+  switch (deed.do) {
+    case 'service':
+      node.askApp(serviceApp, { what: 'apply', definition: definitionOf(deed) });
+      return;
+    case 'service-fault':
+      service.faults.set(deed.part, world.time.now + deed.ms);
+      return;
+    case 'service-edit':
+      node.files.write(serviceFiles[0], 'edited');
+      node.process?.hooks.wrote(serviceFiles[0]);
+      return;
+    case 'service-restored': {
+      const row = node.process === null ? node.store.apps.app(serviceApp) : null;
+      if (row === null) return;
+      node.store.apps.changeSafety(serviceApp, afterRestore(row));
+      node.store.apps.owe(serviceApp, 'run');
+      if (!deed.newMachine) return;
+      node.files.journal.clear();
+      for (const path of serviceFiles) node.files.write(path, 'factory');
+      Object.assign(service, { runs: null, hasPackage: false });
+    }
+  }
+}
+
+function addService({ time: clock }: World, node: SimulatedNode): Service {
+  const service: Service = { runs: null, hasPackage: false, healthy: new Set(), faults: new Map() };
+  const isFaulty = (part: string) => clock.now < (service.faults.get(part) ?? 0);
+  const succeeds = ({ command: [program = ''] }: HookRun): boolean => {
+    const text = [...new Set(serviceFiles.map((path) => node.files.text(path)))].join(' and ');
+    if (['reload', 'misspelt', 'stop'].includes(program)) service.runs = null;
+    if (isFaulty(program)) return false;
+    service.hasPackage ||= program === 'prepare';
+    if (!service.hasPackage || program === 'misspelt') return false;
+    if (program === 'reload') service.runs = text;
+    if (program !== 'health') return program !== 'check' || !text.includes('refused');
+    if (service.runs === null || service.runs.includes('wrong')) return false;
+    service.healthy.add(service.runs);
+    return true;
+  };
+  node.judges.set(serviceApp, (run) => ({ exitCode: succeeds(run) ? 0 : 1, ms: 50 }));
+  node.files.isFull = () => isFaulty('files');
+  services.set(node, service);
+  return service;
+}
+
+function definitionOf({ link, broken = false }: Extract<ServiceDeed, { do: 'service' }>): AppDefinition {
+  const command = (program: string) => ({ command: [program], timeout_ms: 5_000, working_directory: null });
+  const template = broken ? 'wrong {{release}}' : '{{release}}';
+  return {
+    name: serviceApp,
+    params: [
+      { name: 'release', kind: 'text', required: true, default_value: null, description: '', secret: false },
+    ],
+    follow: { release: 'release' },
+    render: serviceFiles.map((target) => ({ target, template, template_file: null, mode: null })),
+    prepare: command('prepare'),
+    install: null,
+    check: command('check'),
+    on_change: command(broken ? 'misspelt' : 'reload'),
+    on_first_undo: command('stop'),
+    signal: null,
+    restart: null,
+    confirm: { command: command('health'), link, for_ms: 0, within_ms: 1_000 },
+  };
+}

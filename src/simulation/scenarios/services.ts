@@ -1,0 +1,83 @@
+/** A scenario in which changes of a service meet a second fault. */
+import type { Action } from '../plan/index.ts';
+import { serviceParts } from '../plan/service-deeds.ts';
+import type { SeededRandom } from '../world/seeded-random.ts';
+import type { Scenario } from './scenario.ts';
+import { at, second } from './steps.ts';
+
+const roundMs = 8 * second;
+const rounds = 2;
+
+export const secondFaults: Scenario = {
+  name: 'apps-second-fault',
+  about:
+    'Values, trials and definitions of a service meet full disks, failing commands, edits, restores and a hub or leader that is off: for thousands of seeds.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const site = { node: nodes - 1, link: random.chance(0.3) };
+    const plan = [
+      ...at(0, { do: 'publish', name: 'release', value: 'the first' }),
+      ...at(second, { do: 'service', ...site }),
+      ...at(7.5 * second, { do: 'backup', node: site.node }),
+    ];
+    for (let round = 1; round <= rounds; round += 1) {
+      const from = round * roundMs;
+      // Half of the faults begin within the change or its undo.
+      const moment = () => from + random.between(-200, random.chance(0.5) ? 1_500 : roundMs);
+      plan.push(...someChange(random, site, from), ...at(moment(), { do: 'backup', node: site.node }));
+      for (let count = 1 + random.below(2); count > 0; count -= 1)
+        plan.push(...someFault(random, site.node, moment()));
+    }
+    return { plan, sites: { hubs: [1] } };
+  },
+};
+
+function someChange(
+  random: SeededRandom,
+  site: { readonly node: number; readonly link: boolean },
+  time: number,
+): Action[] {
+  if (random.chance(0.15)) return at(time, { do: 'service', ...site, broken: random.chance(0.8) });
+  const set = [
+    { name: 'release', value: `${random.pick(['good', 'good', 'wrong', 'refused'])} ${random.uint32()}` },
+  ];
+  if (random.chance(0.5)) return at(time, { do: 'settings', set });
+  return [
+    ...at(time, { do: 'settings', set, try: { nodes: [site.node], bakeSeconds: 60, promotes: false } }),
+    ...at(time + random.between(200, 6 * second), {
+      do: 'trial',
+      step: random.chance(0.7) ? 'abort' : 'promote',
+    }),
+  ];
+}
+
+function someFault(random: SeededRandom, node: number, time: number): Action[] {
+  const ms = random.between(500, 6 * second);
+  switch (random.pick(['command', 'command', 'command', 'disk', 'edit', 'restore', 'off'] as const)) {
+    case 'disk':
+      return [
+        ...at(time, { do: 'full-disk', node, full: true }, { do: 'service-fault', node, part: 'files', ms }),
+        ...at(time + ms, { do: 'full-disk', node, full: false }),
+      ];
+    case 'edit':
+      return at(time, { do: 'service-edit', node });
+    case 'restore':
+      return [
+        ...at(time, { do: 'crash', node }, { do: 'restore', node }),
+        ...at(time, { do: 'service-restored', node, newMachine: random.chance(0.5) }),
+        ...at(time + 500, { do: 'start', node }),
+      ];
+    case 'off': {
+      const off = random.pick([0, 1, node]) ?? 0;
+      return [...at(time, { do: 'crash', node: off }), ...at(time + ms, { do: 'start', node: off })];
+    }
+    default:
+      return at(time, {
+        do: 'service-fault',
+        node,
+        part: random.pick([...serviceParts, 'health', 'reload'] as const) ?? 'health',
+        ms,
+      });
+  }
+}
