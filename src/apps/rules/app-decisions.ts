@@ -125,7 +125,7 @@ export function decide(app: AppFacts, occasion: Occasion): Decision {
     phase.is === 'undone' && (insists(ask) || !isAbout(phase.change, subjectOf(app, plan)));
   if (isSuperseded) return { ...taken, phase: settledPhase, failure: null };
   const isPrepareDropped = app.failedStep === 'prepare' && !needsPrepare(app);
-  if (isPrepareDropped) return { ...taken, phase, failure: null };
+  if (isPrepareDropped) return { ...taken, phase, failure: causeIn(phase) };
   return { ...taken, phase: run === null ? app.phase : phase };
 }
 
@@ -261,7 +261,7 @@ function afterPrepare(app: AppFacts, { failure, attempt }: RunEnding): PhaseChan
     phase,
     prepared: prepareMark(app.definition),
     attempts: Math.max(0, app.attempts - attempt),
-    ...(app.failedStep === 'prepare' ? { failure: 'cause' in phase ? phase.cause : null } : {}),
+    ...(app.failedStep === 'prepare' ? { failure: causeIn(phase) } : {}),
   };
 }
 
@@ -407,6 +407,12 @@ function insists(ask: Occasion['ask']): boolean {
 }
 
 const cancellation = { step: null, message: cancelledDetail, exitCode: null };
+
+/** Why the app goes or went back to its last good state. That stays its problem when a later failure is over. */
+function causeIn(phase: AppPhase): AppFailure | null {
+  if ('resumes' in phase) return causeIn(phase.resumes);
+  return 'cause' in phase ? phase.cause : null;
+}
 
 function failureOf({ lastError }: AppFacts): AppFailure {
   return { step: 'prepare', message: lastError ?? 'prepare has not run yet', exitCode: null };

@@ -214,9 +214,13 @@ describe('confirmed values', () => {
     async (value) => {
       await apply({ prepare: commandOf('mkdir'), check: commandOf('lint') });
       await publish(value, 10_000);
+      failing.add('mkdir').add('reload');
       await restoreOnNewMachine();
       grove.advance(10_000);
-      expect([ran(), state()[0]]).toEqual([['mkdir -', 'reload good'], 'good']);
+      failing.clear();
+      grove.advance(300_000);
+      expect([ran()[0], ran().at(-1), state()[0]]).toEqual(['mkdir -', 'reload good', 'good']);
+      expect(shown().last_error).toMatch(/check/);
     },
   );
 });
