@@ -35,6 +35,30 @@ describe('apps on the page', () => {
     await page.locator('.runs li', { hasText: 'on_change (operator): succeeded' }).waitFor();
   });
 
+  // i[verify app.runs-with] i[verify app.checks-shown]
+  it('show after an undo the value that they run with and what the health check printed', async ({
+    place,
+    browser,
+  }) => {
+    const [node] = await growGrove(place, ['clinic-1']);
+    await node.ask('grove', 'param', 'set', 'release', 'sound');
+    const file = join(place.path, 'shop.json');
+    const command = ['/bin/sh', '-c', 'echo "probed $PARAM_RELEASE"; test "$PARAM_RELEASE" = sound'];
+    const follows = { params: [{ name: 'release' }], follow: { release: 'release' } };
+    writeFileSync(
+      file,
+      JSON.stringify({ app: 'shop', ...follows, on_change: ['true'], confirm: { command, within: '2s' } }),
+    );
+    await node.ask('apps', 'apply', file);
+    await node.ask('grove', 'rollout', '--wait');
+    await node.ask('grove', 'param', 'set', 'release', 'leaky');
+    const page = await browser.open(node, { view: 'node' });
+    await page.locator('.chip', { hasText: 'undid a change' }).first().waitFor();
+    await page.locator('.app-params li', { hasText: /leaky.*runs with.*sound/ }).waitFor();
+    await page.getByText('Last runs').click();
+    await page.locator('.runs li', { hasText: /health check.*failed.*probed leaky/ }).waitFor();
+  });
+
   // w[verify view.change-app] w[verify view.output] i[verify apps.round-trip]
   it('show why a command failed, and are mended by a change of their definition after a preview', async ({
     place,

@@ -222,27 +222,41 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   );
   if (app.params.length > 0) {
     output.line();
-    const rows = app.params.map((param) => [param.name, param.kind, shownValue(param), remark(param)]);
-    output.line(table(output.style, ['PARAM', 'KIND', 'VALUE', 'REMARK'], rows));
+    // i[impl app.runs-with]
+    const differs = app.params.some(({ runs_with }) => runs_with !== undefined);
+    const rows = app.params.map((param) => [
+      param.name,
+      param.kind,
+      shownValue(param),
+      ...(differs ? [runningValue(param)] : []),
+      remark(param),
+    ]);
+    output.line(
+      table(output.style, ['PARAM', 'KIND', 'VALUE', ...(differs ? ['RUNS WITH'] : []), 'REMARK'], rows),
+    );
   }
   if (app.operations.length === 0) return;
   output.line();
   const rows = app.operations.map((operation) => [
     operation.started_at,
-    `${operation.kind} (${operation.reason})`,
+    operation.reason === 'prepare' ? 'prepare' : `${operation.kind} (${operation.reason})`,
     operation.state,
     operation.changes.map((change) => change.name).join(' '),
     operation.detail ?? '',
   ]);
   output.line(table(output.style, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows));
-  const printed = app.operations.find((operation) => typeof operation.output === 'string');
-  if (printed === undefined) return;
-  output.line();
-  showOperation(output, printed);
+  const telling = app.operations.filter((run) => typeof run.output === 'string' || run.checks !== undefined);
+  // After an undo, the run before it says what was wrong.
+  for (const operation of new Set([telling.find(({ reason }) => reason !== 'undo'), telling[0]])) {
+    if (operation === undefined) continue;
+    output.line();
+    showOperation(output, operation);
+  }
 }
 
 interface ShownParam extends SourceAnswer {
   readonly value: string | null;
+  readonly runs_with?: string | null;
   readonly is_set: boolean;
   readonly secret: boolean;
   readonly required: boolean;
@@ -252,6 +266,11 @@ interface ShownParam extends SourceAnswer {
 function shownValue({ value, secret, is_set }: ShownParam): string {
   if (secret) return is_set ? '(secret)' : '-';
   return value ?? '-';
+}
+
+function runningValue(param: ShownParam): string {
+  if (param.runs_with === undefined) return shownValue(param);
+  return param.secret ? '(not this secret)' : (param.runs_with ?? '-');
 }
 
 function remark({ grove_param, is_set, value, required, ...source }: ShownParam): string {

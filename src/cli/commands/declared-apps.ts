@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
+import type { OperationView } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -258,8 +259,15 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   const answer = await request('/apps/show', { app: name });
   const { operations } = answer;
   output.result(
-    operations.map(({ started_at, kind, state, detail, output: printed = null }) => {
-      return { started_at, kind, state, detail, output: printed };
+    operations.map(({ started_at, kind, state, detail, output: printed = null, checks }) => {
+      return {
+        started_at,
+        kind,
+        state,
+        detail,
+        output: printed,
+        ...(checks === undefined ? {} : { checks }),
+      };
     }),
   );
   if (output.json) return;
@@ -267,7 +275,8 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   for (const operation of operations.toReversed()) showOperation(output, operation);
 }
 
-interface ShownOperation {
+interface ShownOperation extends Pick<OperationView, 'checks'> {
+  readonly reason?: string;
   readonly started_at: string;
   readonly kind: string;
   readonly state: string;
@@ -275,13 +284,24 @@ interface ShownOperation {
   readonly output?: string | null;
 }
 
-/** How a run ended and what it printed, line by line. */
+// i[impl app.checks-shown]
+/** How a run ended and what it printed, line by line, and then the same of each of its checks. */
 export function showOperation(output: Output, operation: ShownOperation): void {
-  const { started_at, kind, state, detail, output: printed = null } = operation;
+  const { started_at, kind, reason, state, detail, output: printed = null, checks = [] } = operation;
+  const print = (text: string | null, indent: string) => {
+    for (const line of text?.replace(/\n$/, '').split('\n') ?? []) output.line(indent + safe(line, 4_096));
+  };
   const remark = detail === null ? '' : `: ${safe(detail, 512)}`;
-  output.line(`${started_at} ${kind} ${state}${remark}`);
-  for (const line of (printed ?? '').replace(/\n$/, '').split('\n'))
-    if (printed !== null) output.line(`  ${safe(line, 4_096)}`);
+  output.line(`${started_at} ${reason === 'prepare' || reason === 'undo' ? reason : kind} ${state}${remark}`);
+  const isOfCheck =
+    state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === printed);
+  if (!isOfCheck) print(printed, '  ');
+  for (const check of checks) {
+    output.line(
+      `  ${safe(check.name, 512)} ${check.state}${check.exit_code ? ` with exit code ${check.exit_code}` : ''}`,
+    );
+    print(check.output, '    ');
+  }
 }
 
 async function overwritten(

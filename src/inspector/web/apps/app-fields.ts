@@ -26,19 +26,32 @@ export interface AppRun {
   readonly output: string | null;
 }
 
-/** What was run for an app, newest first. */
+/** What was run for an app, newest first, each run followed by its checks. */
 export function appRuns({ operations }: ShownApp): readonly AppRun[] {
-  return operations.slice(0, runsShown).map((run) => {
-    const { state, detail } = run;
-    const seq = run.seq === null ? '' : `, version ${run.seq}`;
+  return operations.slice(0, runsShown).flatMap((run) => {
+    const { state, detail, checks = [] } = run;
+    const what =
+      run.reason === 'prepare'
+        ? 'prepare'
+        : `${run.kind} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
     const code = run.exit_code === null ? '' : `, exit code ${run.exit_code}`;
-    return {
+    const isOfCheck =
+      state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === run.output);
+    const own = {
       id: String(run.id),
-      words: `${run.kind} (${run.reason}${seq}): ${state}${code}${detail === null ? '' : `, ${detail}`}`,
+      words: `${what}: ${state}${code}${detail === null ? '' : `, ${detail}`}`,
       startedAt: run.started_at,
       isBad: state !== 'succeeded' && state !== 'running',
-      output: run.output || null,
+      output: isOfCheck ? null : run.output || null,
     };
+    const ofChecks = checks.map((check, index) => ({
+      id: `${run.id}.${index}`,
+      words: `${check.name} for ${what}: ${check.state}${check.exit_code ? `, exit code ${check.exit_code}` : ''}`,
+      startedAt: run.started_at,
+      isBad: check.state === 'failed',
+      output: check.output,
+    }));
+    return [own, ...ofChecks];
   });
 }
 
@@ -47,6 +60,8 @@ const runsShown = 5;
 export interface AppParamShown {
   readonly name: string;
   readonly value: string | null;
+  /** Only while the app runs with another value. Null for none, and for a secret. */
+  readonly runsWith?: string | null | undefined;
   readonly isSecret: boolean;
   /** May be several lines long. */
   readonly hasLines: boolean;
@@ -62,6 +77,7 @@ export function appParams({ params }: ShownApp): readonly AppParamShown[] {
   return params.map((param) => ({
     name: param.name,
     value: param.value ?? param.default_value,
+    runsWith: param.runs_with,
     isSecret: param.secret,
     hasLines: param.kind === 'multiline',
     isSet: param.is_set,

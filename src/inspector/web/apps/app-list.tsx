@@ -174,15 +174,25 @@ function Runs({ app, runs }: { readonly app: string; readonly runs: readonly App
 }
 
 function AppParam({ app, param }: { readonly app: string; readonly param: AppParamShown }) {
-  const { name, value, isSecret, isSet, follows, from } = param;
+  const { name, value, runsWith, isSecret, isSet, follows, from } = param;
   return (
     <li>
       <span class="param-name">{name}</span>
-      {isSecret ? (
-        <em class="faint">secret, never shown</em>
-      ) : (
-        <LongText text={value} what={`${name} of ${app}`} />
-      )}
+      <div>
+        {isSecret ? (
+          <em class="faint">secret, never shown</em>
+        ) : (
+          <LongText text={value} what={`${name} of ${app}`} />
+        )}
+        {runsWith !== undefined && (
+          <div class="runs-with">
+            <span class="bad-run">
+              runs with{isSecret ? ' another secret, or none' : runsWith === null && ' no value'}
+            </span>
+            {runsWith !== null && <LongText text={runsWith} what={`the running ${name} of ${app}`} />}
+          </div>
+        )}
+      </div>
       {follows === null ? (
         <span class="param-actions">
           {isSet && can('/apps/params/unset') && (
