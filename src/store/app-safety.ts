@@ -3,6 +3,7 @@ import {
   type AppDefinition,
   type AppPhase,
   type LastGoodCopy,
+  needsPrepare,
   type PhaseChange,
   phaseOfSafety,
   restMs,
@@ -16,8 +17,11 @@ interface SafetyColumns {
   readonly app: string;
   readonly phase_json: string;
   readonly hold_json: string | null;
-  /** `[restart, rest_ms, spread_ms, confirm, check, prepare.timeout_ms]` of the definition. */
+  /** `[restart, rest_ms, spread_ms, confirm, check]` of the definition. */
   readonly times_json: string;
+  /** The definition of an app with `prepare`. */
+  readonly preparing_json: string | null;
+  readonly prepared: string | null;
   readonly isPending: number;
 }
 
@@ -27,7 +31,6 @@ type Times = [
   number | null,
   AppDefinition['confirm'] | null,
   AppDefinition['check'] | null,
-  number | null,
 ];
 
 /** How long a good change of this app keeps the apps waiting that change one at a time; null when it is none of them. */
@@ -43,11 +46,11 @@ export function safetyTable({
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
   const rows = durable.prepare<SafetyColumns>(
     `SELECT name AS app, phase_json, hold_json,
-       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check',
-         '$.prepare.timeout_ms') AS times_json,
+       json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check') AS times_json,
+       iif(definition_json -> 'prepare' IS NULL, NULL, definition_json) AS preparing_json, prepared,
        EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
      FROM apps WHERE phase_json ->> 'is' != 'settled' OR hold_json IS NOT NULL
-       OR times_json != '[null,null,null,null,null,null]' ORDER BY name`,
+       OR preparing_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,
   );
   const untold = durable.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings AS mapping
@@ -57,19 +60,36 @@ export function safetyTable({
   );
 
   function readAll(): AppSafetyRow[] {
-    const found = rows.all().map((row) => ({ row, times: parseJson<Times>(row.times_json, durable.path) }));
+    const found = rows
+      .all()
+      .map((row) => ({
+        row,
+        times: parseJson<Times>(row.times_json, durable.path),
+        prepareMs: prepareMsOf(row),
+      }));
     const turnsMs = found.reduce((sum, { times }) => sum + (turnMsOf(times) ?? 0), 0);
-    return found.map(({ row, times }) => toRow(row, times, turnsMs - (turnMsOf(times) ?? turnsMs)));
+    const preparesMs = found.reduce((sum, { prepareMs }) => sum + prepareMs, 0);
+    return found.map(({ row, times, prepareMs }) =>
+      toRow(row, times, turnsMs - (turnMsOf(times) ?? turnsMs) + (prepareMs > 0 ? preparesMs : 0)),
+    );
   }
 
-  /** `queuedMs`: the turns of other apps that it may have to wait for. */
+  // g[impl apps.prepare]
+  /** The time-out of a `prepare` that has yet to succeed. */
+  function prepareMsOf({ preparing_json, prepared }: SafetyColumns): number {
+    if (preparing_json === null) return 0;
+    const definition = parseJson<AppDefinition>(preparing_json, durable.path);
+    return needsPrepare({ definition, prepared }) ? (definition.prepare?.timeout_ms ?? 0) : 0;
+  }
+
+  /** `queuedMs`: the turns of other apps, and each `prepare`, that it may have to wait for. */
   function toRow(
     { app, phase_json, hold_json, isPending }: SafetyColumns,
     times: Times,
     queuedMs: number,
   ): AppSafetyRow {
     const phase = parseJson<AppPhase>(phase_json, durable.path);
-    const [restart, rest, spread, confirm, , prepareMs] = times;
+    const [restart, rest, spread, confirm] = times;
     const cause = isPending === 1 ? undefined : undoneIn(phase)?.cause;
     return {
       app,
@@ -79,12 +99,7 @@ export function safetyTable({
           : { step: cause.step, reason: cause.message, params: untold.all(app).map(({ name }) => name) },
       isHeldByOperator: hold_json !== null,
       isOnProbation: phase.is === 'probation',
-      takesMs:
-        (prepareMs ?? 0) +
-        (rest ?? restMs({ restart })) +
-        (spread ?? 0) +
-        queuedMs +
-        (confirm?.within_ms ?? 0),
+      takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + queuedMs + (confirm?.within_ms ?? 0),
     };
   }
 

@@ -314,6 +314,7 @@ describe('prepare', () => {
   it('runs first and without values, and again only when it has changed', async () => {
     await apply({ prepare, check: commandOf('lint') });
     expect([member.hooks.runs.length, member.hooks.rendered]).toEqual([1, []]);
+    expect(member.store.apps.safety()).toMatchObject([{ takesMs: 605_000 }]);
     grove.advance(2_000);
     await publish('better');
     await apply({ prepare: commandOf('mkdir') });
@@ -321,7 +322,7 @@ describe('prepare', () => {
     await restart();
     grove.advance(10_000);
     expect([ran(), state()]).toEqual([[], ['better', 'idle']]);
-    expect(member.store.apps.safety()).toMatchObject([{ takesMs: 605_000 }]);
+    expect(member.store.apps.safety()).toMatchObject([{ takesMs: 5_000 }]);
   });
 
   it('changes nothing while it fails, and is retried', async () => {

@@ -186,7 +186,7 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
         )}
         {runsWith !== undefined && (
           <div class="runs-with">
-            <span class="bad-run">
+            <span class="faint">
               runs with{isSecret ? ' another secret, or none' : runsWith === null && ' no value'}
             </span>
             {runsWith !== null && <LongText text={runsWith} what={`the running ${name} of ${app}`} />}
