@@ -60,13 +60,11 @@ export function safetyTable({
   );
 
   function readAll(): AppSafetyRow[] {
-    const found = rows
-      .all()
-      .map((row) => ({
-        row,
-        times: parseJson<Times>(row.times_json, durable.path),
-        prepareMs: prepareMsOf(row),
-      }));
+    const found = rows.all().map((row) => ({
+      row,
+      times: parseJson<Times>(row.times_json, durable.path),
+      prepareMs: prepareMsOf(row),
+    }));
     const turnsMs = found.reduce((sum, { times }) => sum + (turnMsOf(times) ?? 0), 0);
     const preparesMs = found.reduce((sum, { prepareMs }) => sum + prepareMs, 0);
     return found.map(({ row, times, prepareMs }) =>

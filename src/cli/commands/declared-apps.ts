@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
-import type { OperationView } from '../../operator/index.ts';
+import type { AnswerOf } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -275,7 +275,7 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   for (const operation of operations.toReversed()) showOperation(output, operation);
 }
 
-interface ShownOperation extends Pick<OperationView, 'checks'> {
+interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][number], 'checks'> {
   readonly reason?: string;
   readonly started_at: string;
   readonly kind: string;
@@ -300,7 +300,7 @@ export function showOperation(output: Output, operation: ShownOperation): void {
     output.line(
       `  ${safe(check.name, 512)} ${check.state}${check.exit_code ? ` with exit code ${check.exit_code}` : ''}`,
     );
-    print(check.output, '    ');
+    print(check.output ?? null, '    ');
   }
 }
 
