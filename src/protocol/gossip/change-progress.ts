@@ -12,11 +12,12 @@
  * confirmed it. If any of those members is known to follow the param, the confirmation has to come from one that follows it.
  */
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
-import { placeKey } from '../levels/places.ts';
+import { allValues, differenceOf, placeKey } from '../levels/places.ts';
+import { isFingerprint } from '../payload/names.ts';
 import type { Payload, Place, Version } from '../types.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
-import { detailsOf, failsApartFrom, listsName } from './report-details.ts';
+import { detailsOf, failsApartFrom, listsName, type ReportDetails } from './report-details.ts';
 
 export interface AwaitedChange {
   readonly before: Payload;
@@ -50,7 +51,7 @@ export interface ChangeProgress {
   readonly overtaken: readonly string[];
 }
 
-/** What the change means for one member. Members with the same levels have the same object. */
+/** What the change means for one member. */
 interface Share {
   /** The params that the member is judged by, without those that a later version has changed for it. */
   readonly names: readonly string[];
@@ -58,72 +59,116 @@ interface Share {
   readonly changed: readonly Place[];
 }
 
-interface Receiver extends JudgedMember, Share {}
+/** Members with the same share whose apps follow the same params. A grove of thousands has only a few cohorts. */
+interface Cohort extends Share {
+  readonly role: 'leader' | 'joined' | 'invited' | 'revoked';
+  /** Of one member's report; null when they have not reported. */
+  readonly details: ReportDetails | null;
+  readonly members: JudgedMember[];
+}
 
 interface ChangedValue {
   readonly name: string;
-  readonly receivers: Receiver[];
+  readonly receivers: Cohort[];
   /** Members to which a later version has given another value. */
-  readonly former: JudgedMember[];
+  readonly former: Cohort[];
 }
 
 // g[impl report.change]
 export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgress {
-  const shareOf = sharesIn(change, now.payload);
+  const { seq } = change.after;
+  const cohorts = cohortsOf(change, now);
+  const values = changedValues(cohorts);
+  const receivers = cohorts.filter(({ names }) => names.length > 0);
+  // A version that changes nobody's values has only to arrive.
+  const concerned = receivers.length === 0 ? cohorts : receivers;
+  const isFollowed = concerned.some((cohort) => follows(cohort, cohort.names) === true);
+  const holding = concerned.flatMap((cohort) => {
+    const { names, members } = cohort;
+    const isBystander = isFollowed && follows(cohort, names) === false;
+    return members
+      .filter((member) => holdsUp(member, seq, isBystander) && !hasConfirmed(member, names, seq, now))
+      .map((member) => ({ member, names }));
+  });
+
+  const confirms = once(
+    ({ members, names }: Cohort) =>
+      members.some(({ verdict }) => verdict.hasConfirmed) ||
+      members.some((member) => hasConfirmed(member, names, seq, now)),
+  );
+  const witnesses = (values.length === 0 ? [{ name: '', receivers: concerned }] : values).flatMap(
+    witnessesOf,
+  );
+  const unproven = () =>
+    [...new Set(witnesses.filter((some) => !some.some(confirms)).flat())].flatMap(({ members }) => members);
+  const awaited = new Set(holding.length > 0 ? holding.map(({ member }) => member) : unproven());
+
+  const overtaken = new Set(values.filter(isOvertaken).map(({ name }) => name));
+  const isRolledBack =
+    holding.length > 0 && holding.every(({ member, names }) => hasRolledBack(member, names));
+  const unconfirmed = isRolledBack ? 'rolled-back' : 'waiting';
+  const isAway = ({ verdict, evidence }: JudgedMember) =>
+    awayStates.includes(verdict.state) && (evidence.heard?.report.seq ?? 0) < seq;
+  const unawaited = (members: readonly JudgedMember[]) =>
+    members.filter((member) => !awaited.has(member)).map(({ fp }) => fp);
+  return {
+    state: overtaken.size > 0 ? 'overtaken' : awaited.size > 0 ? unconfirmed : 'confirmed',
+    awaited: [...awaited].map(({ fp }) => fp),
+    away: unawaited(
+      receivers.flatMap(({ changed, members }) => (changed.length > 0 ? members.filter(isAway) : [])),
+    ),
+    failing_otherwise: unawaited(now.members.filter(({ verdict }) => verdict.state === 'failing')),
+    overtaken: [...overtaken],
+  };
+}
+
+function cohortsOf(change: AwaitedChange, now: GroveNow): readonly Cohort[] {
+  const { likenessOf, shareOf } = sharesIn(change, now.payload);
   const present = new Map(now.members.map((member) => [member.fp, member]));
-  const values = new Map<string, ChangedValue>();
-  const everybody: Receiver[] = [];
+  const cohorts = new Map<string, Cohort>();
   for (const { fp } of (change.repeated?.payload ?? change.after).members) {
-    const [share, member] = [shareOf(fp), present.get(fp)];
-    const receiver = member && { ...member, ...share };
-    if (receiver !== undefined) everybody.push(receiver);
-    for (const place of share.changed) {
+    const member = present.get(fp);
+    const details = member?.evidence.heard ? detailsOf(member.evidence.heard.report) : null;
+    const role = fp === now.payload.leader_fp ? 'leader' : roleOf(member);
+    const key = [likenessOf(fp), role, details?.follows, details?.hasAllFollows].join();
+    const cohort: Cohort = cohorts.get(key) ?? {
+      ...shareOf(fp),
+      ...(role === 'revoked' && { names: [] }),
+      role,
+      details,
+      members: [],
+    };
+    cohorts.set(key, cohort);
+    if (member !== undefined) cohort.members.push(member);
+  }
+  return [...cohorts.values()];
+}
+
+function roleOf(member: JudgedMember | undefined): Cohort['role'] {
+  if (member === undefined) return 'revoked';
+  return member.verdict.state === 'invited' ? 'invited' : 'joined';
+}
+
+function changedValues(cohorts: readonly Cohort[]): readonly ChangedValue[] {
+  const values = new Map<string, ChangedValue>();
+  for (const cohort of cohorts) {
+    for (const place of cohort.changed) {
       const value = values.get(placeKey(place)) ?? { name: place.name, receivers: [], former: [] };
       values.set(placeKey(place), value);
-      if (receiver?.names.includes(place.name)) value.receivers.push(receiver);
-      else if (member !== undefined) value.former.push(member);
+      (cohort.names.includes(place.name) ? value.receivers : value.former).push(cohort);
     }
   }
-
-  const { seq } = change.after;
-  const confirms = once((member: Receiver) => hasConfirmed(member, seq, now));
-  const receivers = everybody.filter(({ names }) => names.length > 0);
-  // A version that changes nobody's values has only to arrive.
-  const concerned = receivers.length === 0 ? everybody : receivers;
-  const isFollowed = concerned.some((member) => follows(member, member.names) === true);
-  const holding = concerned.filter((member) => holdsUp(member, seq, isFollowed) && !confirms(member));
-  const wanted = values.size === 0 ? [{ name: '', receivers: concerned }] : [...values.values()];
-  const unproven = wanted
-    .flatMap(({ name, receivers }) =>
-      witnessesOf(name, receivers, now.payload.leader_fp).filter((some) => !some.some(confirms)),
-    )
-    .flat();
-  const awaited = new Set((holding.length > 0 ? holding : unproven).map(({ fp }) => fp));
-  const overtaken = [...values.values()].filter(isOvertaken).map(({ name }) => name);
-  const unconfirmed = holding.length > 0 && holding.every(hasRolledBack) ? 'rolled-back' : 'waiting';
-  const others = (members: readonly JudgedMember[]) =>
-    members.flatMap(({ fp }) => (awaited.has(fp) ? [] : [fp]));
-  return {
-    state: overtaken.length > 0 ? 'overtaken' : awaited.size > 0 ? unconfirmed : 'confirmed',
-    awaited: [...awaited],
-    away: others(
-      receivers.filter(
-        ({ changed, verdict, evidence }) =>
-          changed.length > 0 && awayStates.includes(verdict.state) && (evidence.heard?.report.seq ?? 0) < seq,
-      ),
-    ),
-    failing_otherwise: others(now.members.filter(({ verdict }) => verdict.state === 'failing')),
-    overtaken: [...new Set(overtaken)],
-  };
+  return [...values.values()];
 }
 
 const awayStates: readonly string[] = ['off', 'silent', 'behind'];
 
-function sharesIn(
-  { before, after, repeated }: AwaitedChange,
-  current: Payload,
-): (fingerprint: string) => Share {
-  const meant = repeated?.payload ?? after;
+/** Members with the same likeness have the same share. */
+function sharesIn(change: AwaitedChange, newest: Payload) {
+  const { repeated } = change;
+  const narrowed = once(narrowingTo(touchedNames(change)));
+  const [before, after, current] = [narrowed(change.before), narrowed(change.after), narrowed(newest)];
+  const meant = narrowed(repeated?.payload ?? change.after);
   const places = new Set(repeated?.places.map(placeKey));
   const { trial, ...beforeTrial } = before;
   // A promotion changes nothing for the members of the trial, and yet they are the first that ran its values.
@@ -136,7 +181,7 @@ function sharesIn(
     );
     const isMeant = (place: Place) => repeated === undefined || places.has(placeKey(place));
     const judged = repeated === undefined ? changed : [...values.values()].filter(isMeant);
-    const later = new Set(changedNames(meant, current, fp));
+    const later = new Set(meant === current ? [] : changedNames(meant, current, fp));
     return {
       names: judged.flatMap(({ name }) => (later.has(name) ? [] : [name])),
       changed: changed.filter(isMeant),
@@ -144,52 +189,73 @@ function sharesIn(
   }
 
   const likenesses = [...new Set([before, after, meant, current])].map(likenessIn);
-  const shares = new Map<string, Share>();
-  return (fp) => {
-    const likeness = likenesses.map((likenessOf) => likenessOf(fp)).join();
-    const share = shares.get(likeness) ?? shareOf(fp);
-    shares.set(likeness, share);
-    return share;
-  };
+  return { shareOf, likenessOf: (fp: string) => likenesses.map((likenessOf) => likenessOf(fp)).join() };
+}
+
+/** The params that the change may have changed for somebody. Every value of a group is among them, because members may have moved. */
+function touchedNames({ before, after, repeated }: AwaitedChange): ReadonlySet<string> {
+  const { set, unset } = differenceOf(allValues(before), allValues(after));
+  const shared = [before, after].flatMap(({ values = [], trial }) => [
+    ...values.filter(({ on = '' }) => !isFingerprint(on)),
+    ...(trial?.set ?? []),
+    ...(trial?.unset ?? []),
+  ]);
+  return new Set((repeated?.places ?? [...set, ...unset, ...shared]).map(({ name }) => name));
+}
+
+/** Without the other params, members that differ only in their own values of those fall into one cohort. */
+function narrowingTo(names: ReadonlySet<string>): (payload: Payload) => Payload {
+  const isKept = ({ name }: Place) => names.has(name);
+  return (payload) => ({
+    ...payload,
+    params: payload.params.filter(isKept),
+    values: payload.values?.filter(isKept) ?? [],
+  });
 }
 
 /** Later versions have taken the value from all of its members, or from all that follow it. */
 function isOvertaken({ name, receivers, former }: ChangedValue): boolean {
-  const isFollower = (member: JudgedMember) => follows(member, [name]) === true;
+  const isFollower = (cohort: Cohort) => follows(cohort, [name]) === true;
   return receivers.length === 0 || (former.some(isFollower) && !receivers.some(isFollower));
 }
 
-/** Where apps follow the change, a member without such an app is given a moment to store the version, and no more. */
-function holdsUp(member: Receiver, seq: number, isFollowed: boolean): boolean {
+/** A bystander has no app that follows the change, while others have. It is given a moment to store the version, and no more. */
+function holdsUp(member: JudgedMember, seq: number, isBystander: boolean): boolean {
   const { state, lostAfter } = member.verdict;
-  if (isFollowed && awayStates.includes(state) && follows(member, member.names) === false) return false;
+  if (isBystander && awayStates.includes(state)) return false;
   return holdsUpWait({ state, lostAfterSeq: lostAfter?.seq ?? null }, { seq, all: false });
 }
 
 /** One member of each list has to confirm the value: one whose app runs it, and one that shows that the version has left the leader. */
-function witnessesOf(
-  name: string,
-  receivers: readonly Receiver[],
-  leader: string,
-): readonly (readonly Receiver[])[] {
-  const joined = receivers.filter(({ fp, verdict }) => fp !== leader && verdict.state !== 'invited');
+function witnessesOf({
+  name,
+  receivers,
+}: {
+  readonly name: string;
+  readonly receivers: readonly Cohort[];
+}): readonly (readonly Cohort[])[] {
+  const joined = receivers.filter(({ role }) => role === 'joined');
   const reached = joined.length > 0 ? joined : receivers;
-  if (!receivers.some((member) => follows(member, [name]) === true)) return [reached];
+  if (!receivers.some((cohort) => follows(cohort, [name]) === true)) return [reached];
   return [
     reached,
-    receivers.filter((member) => member.verdict.state !== 'invited' && follows(member, [name]) !== false),
+    receivers.filter((cohort) => cohort.role !== 'invited' && follows(cohort, [name]) !== false),
   ];
 }
 
-/** Null when the member has not said. */
-function follows({ evidence: { heard } }: JudgedMember, names: readonly string[]): boolean | null {
-  if (heard === null) return null;
-  const details = detailsOf(heard.report);
+/** Null when the members have not said. */
+function follows({ details }: Cohort, names: readonly string[]): boolean | null {
+  if (details === null) return null;
   return names.some((name) => listsName(details.follows, name)) || (details.hasAllFollows ? false : null);
 }
 
 /** The member's last word is that it has these values, and that no app which follows one of them fails or waits. */
-function hasConfirmed({ fp, names, verdict, evidence }: Receiver, seq: number, now: GroveNow): boolean {
+function hasConfirmed(
+  { fp, verdict, evidence }: JudgedMember,
+  names: readonly string[],
+  seq: number,
+  now: GroveNow,
+): boolean {
   if (verdict.hasConfirmed) return true;
   const report = evidence.heard?.report;
   // Every other cause is a doubt about the report itself, such as a copied key or a program that does not understand the version.
@@ -209,7 +275,7 @@ function hasConfirmed({ fp, names, verdict, evidence }: Receiver, seq: number, n
   return held !== null && !changedNames(held, now.payload, fp).some((name) => names.includes(name));
 }
 
-function hasRolledBack({ names, verdict, evidence: { heard } }: Receiver): boolean {
+function hasRolledBack({ verdict, evidence: { heard } }: JudgedMember, names: readonly string[]): boolean {
   if (heard === null || verdict.state !== 'failing') return false;
   return detailsOf(heard.report).troubles.some(
     ({ code, params = [] }) => code === 'app-rolled-back' && params.some((name) => names.includes(name)),
