@@ -19,17 +19,31 @@ import { readContainerfile } from './containerfile.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { Site, say } from './package-tests/machines.mjs';
+import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [PART...]
   --packages DIR   try these packages, and build none
   lint             lintian has no errors
   install          every command of docs/install.md, the unit and the sandbox
-  recipes          every recipe, judged by its service
+  recipes          the recipes for services, judged by those
+  wireguard        the recipe for WireGuard
+  address          the recipe for a static address
+  full-disk        a full disk during the undo of a firewall
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
   arm              the programs for 64-bit Arm, under emulation`;
-const allParts = ['lint', 'install', 'recipes', 'firewall', 'container', 'arm'];
+const allParts = [
+  'lint',
+  'install',
+  'recipes',
+  'wireguard',
+  'address',
+  'full-disk',
+  'firewall',
+  'container',
+  'arm',
+];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const release = 'bookworm';
@@ -118,13 +132,18 @@ async function test(out) {
     },
     install: () => tryInstallPage(site, { deb, archive }),
     recipes: () => tryRecipes(site, image),
+    wireguard: () => tryWireGuard(site, image),
+    address: () => tryStaticAddress(site, image),
+    'full-disk': () => tryFullDisk(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
     arm: () => tryArm(out),
   };
   for (const part of parts) {
     try {
+      const startedMs = performance.now();
       await tests[part]?.();
+      console.log(`${part} passed in ${Math.round((performance.now() - startedMs) / 1_000)} s`);
     } catch (error) {
       for (const machine of site.machines) {
         const { output } = await machine.attempt("journalctl -q -n 15 -u 'seedling*'");

@@ -1,6 +1,5 @@
 # The time server of every machine. A server that does not answer within two minutes is undone.
 #
-# Needs: apt install chrony
 # On the leader:
 #   seedling-ctl grove param set ntp-server 192.0.2.1
 # On each machine:
@@ -13,6 +12,12 @@ params:
     required: true
     pattern: '[A-Za-z0-9][A-Za-z0-9.:-]*'
 follow: {server: ntp-server}
+prepare:
+  command:
+    - sh
+    - -c
+    - hash chronyc || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y chrony)
+  timeout_ms: 900000
 render:
   - target: /etc/chrony/sources.d/grove.sources
     template: |

@@ -25,6 +25,13 @@ render:
 # systemd refuses to start a unit that has just failed five times, and so it would refuse the undo.
 on_change: [sh, -c, 'systemctl reset-failed reporter.service 2>/dev/null || true']
 restart: {unit: reporter.service}
+# Without an earlier file the unit cannot start.
+on_first_undo:
+  - sh
+  - -c
+  - |
+    systemctl reset-failed reporter.service 2>/dev/null
+    if test -e /etc/default/reporter; then systemctl restart reporter.service; else systemctl stop reporter.service; fi
 confirm:
   command: [systemctl, is-active, reporter.service]
   for: 10s

@@ -1,7 +1,7 @@
 # The machine's whole firewall: SSH from the administrators' networks, and Grove within the grove's. A change after which the
 # node cannot open a new connection to its grove is undone within a minute.
 #
-# Needs: apt install nftables, a node that is linked with another member, and a rule below for every other service
+# Needs: a node that is linked with another member, and a rule below for every other service
 # On the leader:
 #   seedling-ctl grove param set admin-net 192.0.2.0/24
 #   seedling-ctl grove param set grove-net 192.0.2.0/24
@@ -15,6 +15,12 @@ params:
 follow:
   admin-net: admin-net
   grove-net: grove-net
+prepare:
+  command:
+    - sh
+    - -c
+    - hash nft || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y nftables)
+  timeout_ms: 900000
 render:
   - target: /etc/nftables.conf
     check: [nft, -c, -f, "{{file}}"]
@@ -39,4 +45,11 @@ render:
       }
 # The unit loads the file at each start of the machine.
 on_change: [sh, -c, 'nft -f /etc/nftables.conf && systemctl enable --quiet nftables']
+# The machine may have had no file before, or one that deletes no rules.
+on_first_undo:
+  - sh
+  - -ec
+  - |
+    nft flush ruleset
+    if test -e /etc/nftables.conf; then nft -f /etc/nftables.conf; else systemctl disable --quiet nftables; fi
 confirm: {link: true, for: 5s, within: 1m}

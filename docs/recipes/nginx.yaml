@@ -1,7 +1,6 @@
 # A site behind nginx, with its certificate. What `nginx -t` refuses is not put in force, and a change after which the site
 # does not answer is undone.
 #
-# Needs: apt install nginx curl
 # On the leader:
 #   seedling-ctl grove param set site-name clinic.example.org
 #   seedling-ctl grove param set site-upstream 127.0.0.1:8080
@@ -27,6 +26,12 @@ follow:
   upstream: site-upstream
   certificate: site-certificate
   key: site-key
+prepare:
+  command:
+    - sh
+    - -c
+    - hash nginx curl || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y nginx curl)
+  timeout_ms: 900000
 render:
   - target: /etc/nginx/site.crt
     template: "{{{certificate}}}\n"

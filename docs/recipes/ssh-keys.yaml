@@ -1,7 +1,6 @@
 # The SSH keys with which administrators log in as root, one a line. A list with a damaged key is not put in force. The keys in
 # root's own authorized_keys go on working.
 #
-# Needs: apt install openssh-server
 # On the leader:
 #   seedling-ctl grove param set admin-keys --kind multiline --file admin-keys.txt
 # On each machine:
@@ -11,6 +10,12 @@ user: root
 params:
   - {name: keys, kind: multiline, required: true}
 follow: {keys: admin-keys}
+prepare:
+  command:
+    - sh
+    - -c
+    - hash sshd || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y openssh-server)
+  timeout_ms: 900000
 render:
   # For another account, write its name in place of root.
   - target: /etc/ssh/admin-keys.root

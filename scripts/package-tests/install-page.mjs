@@ -196,9 +196,11 @@ async function tryFifty(site, leader, { deb }) {
   for (const file of [deb, join(lost.root, 'root/clinic-7.backup')]) spare.receive(file);
   await lost.cutPower();
   await spare.run('apt-get install ./grove-node_*_amd64.deb');
+  await spare.run('runuser -u seedling -- ln -s /etc/taken /var/lib/seedling/lock.pid.new');
   const [restore, doctor] = nextBlock('A machine that replaces another').trim().split('\n');
   assert.doesNotMatch(await spare.run(String(restore)), /seedlingd --/);
   assert.equal(await spare.run('seedling-ctl fingerprint'), fingerprint);
+  await spare.run('test ! -e /etc/taken');
   assert.match(spare.read('/etc/seedling/seedling.yaml'), /log_level: warn/);
   await spare.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
   await spare.shows(`${doctor}; echo well`, /✓ service.*well/s);

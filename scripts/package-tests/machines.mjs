@@ -13,6 +13,7 @@ import {
   readdirSync,
   readFileSync,
   rmdirSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -89,8 +90,24 @@ export class Site {
     return machine;
   }
 
+  /**
+   * Gives the machine that will be booted under this name a disk that a test can fill.
+   *
+   * @param {string} name
+   */
+  smallDisk(name) {
+    mkdirSync(join(this.place, name));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=96m', 'none', join(this.place, name)]);
+  }
+
+  /** The names of the machines can be used again afterwards. */
   async powerOff() {
-    await Promise.all(this.machines.splice(0).map((machine) => machine.cutPower()));
+    const machines = this.machines.splice(0);
+    await Promise.all(machines.map((machine) => machine.cutPower()));
+    for (const { root } of machines) {
+      execFileSync('umount', ['--lazy', root]);
+      rmSync(join(root, '../upper'), { recursive: true });
+    }
   }
 }
 
@@ -187,7 +204,7 @@ export class Machine {
       process.kill(Number(this.#init || nspawn.pid), 'SIGKILL');
       await once(nspawn, 'exit');
     }
-    ip(`link delete port${this.number}`);
+    ip(`link delete port${this.number}`, `netns delete ${this.name}-${this.#boots}`);
     for (const cgroup of this.#cgroups) removeCgroup(cgroup);
   }
 

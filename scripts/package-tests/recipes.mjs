@@ -56,10 +56,12 @@ export function copyRecipe(machine, name) {
 }
 
 /**
+ * A leader and one member, with the two things that a test of a recipe does.
+ *
  * @param {Site} site
  * @param {string} image
  */
-export async function tryRecipes(site, image) {
+export async function bootPair(site, image) {
   const [leader, member] = await Promise.all([
     site.boot('leader', 1, image),
     site.boot('clinic-3', 3, image),
@@ -80,6 +82,15 @@ export async function tryRecipes(site, image) {
     assert.equal(status, exitCode, output);
     return output;
   };
+  return { leader, member, follow, publish };
+}
+
+/**
+ * @param {Site} site
+ * @param {string} image
+ */
+export async function tryRecipes(site, image) {
+  const { leader, member, follow, publish } = await bootPair(site, image);
 
   await leader.run(
     `printf 'local stratum 8\\nallow 192.0.2.0/24\\n' >/etc/chrony/conf.d/server.conf; systemctl restart chrony`,
@@ -116,7 +127,7 @@ WantedBy=multi-user.target\n`,
   await leader.shows(site443, /^site 8081$/);
   say('after a typo and a reboot nginx serves the last good site, and the corrected value arrives');
 
-  const reporter = 'case $$REPORT_TO in *@example.org) exec sleep infinity;; esac; exit 1';
+  const reporter = 'case $$REPORT_TO in *@example.org) exec sleep infinity;; *.net) sleep 3;; esac; exit 1';
   member.write(
     '/etc/systemd/system/reporter.service',
     `[Service]\nEnvironmentFile=/etc/default/reporter\nRestart=always\nExecStart=/bin/sh -c '${reporter}'\n`,
@@ -129,8 +140,27 @@ WantedBy=multi-user.target\n`,
   assert.equal(await member.run(variables), expected);
   assert.match(await publish('report-address ops@example.com', 4), /clinic-3 undid report-address/);
   assert.equal(await member.run(variables), expected);
+  assert.match(await publish('report-address ops@example.net', 4), /clinic-3 undid report-address/);
+  assert.equal(await member.run(variables), expected);
   await publish('report-address ops@example.org', 0);
-  say('a unit gets its variables, and a value that it cannot start with is undone');
+  say(
+    'a unit gets its variables, and a value is undone with which it cannot start, or dies every three seconds',
+  );
+
+  const reference = readFileSync(new URL('../reference/config.md', recipes), 'utf8');
+  member.write('node-settings.yaml', /^# node-settings\.yaml\n[^`]*/m.exec(reference)?.[0] ?? assert.fail());
+  await leader.run('seedling-ctl grove param set log-level info --wait');
+  // The app restarts the node, which may end the command before its answer.
+  await member.attempt('seedling-ctl apps apply node-settings.yaml');
+  await member.shows('seedling-ctl grove mappings | grep node-settings', /in-sync/);
+  await leader.run('seedling-ctl grove param set log-level loud');
+  await member.shows('seedling-ctl apps logs node-settings', /log_level must be one of/);
+  await leader.run('seedling-ctl grove param set log-level warn');
+  await member.shows(
+    'cat /etc/seedling/seedling.yaml; seedling-ctl grove mappings | grep node-settings',
+    /warn.*in-sync/s,
+  );
+  say("an app changes the node's own settings, and a wrong log level is refused before the restart");
 
   await leader.run(
     `for name in ana ben; do ssh-keygen -q -t ed25519 -N '' -f $name; done; cp ana.pub admin-keys.txt`,

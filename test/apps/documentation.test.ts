@@ -38,7 +38,7 @@ describe('an example of docs/apps.md', () => {
     const names = readdirSync(recipes).filter((name) => name.endsWith('.yaml'));
     expect(
       names.map((name) => parseDefinitionFile(readFileSync(new URL(name, recipes), 'utf8'))),
-    ).toMatchObject(Array(5).fill({ ok: true, definition: { user: 'root', confirm: {} }, warnings: [] }));
+    ).toMatchObject(Array(7).fill({ ok: true, definition: { user: 'root', confirm: {} }, warnings: [] }));
   });
 
   it('writes the nginx configuration, whatever the banner', () => {

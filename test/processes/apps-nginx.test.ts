@@ -182,6 +182,8 @@ function documentedRecipe({ port, pidFile, words }: Nginx): string {
     ['[nginx, -t]', JSON.stringify([nginxProgram, ...words, '-t'])],
     ['restart: {unit: nginx, action: reload-or-restart}', `signal: {pid_file: ${pidFile}, signal: SIGHUP}`],
     ['for: 5s', 'for: 1s'],
+    // A test installs no package.
+    ['hash nginx curl', 'exit 0'],
   ] as const) {
     expect(text).toContain(documented);
     text = text.replaceAll(documented, () => ours);

@@ -1,0 +1,63 @@
+# A WireGuard tunnel from each machine to one server. A change after which the server does not answer through the tunnel, or
+# the node cannot open a new connection to its grove, is undone within a minute.
+#
+# Needs: a server that knows each machine's public key, and a node that is linked with another member
+# On the leader:
+#   seedling-ctl grove param set vpn-endpoint 192.0.2.1:51820
+#   seedling-ctl grove param set vpn-server-key "$(cat server.pub)"
+#   seedling-ctl grove param set vpn-server-address 10.77.0.1
+#   seedling-ctl grove param set vpn-networks 10.77.0.0/24
+#   seedling-ctl grove param set vpn-address 10.77.0.3/32 --on clinic-3
+#   seedling-ctl grove param set vpn-key --kind password --file clinic-3.key --on clinic-3
+# On each machine:
+#   sudo seedling-ctl apps apply wireguard.yaml
+app: wireguard
+user: root
+params:
+  - {name: endpoint, description: address and port of the server, required: true, pattern: '[A-Za-z0-9.\[\]:-]+:[0-9]+'}
+  - {name: server-key, description: public key of the server, required: true, pattern: '[A-Za-z0-9+/]{43}='}
+  - {name: server-address, description: address of the server in the tunnel, required: true, pattern: '[0-9a-f.:]+'}
+  - {name: networks, description: 'networks behind the tunnel, separated by commas', required: true, pattern: '[0-9a-f.:/, ]+'}
+  - {name: address, description: address of this machine in the tunnel, required: true, pattern: '[0-9a-f.:]+/[0-9]+'}
+  - {name: key, description: private key of this machine, kind: password, required: true, pattern: '[A-Za-z0-9+/]{43}=\n?'}
+follow:
+  endpoint: vpn-endpoint
+  server-key: vpn-server-key
+  server-address: vpn-server-address
+  networks: vpn-networks
+  address: vpn-address
+  key: vpn-key
+prepare:
+  command:
+    - sh
+    - -c
+    - hash wg-quick ping || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y wireguard-tools iputils-ping)
+  timeout_ms: 900000
+render:
+  - target: /etc/wireguard/grove0.conf
+    mode: "0600"
+    template: |
+      [Interface]
+      Address = {{address}}
+      PrivateKey = {{{key}}}
+
+      [Peer]
+      PublicKey = {{server-key}}
+      Endpoint = {{endpoint}}
+      AllowedIPs = {{networks}}
+      PersistentKeepalive = 25
+on_change: [systemctl, enable, --quiet, wg-quick@grove0.service]
+restart: {unit: wg-quick@grove0.service}
+# Without its file wg-quick cannot take the tunnel down, and the routes would stay.
+on_first_undo:
+  - sh
+  - -ec
+  - |
+    test ! -e /etc/wireguard/grove0.conf || exec systemctl restart wg-quick@grove0.service
+    systemctl disable --quiet --now wg-quick@grove0.service
+    if ip link show grove0; then ip link delete grove0; fi
+confirm:
+  command: [sh, -c, 'ping -c 1 -W 3 -I grove0 "$PARAM_SERVER_ADDRESS"']
+  link: true
+  for: 5s
+  within: 1m

@@ -1,0 +1,125 @@
+/** The recipes that can cut a member off: each gets a bad first value, a good one, and a bad one after that. */
+import assert from 'node:assert/strict';
+import { say } from './machines.mjs';
+import { bootPair, copyRecipe } from './recipes.mjs';
+
+/** @typedef {import('./machines.mjs').Site} Site */
+/** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
+
+/** The longest `within` of the recipes, and two minutes. */
+const undoneWithinMs = 240_000;
+
+/**
+ * @param {Site} site
+ * @param {string} image
+ */
+export async function tryWireGuard(site, image) {
+  const pair = await bootPair(site, image);
+  const { leader, member, publish } = pair;
+  // On a kernel without WireGuard, wg-quick runs wireguard-go.
+  await leader.run(`umask 077
+    for name in server clinic-3; do wg genkey | tee $name.key | wg pubkey >$name.pub; done
+    printf '%s\\n' '[Interface]' Address=10.77.0.1/24 ListenPort=51820 PrivateKey=$(cat server.key) \\
+      '[Peer]' PublicKey=$(cat clinic-3.pub) AllowedIPs=10.77.0.3 >/etc/wireguard/wg0.conf
+    systemctl start wg-quick@wg0`);
+  const cutting = 'vpn-networks 10.77.0.0/24,192.0.2.0/25';
+  await beginWith(pair, 'wireguard.yaml', cutting);
+  await undone(pair, 'vpn-');
+  assert.doesNotMatch(await member.run('ip link; ls /etc/wireguard'), /grove0/);
+  say('a first tunnel whose routes cut the member off is taken down');
+
+  await publish('vpn-networks 10.77.0.0/24', 0);
+  await leader.run(`ping -c 1 10.77.0.3; seedling-ctl grove param set ${cutting}`);
+  await undone(pair, 'vpn-networks');
+  await member.reboot();
+  await leader.shows('ping -c 1 -W 1 10.77.0.3', / 1 received/);
+  say('the tunnel carries packets, also after such routes were undone and the machine was rebooted');
+}
+
+/**
+ * @param {Site} site
+ * @param {string} image
+ */
+export async function tryStaticAddress(site, image) {
+  const pair = await bootPair(site, image);
+  const { leader, member } = pair;
+  const addresses = () => member.run("ip -4 -o address show dev eth0 | awk '{print $4}'");
+  member.write(
+    '/etc/systemd/network/50-factory.network',
+    `[Match]\nName=eth0\n[Network]\nAddress=${member.address}/24\n`,
+  );
+  await member.run('systemctl enable --now systemd-networkd');
+  const cutting = 'lan-address 198.51.100.33/24 --on clinic-3';
+  await beginWith(pair, 'static-address.yaml', cutting);
+  await undone(pair, 'lan-');
+  assert.equal(await addresses(), `${member.address}/24`);
+  say('after a first address that cuts the member off, its earlier configuration is back');
+
+  await leader.run('seedling-ctl grove param set lan-address 192.0.2.33/24 --on clinic-3');
+  await leader.shows('seedling-ctl grove rollout --wait && echo confirmed', /^confirmed$/m);
+  assert.equal(await addresses(), '192.0.2.33/24');
+  await leader.run(`seedling-ctl grove param set ${cutting}`);
+  await undone(pair, 'lan-address');
+  assert.equal(await addresses(), '192.0.2.33/24');
+  say(
+    'systemd-networkd reads a file of its group and moves the member to its address, and a wrong one is undone',
+  );
+}
+
+/**
+ * @param {Site} site
+ * @param {string} image
+ */
+export async function tryFullDisk(site, image) {
+  site.smallDisk('clinic-3');
+  const pair = await bootPair(site, image);
+  const { leader, member, publish } = pair;
+  const rules = 'nft list ruleset';
+  const cutting = 'grove-net 198.51.100.0/24';
+  await member.run('rm /etc/nftables.conf');
+  await beginWith(pair, 'nftables.yaml', cutting);
+  await undone(pair, '-net');
+  assert.equal(await member.run(rules), '');
+  say('a first firewall that cuts the member off is taken out of force, without an earlier file');
+
+  await publish('grove-net 192.0.2.0/24', 0);
+  await leader.run(`seedling-ctl grove param set ${cutting}`);
+  await member.shows('seedling-ctl apps list', /probation/);
+  // The log moves into memory, where it can still be written. The restart ends the link that the stateful firewall let through.
+  await member.run('journalctl --relinquish-var; systemctl restart seedlingd');
+  assert.match((await member.attempt('cat /dev/zero >/filler')).output, /No space left/);
+  await member.shows(
+    'journalctl -u seedlingd; seedling-ctl apps show firewall',
+    /(?:undo|verdict|probation).*(?:full|space)/i,
+    undoneWithinMs,
+  );
+  assert.match(await member.run(rules), /daddr != 198\.51\.100\.0\/24/);
+  await member.run('rm /filler');
+  await undone(pair, 'grove-net');
+  assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/24/);
+  await publish('grove-net 192.0.2.0/25', 0);
+  say('an undo that a full disk stopped succeeds once there is room, and the next value arrives');
+}
+
+/**
+ * Applies a recipe with the values of its first lines, except for one.
+ *
+ * @param {Pair} pair
+ * @param {string} recipe
+ * @param {string} words of `grove param set`
+ */
+async function beginWith({ leader, member }, recipe, words) {
+  const { onLeader, onMember } = copyRecipe(member, recipe);
+  await leader.run(`${onLeader}\nseedling-ctl grove param set ${words} --wait`);
+  await member.run(onMember);
+}
+
+/**
+ * Waits until the leader has heard of the undo, which shows that the member is linked again.
+ *
+ * @param {Pair} pair
+ * @param {string} param a part of its name
+ */
+function undone({ leader }, param) {
+  return leader.shows('seedling-ctl grove rollout', new RegExp(`clinic-3.*undid .*${param}`), undoneWithinMs);
+}
