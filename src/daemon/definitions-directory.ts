@@ -13,6 +13,7 @@ import type { InstalledApps } from '../helper/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
 import { printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
+import { StoreError } from '../store/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 
@@ -138,7 +139,13 @@ export class DefinitionsDirectory {
   }
 
   async #applyDefinition(apps: AppsControl, path: string, definition: AppDefinition): Promise<string | null> {
-    const outcome = await apps.ask(definition.name, { what: 'apply', definition }, this.#actor);
+    const outcome = await apps
+      .ask(definition.name, { what: 'apply', definition }, this.#actor)
+      .catch((error: unknown) => {
+        // A full disk must not stop the node: it may have a change to undo.
+        if (error instanceof StoreError) return { ok: false, reason: error } as const;
+        throw error;
+      });
     if (outcome.ok) {
       this.#log.info({ path, app: definition.name }, 'applied the definition of an app');
       return definition.name;

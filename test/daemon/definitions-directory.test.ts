@@ -1,0 +1,26 @@
+/** Definitions that are applied at the start, on a full disk. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createAppsControl } from '../../src/daemon/control/apps-control.ts';
+import { DefinitionsDirectory } from '../../src/daemon/definitions-directory.ts';
+import { silentNodeLog } from '../../src/daemon/log.ts';
+import { StoreError } from '../../src/store/index.ts';
+import { TestGrove } from '../actors/test-grove.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+
+// i[verify daemon.apps-directory]
+it('a definition that cannot be recorded is a problem, and no error that would stop the node', async () => {
+  const grove = new TestGrove();
+  onTestFinished(() => grove.close());
+  const { system, store, clock, fingerprint } = grove.node(1);
+  const directory = temporaryDirectory();
+  writeFileSync(join(directory, 'web.yaml'), 'app: web');
+  vi.spyOn(store, 'appendAudit').mockImplementation(() => {
+    throw new StoreError('disk_full', 'no room left');
+  });
+  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+  expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, apps)).toMatchObject({
+    refused: [expect.stringContaining('no room left')],
+  });
+});
