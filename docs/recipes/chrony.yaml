@@ -16,8 +16,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash chronyc || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y chrony)
-  timeout_ms: 900000
+    - hash chronyc || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y chrony)
+  timeout_ms: 300000
 render:
   - target: /etc/chrony/sources.d/grove.sources
     template: |

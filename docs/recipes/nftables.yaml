@@ -19,8 +19,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash nft || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y nftables)
-  timeout_ms: 900000
+    - hash nft || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y nftables)
+  timeout_ms: 300000
 render:
   - target: /etc/nftables.conf
     check: [nft, -c, -f, "{{file}}"]

@@ -30,8 +30,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash nginx curl || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y nginx curl)
-  timeout_ms: 900000
+    - hash nginx curl || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y nginx curl)
+  timeout_ms: 300000
 render:
   - target: /etc/nginx/site.crt
     template: "{{{certificate}}}\n"

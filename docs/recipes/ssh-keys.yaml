@@ -14,8 +14,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash sshd || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y openssh-server)
-  timeout_ms: 900000
+    - hash sshd || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y openssh-server)
+  timeout_ms: 300000
 render:
   # For another account, write its name in place of root.
   - target: /etc/ssh/admin-keys.root

@@ -26,8 +26,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash ping || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y iputils-ping)
-  timeout_ms: 900000
+    - hash ping || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y iputils-ping)
+  timeout_ms: 300000
 render:
   # Of the files that match an interface, the first by name counts.
   - target: /etc/systemd/network/05-grove.network
@@ -47,7 +47,13 @@ check:
   - |
     test "$REASON" = undo || networkctl status -n 0 "$PARAM_INTERFACE" | grep -q 'Network File: /' ||
       { echo "systemd-networkd does not configure $PARAM_INTERFACE"; exit 1; }
-on_change: [networkctl, reload]
+# A reload passes over an interface whose configuration has failed, and so it would pass over the undo.
+on_change:
+  - sh
+  - -ec
+  - |
+    networkctl reload
+    networkctl --no-legend list | awk '$5 == "failed" {print $2}' | xargs -r networkctl reconfigure
 confirm:
   # systemd-networkd passes over a line that it cannot read, so the address is looked for.
   command:

@@ -31,8 +31,8 @@ prepare:
   command:
     - sh
     - -c
-    - hash wg-quick ping || (apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y wireguard-tools iputils-ping)
-  timeout_ms: 900000
+    - hash wg-quick ping || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y wireguard-tools iputils-ping)
+  timeout_ms: 300000
 render:
   - target: /etc/wireguard/grove0.conf
     mode: "0600"

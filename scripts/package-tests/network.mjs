@@ -48,9 +48,11 @@ export async function tryStaticAddress(site, image) {
     '/etc/systemd/network/50-factory.network',
     `[Match]\nName=eth0\n[Network]\nAddress=${member.address}/24\n`,
   );
-  await member.run('systemctl enable --now systemd-networkd');
+  await member.run('ip -4 address flush dev eth0; systemctl enable --now systemd-networkd');
+  const isCutOff = () => member.shows('ip -4 -brief address show dev eth0', /UP +198\.51\.100\.33\/24 *$/m);
   const cutting = 'lan-address 198.51.100.33/24 --on clinic-3';
   await beginWith(pair, 'static-address.yaml', cutting);
+  await isCutOff();
   await undone(pair, 'lan-');
   assert.equal(await addresses(), `${member.address}/24`);
   say('after a first address that cuts the member off, its earlier configuration is back');
@@ -59,6 +61,7 @@ export async function tryStaticAddress(site, image) {
   await leader.shows('seedling-ctl grove rollout --wait && echo confirmed', /^confirmed$/m);
   assert.equal(await addresses(), '192.0.2.33/24');
   await leader.run(`seedling-ctl grove param set ${cutting}`);
+  await isCutOff();
   await undone(pair, 'lan-address');
   assert.equal(await addresses(), '192.0.2.33/24');
   say(
@@ -85,8 +88,9 @@ export async function tryFullDisk(site, image) {
   await publish('grove-net 192.0.2.0/24', 0);
   await leader.run(`seedling-ctl grove param set ${cutting}`);
   await member.shows('seedling-ctl apps list', /probation/);
-  // The log moves into memory, where it can still be written. The restart ends the link that the stateful firewall let through.
-  await member.run('journalctl --relinquish-var; systemctl restart seedlingd');
+  // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
+  await member.reboot();
+  await member.run('journalctl --relinquish-var');
   assert.match((await member.attempt('cat /dev/zero >/filler')).output, /No space left/);
   await member.shows(
     'journalctl -u seedlingd; seedling-ctl apps show firewall',
@@ -94,6 +98,7 @@ export async function tryFullDisk(site, image) {
     undoneWithinMs,
   );
   assert.match(await member.run(rules), /daddr != 198\.51\.100\.0\/24/);
+  assert.equal((await leader.ask('grove status')).connected_peers, 0);
   await member.run('rm /filler');
   await undone(pair, 'grove-net');
   assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/24/);

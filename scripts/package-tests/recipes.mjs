@@ -119,7 +119,7 @@ WantedBy=multi-user.target\n`,
   await leader.shows(site443, /^site 8080$/, 5_000);
   say('nginx serves the site with its certificate, and an upstream that does not answer is undone');
 
-  await publish('site-upstream 127.0.0.1:80811', 4);
+  await publish('site-upstream 127.0.0.1:80811 --timeout 20', 4);
   assert.match(await member.run('seedling-ctl apps logs nginx'), /invalid port/);
   await member.reboot();
   await leader.shows(site443, /^site 8080$/, 10_000);
@@ -174,7 +174,7 @@ WantedBy=multi-user.target\n`,
     ).stdout;
   assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
   await leader.run('(cat ben.pub; cut -c1-40 ana.pub) >damaged.txt');
-  await publish('admin-keys --file damaged.txt', 4);
+  await publish('admin-keys --file damaged.txt --timeout 20', 4);
   assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
   await leader.run('seedling-ctl grove param set admin-keys --file ben.pub');
   await member.shows('seedling-ctl grove mappings | grep ssh-keys', /in-sync/);
