@@ -8,10 +8,17 @@
  * witness has a witness in turn, up to a member that is linked with the leader. A member is cut off while one process in this
  * chain is gone. Only a new report that names a running witness ends that, and an old report that arrives late does not.
  */
-import type { GroveEvidence } from './grove-verdicts.ts';
-import type { MemberEvidence } from './member-standing.ts';
+import type { MemberEvidence, Wanted } from './member-standing.ts';
 import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
-import type { KnownReport } from './report-relay.ts';
+import type { KnownReport, RelayState } from './report-relay.ts';
+
+interface LeaderKnowledge {
+  readonly ownFingerprint: string;
+  readonly relay: Pick<RelayState, 'known'>;
+  readonly wanted: Wanted;
+  readonly startedMs: number;
+  readonly nowMs: number;
+}
 
 type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
 
@@ -21,7 +28,7 @@ type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
  * `presences` has every member by its fingerprint.
  */
 export function findCutOffs(
-  { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: GroveEvidence,
+  { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: LeaderKnowledge,
   presences: ReadonlyMap<string, Presence>,
 ): (fingerprint: string) => number | null {
   const byPrefix = new Map([...presences.keys()].map((fp) => [witnessPrefixOf(fp), fp]));
