@@ -280,7 +280,7 @@ describe('the check for failed nodes reports', () => {
 describe('what leaks is found', () => {
   it('a links actor that keeps closed links in its context', () => {
     const plan: Plan = [...publishes, { do: 'break-links', share: 1, at: 8_000 }];
-    const supervisor = withLinksActor({ actions: { forgetLink: () => {} } });
+    const supervisor = withLinksActor({ actions: { hearFarewell: () => {} } });
     expect(found({ plan, mistakes: { supervisor } })).toContain('nothing-leaks');
   });
 

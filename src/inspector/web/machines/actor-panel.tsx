@@ -40,7 +40,9 @@ export function ActorPanel() {
       </header>
       {actor.machine !== null && (
         <p class={`panel-state is-${toneOf(value)}`} data-panel-state={valueText(value)}>
-          {valueText(value)}
+          {valueText(value)
+            .split(/(?<=\.)/)
+            .flatMap((part) => [part, <wbr key={part} />])}
         </p>
       )}
       <WaysOut value={value} />

@@ -15,8 +15,10 @@ const details: { readonly [name in ChartDetail]: { readonly title: string; reado
 };
 /** Null until the operator chooses. */
 const chosenDetail = signal<ChartDetail | null>(null);
-/** Below this a chart that fits its frame has letters of less than 10 pixels: then the current state is shown at a size that can be read. */
+/** Below this scale on a laptop, letters have less than 10 pixels: such a chart opens without the words on its arrows. */
 const fitScaleMin = 0.8;
+/** Toolbars and notices take some of the height. Below this scale the current state is shown in place of the whole chart. */
+const wholeScaleMin = 0.68;
 
 export function ChartView({ chart }: { readonly chart: PageChart }) {
   const frame = useRef<SVGSVGElement>(null);
@@ -37,7 +39,7 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
     const stopSelecting = effect(() => marked.select(selectedState.value));
     const stopWaiting = onceSized(frame.current, () => {
       created.fit();
-      if (created.scale() < fitScaleMin) showCurrent();
+      if (created.scale() < wholeScaleMin) showCurrent();
     });
     return () => {
       stopWaiting();

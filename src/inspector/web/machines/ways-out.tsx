@@ -8,7 +8,9 @@ import { selectedChart, selectedState } from './selection.ts';
 export function WaysOut({ value }: { readonly value: StateValue | null }) {
   const chart = selectedChart.value;
   if (chart === null || chart.outline.states.length < 2) return null;
-  const path = selectedState.value ?? activePaths(value).at(-1) ?? '';
+  // A parallel machine is in several states at once. The innermost come first.
+  const paths =
+    selectedState.value === null ? ['', ...activePaths(value)].toReversed() : [selectedState.value];
   return (
     <section class="ways-out" aria-label="Transitions">
       <h3>Transitions from</h3>
@@ -26,7 +28,7 @@ export function WaysOut({ value }: { readonly value: StateValue | null }) {
       </select>
       <ScrollBox class="ways" label="Targets and their events">
         <dl>
-          {[...triggersByTarget(chart, path)].map(([target, triggers]) => (
+          {[...triggersByTarget(chart, paths)].map(([target, triggers]) => (
             <div key={target}>
               <dt>→ {target}</dt>
               <dd>{triggers.join(', ')}</dd>
@@ -49,10 +51,13 @@ export function waysOut({ transitions }: PageChart, path: string): readonly numb
     .map(({ index }) => index);
 }
 
-function triggersByTarget(chart: PageChart, path: string): ReadonlyMap<string, readonly string[]> {
+function triggersByTarget(
+  chart: PageChart,
+  paths: readonly string[],
+): ReadonlyMap<string, readonly string[]> {
   const lines = chart.outline.edges.flatMap((edge) => edge.lines);
   const found = new Map<string, readonly string[]>();
-  for (const index of waysOut(chart, path)) {
+  for (const index of paths.flatMap((path) => waysOut(chart, path))) {
     const target = chart.transitions[index]?.targets.join(', ') ?? '';
     const text = lines.find(({ transition }) => transition === index)?.text ?? '';
     found.set(target, [...new Set([...(found.get(target) ?? []), text])]);
