@@ -21,5 +21,5 @@ export {
   type GroveSystemOptions,
   type OperatorRequest,
 } from './system.ts';
-export { trialMachineOf } from './trial/trial-state.ts';
+export { disownTrial, trialMachineOf } from './trial/trial-state.ts';
 export { judgementOf } from './trial/trial-watch.ts';

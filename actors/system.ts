@@ -44,6 +44,7 @@ import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
+import { failedValuesIn } from './trial/trial-memory.ts';
 import { triedApps } from './trial/tried-apps.ts';
 
 export interface GroveSystemOptions {
@@ -105,6 +106,8 @@ export interface GroveSystem {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
+  /** The values that `after` puts in force, and that have failed on trial. */
+  failedValues(before: Payload, after: Payload): ReturnType<typeof failedValuesIn>;
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
   carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
@@ -232,6 +235,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     openSecret: (payload, secret) => secretText(ports, payload, secret),
     preview: (change, secretValues) => previewChange(resources, held(), change, secretValues),
+    failedValues: (before, after) => failedValuesIn(ports, before, after),
     carryGrove: (from, leader, lost) => carryGrove(resources, from, leader, lost),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;

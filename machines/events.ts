@@ -48,11 +48,12 @@ export interface Standing {
 export interface StandingTrial {
   /** Number of the payload that began the trial. */
   readonly id: number;
-  /** Number of the payload that began the trial or last resumed it. */
+  /** Number of the payload that began the trial, or last resumed or widened it. */
   readonly since: number;
   /** Number of the payload that asked the members after the bake time; null before that. */
   readonly asked: number | null;
   readonly bakeSeconds: number;
+  readonly membersCount?: number;
   readonly promotes: boolean;
 }
 

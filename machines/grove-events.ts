@@ -45,6 +45,8 @@ interface GroveEventShapes {
   'grove.trial-paused': { trial: number; reason: string };
   /** An operator resumed the trial, and its bake time begins anew. */
   'grove.trial-resumed': { trial: number; bake_secs: number };
+  /** A wave joined the trial, which has `members_count` members now, and its bake time begins anew. */
+  'grove.trial-widened': { trial: number; members_count: number };
   /** Version `seq` gives the change to every member. */
   'grove.trial-promoted': { trial: number; seq: number };
   /** Version `seq` drops the change. */
@@ -134,6 +136,7 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.trial-passed',
   'grove.trial-paused',
   'grove.trial-resumed',
+  'grove.trial-widened',
   'grove.trial-promoted',
   'grove.trial-aborted',
   'grove.mapping-created',

@@ -103,6 +103,11 @@ const steps = [
     script: simulation,
     options: ['--scenario', 'apps-second-fault', '--seeds', '2000'],
   },
+  {
+    title: 'seeds of trials with flaky values, restarts and waves',
+    script: simulation,
+    options: ['--scenario', 'trial-evidence', '--seeds', '2000'],
+  },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,

@@ -35,8 +35,12 @@ export function summaryOf(change: PublishRequest['change']): string {
       return 'give the keys of secrets to members';
     case 'params':
       return editSummary({ set: change.set, unset: change.unset.map((name) => ({ name })) });
-    case 'settings':
-      return change.tryOn === undefined ? editSummary(change) : `try: ${editSummary(change)}`;
+    case 'settings': {
+      const edit = change.tryOn === undefined ? editSummary(change) : `try: ${editSummary(change)}`;
+      return change.aborts === undefined
+        ? edit
+        : [`abort trial ${change.aborts}`, edit].filter((part) => part !== '').join('; ');
+    }
     case 'trial':
       return change.step === 'ask'
         ? `ask the members of trial ${change.id}`

@@ -147,7 +147,7 @@ export function standingOf(shelved: ShelvedPayload, ownFingerprint: string): Sta
 function trialOfStanding({ trial }: Payload): Pick<Standing, 'trial'> {
   if (trial === undefined) return {};
   const { id, since, asked = null, bake_secs: bakeSeconds, promotes } = trial;
-  return { trial: { id, since, asked, bakeSeconds, promotes } };
+  return { trial: { id, since, asked, bakeSeconds, promotes, membersCount: trial.members.length } };
 }
 
 function successionOfStanding(payload: Payload): Pick<Standing, 'succession'> {

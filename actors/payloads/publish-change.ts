@@ -21,6 +21,7 @@ import type { Change, Payload, Refusal, Verdict, Version } from '../../src/proto
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { trialNotesAfter } from '../trial/trial-memory.ts';
 import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { commitPayload } from './commit.ts';
@@ -96,7 +97,7 @@ export function publishChange(needs: PublishNeeds) {
           revokesUs: false,
           replacesSameSeq: false,
           audit,
-          notes: notes.value,
+          notes: { ...notes.value, ...trialNotesAfter(ports, request, before?.payload ?? null, payload) },
           message: change.kind === 'found' ? undefined : change.message,
         });
         return {

@@ -4,7 +4,13 @@ import { fromCallback } from 'xstate';
 import { supervisorName, watchOfTrial } from '../../machines/index.ts';
 import type { ReportsChanged, TrialJudged } from '../../machines/trial/trial-events.ts';
 import type { Clock } from '../../src/ports/index.ts';
-import { judgeTrial, type TrialJudgement } from '../../src/protocol/index.ts';
+import {
+  type Bake,
+  judgeTrial,
+  judgeWatchedTrial,
+  planOf,
+  type TrialJudgement,
+} from '../../src/protocol/index.ts';
 import { type JudgingNode, postedVerdicts } from '../gossip/member-verdicts.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
@@ -14,16 +20,21 @@ const settleMs = 100;
 /** Silence has no event, so the members are judged this often without one. */
 const lookMs = 2_000;
 
-export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'shelf' | 'reporter', 'clock'>) {
+export function watchTrialActor({
+  ports: { clock, store },
+  shelf,
+  reporter,
+}: Needs<'shelf' | 'reporter', 'clock' | 'store'>) {
   return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const node = { supervisor: system.get(supervisorName), shelf, reporter };
     let told = '';
+    let bake: Bake | null = null;
     let timer: unknown = null;
     let isSoon = false;
 
     function lookIn(delayMs: number): void {
       clock.clearTimeout(timer);
-      isSoon = delayMs === settleMs;
+      isSoon = delayMs <= settleMs;
       timer = clock.setTimeout(look, delayMs);
     }
 
@@ -32,11 +43,20 @@ export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'sh
       if (watchOfTrial(system) !== self) return;
       // The timer first: the judgement may end the trial, and stopping this actor has to clear the timer.
       lookIn(lookMs);
-      const judgement = judgementOf(node, clock);
+      const running = runningTrialOf(node, clock);
+      if (running === null) return;
+      const judged = judgeWatchedTrial(
+        { ...running, plan: planOf(store.notes().trials, running.trial) },
+        bake,
+      );
+      const { judgement } = judged;
+      bake = judged.bake;
+      const leftMs = (judgement.bake?.endsMs ?? 0) - running.nowMs;
+      if (leftMs > 0 && leftMs < lookMs) lookIn(Math.ceil(leftMs));
       const text = JSON.stringify(judgement);
-      if (judgement === null || text === told) return;
+      if (text === told) return;
       told = text;
-      sendBack({ type: 'trial.judged', judgement, now: clock.monotonicMs() } satisfies TrialJudged);
+      sendBack({ type: 'trial.judged', judgement, now: running.nowMs } satisfies TrialJudged);
     }
 
     receive(() => {
@@ -49,8 +69,14 @@ export function watchTrialActor({ ports: { clock }, shelf, reporter }: Needs<'sh
 
 /** How the members of the trial stand now; null without a trial. */
 export function judgementOf(node: JudgingNode, clock: Clock): TrialJudgement | null {
+  const running = runningTrialOf(node, clock);
+  return running === null ? null : judgeTrial(running.trial, running.grove, running.nowMs);
+}
+
+function runningTrialOf(node: JudgingNode, clock: Clock) {
   const { standing } = noticesOf(node.supervisor.system).supervisor;
-  const trial = standing === null ? undefined : node.shelf.get(standing.version)?.payload.trial;
-  const verdicts = trial === undefined ? null : postedVerdicts(node, clock);
-  return trial === undefined || verdicts === null ? null : judgeTrial(trial, verdicts, clock.monotonicMs());
+  const payload = standing === null ? undefined : node.shelf.get(standing.version)?.payload;
+  if (payload?.trial === undefined) return null;
+  const grove = postedVerdicts(node, clock);
+  return grove === null ? null : { payload, trial: payload.trial, grove, nowMs: clock.monotonicMs() };
 }

@@ -42,4 +42,8 @@ export type TrialJudged = {
   readonly now: number;
 };
 
-export type ToTrial = SupervisorToTrial | TrialJudged;
+// Operator interface → trial.
+/** The key that began the trial may no longer publish. */
+export type TrialDisowned = { readonly type: 'trial.disowned'; readonly reason: string };
+
+export type ToTrial = SupervisorToTrial | TrialJudged | TrialDisowned;

@@ -1,7 +1,8 @@
 /**
- * The leader's trial: its members confirm a change, run it for the bake time and confirm it again, and only then is it
- * promoted. A failure aborts the trial, and every doubt pauses it until an operator decides. The payload is the record:
- * the machine requests a step, and goes on when a payload shows it.
+ * The leader's trial: its members confirm a change, run it for the bake time and confirm it again. Then the next wave joins and
+ * does the same, and after the last wave the change is promoted. A failure aborts the trial, and a doubt pauses it until an
+ * operator decides. `judge-trial.ts` says which is the case. The payload is the record: the machine requests a step, and goes on
+ * when a payload shows it.
  */
 import { setup } from 'xstate';
 import { toSupervisor } from '../actor-of-node.ts';
@@ -23,23 +24,27 @@ const base = setup({
     ends: ({ event }) => event.type === 'trial.changed' && event.trial === null,
     /** The leader was restored from a backup, so it has not watched the trial in this payload. */
     isFromMember: ({ event }) => event.type === 'trial.changed' && event.actor === null,
+    replaces: ({ context, event }) => event.type === 'trial.changed' && event.trial?.id !== context.trial?.id,
+    widens: ({ context, event }) =>
+      event.type === 'trial.changed' && (event.trial?.membersCount ?? 0) > (context.trial?.membersCount ?? 0),
     resumes: ({ context, event }) =>
       event.type === 'trial.changed' && event.trial?.since !== context.trial?.since,
     asks: ({ event }) =>
       event.type === 'trial.changed' && event.actor !== null && event.trial?.asked === event.seq,
     fails: ({ context, event }) => steps.verdictIn(context, event) === 'failed',
     isInDoubt: ({ context, event }) => steps.verdictIn(context, event) === 'in-doubt',
-    isConfirmed: ({ context, event }) => steps.verdictIn(context, event) === 'confirmed',
-    isWaiting: ({ context, event }) => steps.verdictIn(context, event) === 'waiting',
-    promotes: ({ context }) => context.trial?.promotes === true,
+    bakes: ({ context, event }) => steps.soundJudgement(context, event)?.bake?.phase === 'begun',
+    hasBaked: ({ context, event }) => steps.soundJudgement(context, event)?.bake?.phase === 'over',
+    isConfirmed: ({ context, event }) => steps.verdictAfterBake(context, event) === 'confirmed',
+    isWaiting: ({ context, event }) => steps.verdictAfterBake(context, event) === 'waiting',
+    isWaveDue: ({ context, event }) => steps.isWaveDue(context, event),
+    promotes: ({ context }) => context.judgement?.promotes === true,
     refusesQuestion: ({ context, event }) => steps.refuses(context, event, 'ask'),
+    refusesWave: ({ context, event }) => steps.refuses(context, event, 'widen'),
     refusesPromotion: ({ context, event }) => steps.refuses(context, event, 'promote'),
     refusesAbort: ({ context, event }) => steps.refuses(context, event, 'abort'),
   },
-  delays: {
-    ...trialDelays,
-    bakeTime: ({ context }) => steps.trialOf(context).bakeSeconds * 1_000,
-  },
+  delays: trialDelays,
 });
 
 const { take, on } = interpreter(base).sendingTo<steps.TrialStep['effects'][number]>(toSupervisor);
@@ -50,17 +55,21 @@ export const trialMachine = base
       notePayload: on('trial.changed', steps.notePayload),
       begin: on('trial.changed', steps.begin),
       resume: on('trial.changed', steps.resume),
+      widen: on('trial.changed', steps.widen),
       takeBack: on('trial.changed', steps.takeBack),
       end: on('trial.changed', steps.end),
       noteJudgement: on('trial.judged', steps.noteJudgement),
       noteReason: on('trial.judged', steps.noteReason),
       beginBake: on('trial.judged', steps.beginBake),
       pass: on('trial.judged', steps.pass),
+      pauseAsDisowned: on('trial.disowned', steps.pauseAsDisowned),
       pauseAsRefused: on('publish.refused', steps.pauseAsRefused),
       noteRefusal: on('publish.refused', steps.noteRefusal),
       reportPaused: take(steps.reportPaused),
       requestQuestion: take((context) => steps.request(context, 'ask')),
       withdrawQuestion: take((context) => steps.withdraw(context, 'ask')),
+      requestWave: take((context) => steps.request(context, 'widen')),
+      withdrawWave: take((context) => steps.withdraw(context, 'widen')),
       requestPromotion: take((context) => steps.request(context, 'promote')),
       withdrawPromotion: take((context) => steps.withdraw(context, 'promote')),
       requestAbort: take((context) => steps.request(context, 'abort')),
@@ -89,6 +98,8 @@ export const trialMachine = base
           'trial.changed': [
             { guard: 'ends', target: 'idle', actions: 'end' },
             { guard: 'isFromMember', target: '.paused', reenter: true, actions: 'takeBack' },
+            { guard: 'replaces', target: '.advancing', actions: ['end', 'begin'] },
+            { guard: 'widens', target: '.advancing', actions: 'widen' },
             { guard: 'resumes', target: '.advancing', actions: 'resume' },
             { actions: 'notePayload' },
           ],
@@ -102,13 +113,23 @@ export const trialMachine = base
           // g[impl trial.passed]
           advancing: {
             initial: 'confirming',
-            // g[impl trial.paused]
-            on: { 'trial.judged': { guard: 'isInDoubt', target: 'paused', actions: 'noteReason' } },
+            on: {
+              'trial.judged': [
+                // g[impl trial.paused]
+                { guard: 'isInDoubt', target: 'paused', actions: 'noteReason' },
+                // Also from the later states: a setback begins the bake time again, and the earlier answers no longer count.
+                { guard: 'bakes', target: '.baking', actions: 'beginBake' },
+              ],
+              // g[impl trial.key-revoked]
+              'trial.disowned': { target: 'paused', actions: 'pauseAsDisowned' },
+            },
             states: {
               confirming: {
-                on: { 'trial.judged': { guard: 'isConfirmed', target: 'baking', actions: 'beginBake' } },
+                on: { 'trial.judged': { guard: 'hasBaked', target: 'asking', actions: 'noteJudgement' } },
               },
-              baking: { after: { bakeTime: 'asking' } },
+              baking: {
+                on: { 'trial.judged': { guard: 'hasBaked', target: 'asking', actions: 'noteJudgement' } },
+              },
               asking: {
                 entry: 'requestQuestion',
                 exit: 'withdrawQuestion',
@@ -123,27 +144,51 @@ export const trialMachine = base
                 },
               },
               confirmingAgain: {
-                on: { 'trial.judged': { guard: 'isConfirmed', target: 'concluding', actions: 'pass' } },
+                on: {
+                  'trial.judged': [
+                    { guard: 'isWaveDue', target: 'proved.widening', actions: 'noteJudgement' },
+                    { guard: 'isConfirmed', target: 'proved', actions: 'pass' },
+                  ],
+                },
               },
-              concluding: {
-                always: [{ guard: 'promotes', target: 'promoting' }, { target: '#trial.running.passed' }],
-              },
-              promoting: {
-                entry: 'requestPromotion',
-                exit: 'withdrawPromotion',
-                after: { stepRetry: { target: 'promoting', reenter: true } },
+              proved: {
+                initial: 'passed',
+                // The proof lasts while the members do.
                 on: {
                   'trial.judged': { guard: 'isWaiting', target: 'confirmingAgain', actions: 'noteJudgement' },
-                  'publish.refused': {
-                    guard: 'refusesPromotion',
-                    target: '#trial.running.paused',
-                    actions: 'pauseAsRefused',
+                },
+                states: {
+                  // g[impl trial.waves]
+                  widening: {
+                    entry: 'requestWave',
+                    exit: 'withdrawWave',
+                    after: { stepRetry: { target: 'widening', reenter: true } },
+                    on: {
+                      'publish.refused': {
+                        guard: 'refusesWave',
+                        target: '#trial.running.paused',
+                        actions: 'pauseAsRefused',
+                      },
+                    },
+                  },
+                  passed: { tags: 'passed', always: { guard: 'promotes', target: 'promoting' } },
+                  promoting: {
+                    tags: 'passed',
+                    entry: 'requestPromotion',
+                    exit: 'withdrawPromotion',
+                    after: { stepRetry: { target: 'promoting', reenter: true } },
+                    on: {
+                      'publish.refused': {
+                        guard: 'refusesPromotion',
+                        target: '#trial.running.paused',
+                        actions: 'pauseAsRefused',
+                      },
+                    },
                   },
                 },
               },
             },
           },
-          passed: {},
           paused: { entry: 'reportPaused' },
           aborting: {
             entry: 'requestAbort',

@@ -5,6 +5,7 @@ import type { GroveEvent } from '../grove-events.ts';
 import {
   type ToTrial,
   type TrialChanged,
+  type TrialDisowned,
   type TrialHappened,
   type TrialInput,
   type TrialJudged,
@@ -20,7 +21,9 @@ export interface TrialContext {
   readonly judgement: TrialJudgement | null;
   /** Why the trial is paused, or is being aborted. */
   readonly reason: string | null;
-  /** When the bake time ends, by the monotonic clock; null until it has begun. */
+  /** Of a trial that is being aborted: the places that are to blame. */
+  readonly failed?: TrialJudgement['failed'];
+  /** When the bake time ends unless a clock stops, by the monotonic clock; null until it has begun. */
   readonly bakeEndsMs: number | null;
   /** Why the publisher refused the abort. */
   readonly refusal: string | null;
@@ -40,7 +43,7 @@ export interface TrialStep {
 }
 
 /** The steps that the machine publishes by itself. Only an operator resumes. */
-export type OwnStep = 'ask' | 'promote' | 'abort';
+export type OwnStep = 'ask' | 'widen' | 'promote' | 'abort';
 
 const unwatched = 'the leader was restarted or replaced while the trial ran';
 const restored = 'the leader was behind its members, and took the trial from them';
@@ -55,6 +58,25 @@ export function initialTrialContext({ ownFingerprint, seq, trial }: TrialInput):
 export function verdictIn({ trial }: TrialContext, event: ToTrial): TrialJudgement['verdict'] | null {
   if (event.type !== 'trial.judged' || trial === null) return null;
   return event.judgement.question === questionOf(trial) ? event.judgement.verdict : null;
+}
+
+/** A judgement of the present question that finds neither a failure nor a doubt; null for every other event. */
+export function soundJudgement(context: TrialContext, event: ToTrial): TrialJudgement | null {
+  const verdict = verdictIn(context, event);
+  return event.type === 'trial.judged' && (verdict === 'waiting' || verdict === 'confirmed')
+    ? event.judgement
+    : null;
+}
+
+export function verdictAfterBake(context: TrialContext, event: ToTrial): TrialJudgement['verdict'] | null {
+  const judgement = soundJudgement(context, event);
+  return judgement?.bake?.phase === 'over' ? judgement.verdict : null;
+}
+
+export function isWaveDue(context: TrialContext, event: ToTrial): boolean {
+  return (
+    verdictAfterBake(context, event) === 'confirmed' && soundJudgement(context, event)?.widening !== undefined
+  );
 }
 
 /** The publisher also refuses a request that the machine has withdrawn, and that is no news. */
@@ -83,6 +105,14 @@ export function resume(_context: TrialContext, event: TrialChanged): TrialStep {
   };
 }
 
+export function widen(_context: TrialContext, event: TrialChanged): TrialStep {
+  const { id, membersCount: members_count = 0 } = trialOf(event);
+  return {
+    changes: { seq: event.seq, trial: event.trial, ...afresh },
+    effects: [happened({ type: 'grove.trial-widened', trial: id, members_count, ...actorOf(event) })],
+  };
+}
+
 export function takeBack(_context: TrialContext, { seq, trial }: TrialChanged): TrialStep {
   return { changes: { seq, trial, judgement: null, ...afresh, reason: restored }, effects: [] };
 }
@@ -95,7 +125,7 @@ export function end(context: TrialContext, event: TrialChanged): TrialStep {
   const about = { trial: trialOf(context).id, seq, actor };
   if (ending?.step === 'promote')
     return { changes, effects: [happened({ type: 'grove.trial-promoted', ...about })] };
-  const reason = ending?.message ?? abortedWithoutReason;
+  const reason = ending === null ? abortedByChange : (ending.message ?? abortedWithoutReason);
   const lastAbort = { id: about.trial, seq, reason, hasFailed: actor.kind === 'node' };
   return {
     changes: { ...changes, lastAbort },
@@ -103,6 +133,7 @@ export function end(context: TrialContext, event: TrialChanged): TrialStep {
   };
 }
 
+export const abortedByChange = 'a newer change replaced it';
 export const abortedWithoutReason = 'an operator ended it';
 
 export function noteJudgement(_context: TrialContext, { judgement }: TrialJudged): TrialStep {
@@ -110,11 +141,12 @@ export function noteJudgement(_context: TrialContext, { judgement }: TrialJudged
 }
 
 export function noteReason(_context: TrialContext, { judgement }: TrialJudged): TrialStep {
-  return { changes: { judgement, reason: judgement.reason }, effects: [] };
+  return { changes: { judgement, reason: judgement.reason, failed: judgement.failed }, effects: [] };
 }
 
 export function beginBake(context: TrialContext, { judgement, now }: TrialJudged): TrialStep {
-  return { changes: { judgement, bakeEndsMs: now + trialOf(context).bakeSeconds * 1_000 }, effects: [] };
+  const bakeEndsMs = judgement.bake?.endsMs ?? now + trialOf(context).bakeSeconds * 1_000;
+  return { changes: { judgement, bakeEndsMs }, effects: [] };
 }
 
 export function pass(context: TrialContext, { judgement }: TrialJudged): TrialStep {
@@ -130,6 +162,10 @@ export function reportPaused(context: TrialContext): TrialStep {
   };
 }
 
+export function pauseAsDisowned(_context: TrialContext, { reason }: TrialDisowned): TrialStep {
+  return { changes: { reason }, effects: [] };
+}
+
 export function pauseAsRefused(_context: TrialContext, { refusal }: PublishRefused): TrialStep {
   return { changes: { reason: `its next step could not be published: ${refusal.message}` }, effects: [] };
 }
@@ -139,9 +175,9 @@ export function noteRefusal(_context: TrialContext, { refusal }: PublishRefused)
 }
 
 // g[impl trial.steps]
-/** A promotion holds for the payload that was judged: while it waited in the publisher, a newer one may have come. */
+/** A wave and a promotion hold for the payload that was judged: while they waited in the publisher, a newer one may have come. */
 export function request(context: TrialContext, step: OwnStep): TrialStep {
-  const { ownFingerprint, seq, reason } = context;
+  const { ownFingerprint, seq, reason, failed, judgement } = context;
   const trial = trialOf(context);
   const publish: Publish = {
     type: 'publish',
@@ -151,8 +187,10 @@ export function request(context: TrialContext, step: OwnStep): TrialStep {
       id: trial.id,
       step,
       ...(step === 'abort' && reason !== null ? { message: reason } : {}),
+      ...(step === 'abort' && failed !== undefined ? { failed } : {}),
+      ...(step === 'widen' && judgement?.widening !== undefined ? { widening: judgement.widening } : {}),
     },
-    expectSeq: step === 'promote' ? seq : null,
+    expectSeq: step === 'promote' || step === 'widen' ? seq : null,
     force: false,
     actor: { kind: 'node', id: ownFingerprint, display: 'trial' },
   };

@@ -69,6 +69,7 @@ function groupLists(changes: readonly ChangeAnswer[]): readonly string[] {
 const trialSteps: { readonly [change: string]: string } = {
   'trial-started': 'began on',
   'trial-asked': 'has baked, and the leader asked again:',
+  'trial-widened': 'was widened to',
   'trial-resumed': 'was resumed on',
   'trial-promoted': 'was promoted, after it ran on',
   'trial-aborted': 'was aborted on',

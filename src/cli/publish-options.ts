@@ -11,6 +11,8 @@ import { usageError } from './exit.ts';
 export interface PublishOptions extends ChangeOptions, WaitOptions {
   /** The text of each `--try-on`. */
   readonly tryOn?: readonly string[];
+  /** The text of each `--then`. */
+  readonly then?: readonly string[];
   /** Seconds. */
   readonly bake?: number;
   readonly promote?: true;
@@ -24,7 +26,13 @@ export function addPublishOptions(command: Command): Command {
     .addOption(
       new Option(
         '--try-on <member|group,...>',
-        'try the change on these members or groups first, or on this number of members',
+        'try the change on these members or groups first, or on up to this number for each changed value',
+      ).argParser(withNames),
+    )
+    .addOption(
+      new Option(
+        '--then <wave>',
+        'with --try-on: a further wave of members or groups, so many more, or a share such as 50%; once for each',
       ).argParser(withNames),
     )
     .addOption(bakeOption('with --try-on: how long the members must stay healthy, such as 10m (default: 5m)'))
@@ -51,12 +59,30 @@ export async function publishParams(
   { request }: Pick<CommandContext, 'request'>,
   options: PublishOptions,
 ): Promise<Omit<RequestOf<'/grove/params/unset'>, 'name' | 'on' | 'dry_run'>> {
-  const { tryOn, bake, promote } = options;
-  if (tryOn !== undefined)
-    return { try_on: await triedOn(request, tryOn), bake_secs: bake, promote, ...changeParams(options) };
-  if (bake === undefined && promote === undefined) return changeParams(options);
-  const flag = bake === undefined ? '--promote' : '--bake';
+  const { tryOn, then: later, bake, promote } = options;
+  if (tryOn !== undefined) {
+    const waves = later && (await Promise.all(later.map((text) => waveIn(request, [text]))));
+    return {
+      try_on: await triedOn(request, tryOn),
+      waves,
+      bake_secs: bake,
+      promote,
+      ...changeParams(options),
+    };
+  }
+  if (bake === undefined && promote === undefined && later === undefined) return changeParams(options);
+  const flag = later !== undefined ? '--then' : bake === undefined ? '--promote' : '--bake';
   throw usageError(`${flag} is for a trial: add --try-on with members, a group, or a number`);
+}
+
+/** A wave as the node takes it: a share, a number, or names. */
+export async function waveIn(request: CommandContext['request'], texts: readonly string[]) {
+  const share = /^\s*([-0-9.]+)\s*%\s*$/.exec(texts.join())?.[1];
+  if (share === undefined) return triedOn(request, texts);
+  const percent = Number(share);
+  if (!Number.isInteger(percent) || percent < 1 || percent > 100)
+    throw usageError(`${share}% is no share for a wave: give a whole number from 1% to 100%`);
+  return { percent };
 }
 
 async function triedOn(

@@ -9,8 +9,6 @@ import { CtlError, exitCodes } from './exit.ts';
 import { duration, type Output, safe, sentenceCharactersMax, table } from './output.ts';
 
 const lookEveryMs = 250;
-/** Without `--timeout`, each step of a trial gets this long beyond the bake time and the time that apps need. */
-const stepSecondsDefault = 180;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
 const reconnectMs = 45_000;
 /** The least time for a request, also just before the time-out. */
@@ -27,6 +25,7 @@ export interface EndedTrial {
 }
 
 // i[impl ctl.trial-wait]
+/** There is no default time-out, because the leader bounds every wait of a trial and then pauses it. */
 export async function awaitTrial(
   context: CommandContext,
   id: number,
@@ -34,7 +33,6 @@ export async function awaitTrial(
 ): Promise<EndedTrial> {
   const progress = new Progress(context);
   const began = performance.now();
-  let step = { state: '', began };
   let seen: Omit<EndedTrial, 'failure'> | null = null;
   const unfinished = (why: string): EndedTrial => {
     const message = `${why}. See \`seedling-ctl grove trial\``;
@@ -54,15 +52,14 @@ export async function awaitTrial(
         return unfinished(
           `the leader stopped answering during trial ${id}: ${answer.message}. A restart or a takeover pauses the trial`,
         );
-      const { trial } = answer;
+      const trial = answer.trial?.id === id ? answer.trial : await askEarlier(context, id);
       if (trial?.id !== id)
         return unfinished(`trial ${id} is no longer the newest: \`grove history\` shows how it ended`);
       seen = { trial, status: trial };
       if (hasEnded(trial)) return { ...seen, failure: failureOf(trial) };
       progress.show(trial);
       const now = performance.now();
-      if (step.state !== trial.state) step = { state: trial.state, began: now };
-      if (timeoutSeconds === undefined ? await isOverdue(context, trial, now - step.began) : now >= deadline)
+      if (now >= deadline)
         return unfinished(
           `trial ${id} has no verdict after ${duration(Math.round((now - began) / 1_000))}, and goes on`,
         );
@@ -110,12 +107,14 @@ function hasEnded({ state, promotes }: TrialAnswer): boolean {
   return ['promoted', 'aborted', 'paused'].includes(state) || (state === 'passed' && !promotes);
 }
 
-async function isOverdue({ request }: CommandContext, trial: TrialAnswer, stepMs: number): Promise<boolean> {
-  const allowed = stepSecondsDefault + (trial.state === 'baking' ? trial.bake_secs : 0);
-  if (stepMs < allowed * 1_000) return false;
-  const { members } = await request('/grove/rollout');
-  const appsSeconds = members.reduce((most, { takes_seconds = 0 }) => Math.max(most, takes_seconds), 0);
-  return stepMs >= (allowed + appsSeconds) * 1_000;
+/** A trial that a newer one has followed. Null from a node of version 0.2.0, which answers for the newest only. */
+async function askEarlier({ request }: CommandContext, id: number): Promise<TrialAnswer | null> {
+  try {
+    return (await request('/grove/trial', { id })).trial;
+  } catch (error) {
+    if (error instanceof CtlError && error.code === 'invalid_request') return null;
+    throw error;
+  }
 }
 
 function failureOf({ id, state, reason, text, members }: TrialAnswer): CtlError | null {
@@ -164,7 +163,7 @@ class Progress {
 }
 
 /** The node's sentence about the trial, its members, and the operator's next step. */
-export function showTrial(output: Output, { state, text, next, members }: TrialAnswer): void {
+export function showTrial(output: Output, { state, text, next, members, waves = [] }: TrialAnswer): void {
   const { good, bad, strong } = output.style;
   const paint = ['aborted', 'paused'].includes(state)
     ? bad
@@ -173,6 +172,12 @@ export function showTrial(output: Output, { state, text, next, members }: TrialA
       : strong;
   output.line(paint(safe(text, sentenceCharactersMax)));
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
+  const waveRows = waves.map((wave, index) => [
+    `${index + 1}: ${wave.name}`,
+    wave.state,
+    String(wave.members_count ?? '-'),
+  ]);
+  if (waveRows.length > 0) output.line(table(output.style, ['WAVE', 'STATE', 'MEMBERS IN ALL'], waveRows));
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))
     .map((member) => [member.label, member.state, member.text]);

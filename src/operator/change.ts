@@ -9,7 +9,8 @@ import type { MethodCall } from './method.ts';
 import { watchReaders } from './secret-readers.ts';
 
 /** The node, and who asks it. An embedding program has no key and so no role. */
-export type Caller = Pick<MethodCall, 'control' | 'actor'> & Partial<Pick<MethodCall, 'role' | 'enrolment'>>;
+export type Caller = Pick<MethodCall, 'control' | 'actor'> &
+  Partial<Pick<MethodCall, 'role' | 'key' | 'enrolment'>>;
 
 /** The fields with which the node's actors settle a command. They arrive as plain JSON, and get the contract's types here. */
 type Settled = Joined &

@@ -43,6 +43,8 @@ export interface MethodCall extends MethodNode {
   streamEvents(wanted: EventsWanted): boolean;
   /** Closes the connections of keys that are no longer authorised, once the answer is out. */
   recheckTrust(): void;
+  /** The fingerprint of the key that asks, whichever actor the request names. Absent for the page. */
+  readonly key?: string;
 }
 
 export type MethodOutcome = Verdict<Json, Refusal>;

@@ -21,6 +21,7 @@ import { type OperatorLimits, operatorLimits } from './limits.ts';
 import type { MethodNode, MethodOutcome, Surroundings } from './method.ts';
 import { runMethod } from './methods.ts';
 import { type OperatorRequest, parseRequest } from './request.ts';
+import { recheckTrialKey } from './settings/trial.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
 export interface OperatorServerOptions {
@@ -89,7 +90,10 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
     connectionsPerFingerprintMax: limits.connectionsPerKeyMax,
     streamsPerConnectionMax: limits.streamsPerConnectionMax,
   });
-  options.keys.onFileChange(() => registration.recheck());
+  options.keys.onFileChange(() => {
+    registration.recheck();
+    recheckTrialKey(options);
+  });
   return {
     requestsInFlight: () => session.inFlight,
     answer: (bytes, actor) => answerElsewhere(session, bytes, actor),
@@ -239,6 +243,7 @@ async function respond(
     ...nodeOf(session),
     actor: named ?? actorOf(key, request.value.user),
     role: key.role,
+    key: key.fingerprint,
     streamEvents: (wanted: EventsWanted) => startEvents(session, client, wanted, afterAnswer),
     recheckTrust: () => void afterAnswer.push(session.recheck),
   };

@@ -1,8 +1,8 @@
 /** The part of the operator interface that reads a node's trial. Its steps are changes of the grove like any other. */
 
-import type { NextSteps } from '../protocol/index.ts';
+import type { FailedValue, FirstWave, NextSteps } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
-import type { HistoryChange, Payload, Refusal, Verdict } from '../protocol/types.ts';
+import type { HistoryChange, Payload, Refusal, Verdict, Wave, Widening } from '../protocol/types.ts';
 
 /** Stable: operators' programs read it. */
 export type TrialState =
@@ -32,6 +32,14 @@ export interface TrialStatus extends NextSteps {
   /** Null unless the trial is baking. */
   readonly bake_left_secs: number | null;
   readonly promotes: boolean;
+  /** Absent for a trial of one wave. `members_count`: of the whole trial from this wave on; null until it begins. */
+  readonly waves?: readonly {
+    readonly name: string;
+    readonly state: 'done' | 'current' | 'planned';
+    readonly members_count: number | null;
+  }[];
+  /** The failed checks and restarts that began the bake time of this wave again. Absent without any. */
+  readonly setbacks?: readonly string[];
   /** The version that promoted or aborted the trial. */
   readonly ended_seq: number | null;
   readonly changes: readonly HistoryChange[];
@@ -45,7 +53,17 @@ export interface TrialStatus extends NextSteps {
 
 export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
-  trial(): Promise<Verdict<TrialStatus | null, Refusal>>;
-  /** Fingerprints of `count` members on which the change from `before` to `after` can be tried. */
+  trial(id?: number): Promise<Verdict<TrialStatus | null, Refusal>>;
+  /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
+  firstWave(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
+  /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */
+  nextWave(wave?: Wave): Widening | null;
+  /** The params of which some value has failed on trial. */
+  failedParams(): readonly string[];
+  /** The values that `after` puts in force, and that have failed on trial. */
+  failedValues(before: Payload, after: Payload): readonly FailedValue[];
+  /** Pauses the running trial if the key that began it may no longer publish. */
+  recheckTrialKey(mayPublish: (fingerprint: string) => boolean): void;
+  /** @deprecated Use `firstWave`, which finds members for each level of a param. */
   chooseTrialMembers(before: Payload, after: Payload, count: number): Verdict<readonly string[], Refusal>;
 }

@@ -1,5 +1,6 @@
 /** The part of the store for what a node has seen of its grove, and no payload says. Notes end with the membership. */
 import type { RecoveryKeyOrigin, RemovedLeader } from '../protocol/leaders/removed-leader.ts';
+import type { TrialNotes } from '../protocol/trials/trial-notes.ts';
 
 /** A leader that took over or was restored waits for reports, because a member may hold a removal that the leader lacks. */
 export interface RollCall {
@@ -13,6 +14,7 @@ export interface RollCall {
 /** Absent and null are the same. */
 export interface GroveNotes {
   readonly rollCall?: RollCall | null;
+  readonly trials?: TrialNotes;
   readonly removedLeader?: RemovedLeader | null;
   readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;
   /** Fingerprints of the members that said, without proof, that this node was removed. */

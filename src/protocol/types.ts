@@ -77,7 +77,7 @@ export type Value = (Param & Place) | SealedValue;
 export interface Trial {
   /** The number of the payload that began the trial. */
   readonly id: number;
-  /** The number of the payload that began the trial or last resumed it. */
+  /** The number of the payload that began the trial, or last resumed or widened it. */
   readonly since: number;
   /** The number of the payload with which the leader asked the members again after the bake time. */
   readonly asked?: number;
@@ -415,19 +415,45 @@ export interface TrialPlan {
   readonly members: readonly string[];
   readonly bakeSeconds: number;
   readonly promotes: boolean;
+  /** The waves after the first members. */
+  readonly waves?: readonly Wave[];
+  /** The fingerprint of the operator's key that asks for the trial. */
+  readonly key?: string | undefined;
+}
+
+/** More members for a trial: these fingerprints, so many more, or enough to reach a share of all whose apps get the change. */
+export type Wave = { readonly name: string } & (
+  | { readonly members: readonly string[] }
+  | { readonly count: number }
+  | { readonly percent: number }
+);
+
+/** A wave whose members are chosen. */
+export interface Widening {
+  readonly name: string;
+  /** Fingerprints of the members that join the trial. */
+  readonly members: readonly string[];
+  /** How many planned waves this uses up: those before it added nobody. 0 for a wave that was not planned. */
+  readonly plannedCount: number;
 }
 
 export interface SettingsChange extends SettingsEdit {
   readonly kind: 'settings';
   readonly tryOn?: TrialPlan;
+  /** The id of the running trial, which the same version aborts. */
+  readonly aborts?: number;
 }
 
 /** One step of the trial with this id. */
 export interface TrialChange {
   readonly kind: 'trial';
   readonly id: number;
-  readonly step: 'ask' | 'resume' | 'promote' | 'abort';
-  /** For `resume`. Absent: as before. */
+  readonly step: 'ask' | 'resume' | 'widen' | 'promote' | 'abort';
+  /** For `widen`. */
+  readonly widening?: Widening;
+  /** For the `abort` of a trial that has failed: the places whose tried values are to blame. */
+  readonly failed?: readonly Place[];
+  /** For `resume` and `widen`. Absent: as before. */
   readonly bakeSeconds?: number;
 }
 
@@ -564,7 +590,13 @@ export type HistoryChange =
   | { readonly change: 'group-added' | 'group-removed'; readonly group: string }
   | ({ readonly change: 'group-joined' | 'group-left'; readonly group: string } & ChangedMember)
   | {
-      readonly change: 'trial-started' | 'trial-asked' | 'trial-resumed' | 'trial-promoted' | 'trial-aborted';
+      readonly change:
+        | 'trial-started'
+        | 'trial-asked'
+        | 'trial-resumed'
+        | 'trial-widened'
+        | 'trial-promoted'
+        | 'trial-aborted';
       readonly trial: number;
       readonly members: readonly ChangedMember[];
     };

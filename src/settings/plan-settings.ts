@@ -274,7 +274,10 @@ class Planner {
       return;
     }
     const kept = new Set(this.#request.set.map(({ name }) => name));
-    this.#request.unset = this.#payload.params.map(({ name }) => name).filter((name) => !kept.has(name));
+    const { params, trial } = this.#payload;
+    const tried = (trial?.set ?? []).filter((value) => value.on === undefined && !isSealed(value));
+    const names = new Set([...params, ...tried].map(({ name }) => name));
+    this.#request.unset = [...names].filter((name) => !kept.has(name));
     this.#request.expect_seq = this.#payload.seq;
   }
 

@@ -55,20 +55,23 @@ describe('the params', () => {
   });
 
   // w[verify view.trial]
-  it('are tried on a chosen member; the trial pauses without that member, and is resumed and aborted', async ({
+  it('are tried on a chosen member; the trial is widened, pauses when a member is revoked, and is resumed and aborted', async ({
     place,
     browser,
   }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     await leader.ask('grove', 'param', 'set', 'release', '1.5');
-    await member.ask('apps', 'create', 'till', '--param', 'release', '--on-change', '/bin/true');
-    await member.ask('grove', 'map', 'till', 'release', 'release');
+    for (const node of [member, leader]) {
+      await node.ask('apps', 'create', 'till', '--param', 'release', '--on-change', '/bin/true');
+      await node.ask('grove', 'map', 'till', 'release', 'release');
+    }
     const page = await browser.open(leader, { view: 'params' });
     await button(page, 'Change release').click();
     await page.getByLabel('Value', { exact: true }).fill('1.6');
     await page.getByLabel('Try first on…').check();
     await page.getByLabel('Members or groups that I choose').check();
     await page.getByLabel('clinic-2', { exact: true }).check();
+    await page.getByLabel('Then in waves').fill('100%');
     await page.getByLabel('Promote by itself').check();
     expect(await seriousFindings(page)).toEqual([]);
     await button(page, 'Start the trial').click();
@@ -76,8 +79,14 @@ describe('the params', () => {
     expect(await wordsOf(page.locator('[data-level].tried'))).toEqual(['1.6 on trial 1 member']);
     expect(await seriousFindings(page)).toEqual([]);
 
+    const waves = () => wordsOf(page.locator('.trial-waves li'));
+    expect(await waves()).toEqual(['Wave 1 first members 1 in all', 'Wave 2 100% not begun']);
+    await button(page, 'Widen…').click();
+    await button(page, 'Widen').click();
+    await expect.poll(waves).toContain('Wave 2 100% 2 in all');
     await member.stop();
-    await page.locator('[data-trial="paused"] .trial-members').getByText('silent', { exact: true }).waitFor();
+    await page.locator('.trial-members').getByText('silent', { exact: true }).waitFor();
+    await leader.ask('grove', 'revoke', 'clinic-2');
     await button(page, 'Resume…').click();
     await page.getByLabel('Bake time').fill('7');
     await button(page, 'Resume').click();

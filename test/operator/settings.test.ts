@@ -327,7 +327,7 @@ describe('while a trial runs', () => {
   // i[verify settings.during-trial]
   it('apply and revert change other params, and say that the trial goes on', async () => {
     const notes = [expect.stringMatching(/trial of flag, release goes on.*by itself.*grove trial abort/)];
-    const file = { set: [{ name: 'release', value: '1.5' }], dry_run: false };
+    const file = { set: [{ name: 'motto', value: 'old' }], dry_run: false };
     expect(await done('/grove/params/apply', file)).toEqual({ seq: id, changes: [], notes });
     expect(await done('/grove/revert', { seq: id - 1, names: ['motto'] })).toMatchObject({ changes: [] });
     expect(await done('/grove/revert', { seq: id - 2 })).toMatchObject({ unset: ['motto'], notes });
@@ -355,7 +355,7 @@ describe('while a trial runs', () => {
     expect(await program.abortTrial({ id: id + 1 }, actor)).toMatchObject({ reason: { code: 'not_found' } });
     expect(await program.abortTrial({ id }, actor)).toMatchObject(tookStep('trial-aborted'));
     await program.set({ name: 'release', value: '1.7', try_on: ['clinic-1'] }, actor);
-    expect(await program.promoteTrial({}, actor)).toMatchObject(tookStep('trial-promoted'));
+    expect(await program.promoteTrial({ force: true }, actor)).toMatchObject(tookStep('trial-promoted'));
     expect(await settings()).toContain('release on grove = 1.7');
   });
 });

@@ -174,16 +174,21 @@ describe('in the grove of that page', () => {
     expect(then).toMatchObject({ value: '192.0.2.9', source: 'group', group: 'north' });
   });
 
-  // i[verify ctl.trial-wait]
-  it('a wait ends with 4 when its time is over, when a member goes off, and when the leader does', async () => {
+  // i[verify ctl.trial-wait] g[verify trial.key-revoked]
+  it('a wait ends with 4 when its time is over, when the key of its trial is revoked, and when the leader goes off', async () => {
     const failure = async (...argv: string[]) => {
       const { exitCode, stderr } = await leader.ctl('--json', ...argv);
       return [exitCode, JSON.parse(stderr).error.code];
     };
     const begin = ['set', 'release', '2.0.0', '--try-on', 'clinic-1', '--bake', '1h', '--promote'];
-    expect(await failure(...begin, '--timeout', '0')).toEqual([4, 'trial_unfinished']);
+    const remote = `seedling-ctl --host ${leader.listening[0]} --fingerprint ${leader.fingerprint}`;
+    await succeeds(
+      shell('seedling-ctl keys authorise "$(seedling-ctl fingerprint --own)" ana --role publish'),
+    );
+    await succeeds(shell(`${remote} ${begin.join(' ')}`, {}));
+    expect(await failure('grove', 'trial', '--timeout', '0')).toEqual([4, 'trial_unfinished']);
     const paused = failure('grove', 'trial', '--wait');
-    await clinics[0]?.stop();
+    await leader.ask('keys', 'revoke', 'ana');
     expect(await paused).toEqual([4, 'trial_paused']);
     await leader.ask('grove', 'trial', 'abort');
 

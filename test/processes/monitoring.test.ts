@@ -163,8 +163,9 @@ describe('a real Prometheus', () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);
     expect(await firing(address)).not.toContainEqual(['GroveTrialPaused', page.host]);
-    // No app of the leader follows the param, so the trial has no evidence.
-    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'office');
+    await leader.ask('grove', 'invite', 'ab'.repeat(32), 'tester');
+    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'tester', '--force');
+    await leader.ask('grove', 'revoke', 'tester');
     await expect.poll(() => firing(address)).toContainEqual(['GroveTrialPaused', page.host]);
     await leader.stop();
     await expect.poll(() => firing(address)).toContainEqual(['GroveNodeDown', page.host]);

@@ -49,7 +49,7 @@ async function installShop(node: Daemon, name: string): Promise<Notes> {
 const valuesIn = ({ runs }: Notes, name: string) => [...new Set(runs.map(({ params }) => params[name]))];
 
 // g[verify trial.methods] g[verify trial.metrics]
-it('a broken release is aborted, a good secret is promoted, and after a cut or a takeover only an operator promotes', {
+it('a broken release is aborted, a good secret is promoted, and after a takeover only an operator promotes', {
   timeout: 4 * deadlineMs,
 }, async () => {
   const [office, one, two, first] = await Promise.all([
@@ -95,23 +95,23 @@ it('a broken release is aborted, a good secret is promoted, and after a cut or a
   expect(valuesIn(atSpare, 'key')).toEqual(['the key from before', 'the key that is tried']);
 
   two.process.kill('SIGSTOP');
-  const cutOff = await set('release', '1.6', '--try-on', 'one,two', ...shortly);
-  two.process.kill('SIGCONT');
+  const cutOff = await set('release', '1.6', '--try-on', 'one,two', ...shortly, '--timeout', '2');
   expect(cutOff).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringContaining('is paused: two does not answer'),
+    stderr: expect.stringContaining('has no verdict'),
   });
   const metrics = await (
     await fetch(String(office.log().find(({ msg }) => msg === 'metrics are served')?.url))
   ).text();
   for (const line of [
-    'grove_trial_state{state="paused"} 1',
+    'grove_trial_state{state="confirming"} 1',
     'grove_trials_started_total 3',
     'grove_trials_aborted_total 1',
   ])
     expect(metrics).toContain(`\n${line}\n`);
 
   await office.ask('grove', 'trial', 'resume', '--bake', '1h');
+  two.process.kill('SIGCONT');
   await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking', bake_secs: 3_600 });
   expect(await office.ask('grove', 'trial', 'resume')).toMatchObject({ changes: [] });
   await office.stop('SIGKILL');
@@ -122,7 +122,7 @@ it('a broken release is aborted, a good secret is promoted, and after a cut or a
   });
   expect(valuesIn(atSpare, 'release')).toEqual(['1.5']);
 
-  const { seq } = (await spare.ask('grove', 'trial', 'promote')) as { seq: number };
+  const { seq } = (await spare.ask('grove', 'trial', 'promote', '--force')) as { seq: number };
   expect(await spare.ask('grove', 'trial', 'promote')).toMatchObject({ seq, changes: [] });
   expect((await spare.ctl('grove', 'trial', 'abort')).stderr).toContain(`was promoted in version ${seq}`);
   await expect.poll(() => valuesIn(atSpare, 'release'), patiently).toEqual(['1.5', '1.6']);
@@ -162,4 +162,24 @@ it('a released member is up to date beside a group, and neither in it nor as a m
     groups: ['north'],
     reason: expect.stringContaining('knows no groups'),
   });
+});
+
+// g[verify trial.waves]
+it('a member of version 0.2.0 takes part in a trial with waves, and needs no upgrade for it', async () => {
+  const [office, old] = await Promise.all([
+    place.start('office'),
+    place.start('old', { program: unpackReleased(place.directory('released'), '961862f5') }),
+  ]);
+  await formGrove(place, office, old);
+  await office.ask('set', 'release', '1.5');
+  await office.ask('set', 'key', '--kind', 'password', '--file', fileWith('key', 'the key of all'));
+  const [atOld] = await Promise.all([installShop(old, 'old'), installShop(office, 'office')]);
+  await expect
+    .poll(async () => (await rolloutOn(office)).members.map(({ apps }) => apps?.followed), patiently)
+    .toEqual([1, 1]);
+  await office.ask('set', 'release', '1.6', '--try-on', '1', '--then', '100%', '--bake', '1h', '--promote');
+  await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking' });
+  expect([(await rolloutOn(office)).up_to_date, valuesIn(atOld, 'release').at(-1)]).toEqual([2, '1.6']);
+  await office.ask('grove', 'trial', 'widen', office.fingerprint, '--bake', '1s', '--wait');
+  expect(await trialOn(office)).toMatchObject({ state: 'promoted', members: [{}, {}] });
 });

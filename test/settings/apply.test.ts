@@ -119,6 +119,9 @@ it('--dry-run --exit-code ends with 5 for a difference, with 0 without one, and 
     '~ motto (on trial): warm → cold\nwould be tried on office\n',
   );
   expect(await leader.seq()).toBe(2);
+  await leader.apply('key: a secret of the grove', '--secret', 'key');
+  expect(await codeOf('motto: warm', '--prune')).toBe(5);
+  expect(await codeOf('{motto: warm, key: a secret of the grove}', '--prune')).toBe(0);
 });
 
 it('a member previews a file too', async () => {

@@ -101,12 +101,13 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
       const apply = (stdin: string) =>
         ctl(['--data-dir', leader.dataDir, 'grove', 'apply', '-', '--prune'], { stdin });
       const text = await leader.run('grove', 'export');
+      if (wanted.hasTrial) expect((await apply(text)).stdout).toContain('was aborted');
       const before = await request('/grove/payload', {});
       for (const file of [text, await leader.run('--json', 'grove', 'export')])
         expect(await apply(file)).toEqual({
           exitCode: 0,
           stdout: 'nothing differs: nothing published\n',
-          stderr: expect.stringMatching(/^(note: The trial of .*\n)?$/),
+          stderr: '',
         });
       expect(await request('/grove/payload', {})).toEqual(before);
       expect(await leader.run('grove', 'export')).toBe(text);

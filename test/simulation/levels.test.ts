@@ -2,12 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import type { GrovePorts } from '../../actors/index.ts';
 import type { PayloadCommit } from '../../src/ports/index.ts';
+import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { parsePlan } from '../../src/simulation/plan/plan-schema.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
-import { at, second } from '../../src/simulation/scenarios/steps.ts';
+import { at, followers, minute, second } from '../../src/simulation/scenarios/steps.ts';
 import { following, groupsAndTrials } from '../../src/simulation/scenarios/trials.ts';
-import type { World } from '../../src/simulation/world/world.ts';
+import type { Check, World } from '../../src/simulation/world/world.ts';
+import { isLongRun } from '../long-run.ts';
 
 const greeting = (value: string) => ({ set: [{ name: 'greeting', value }] });
 const tryOn = (...nodes: number[]) => ({ try: { nodes, bakeSeconds: 7, promotes: true } });
@@ -66,6 +68,12 @@ const jsonOf = ({ canonical }: PayloadCommit) => JSON.parse(new TextDecoder().de
 describe('in a sound grove', () => {
   it.each([
     ['a good value is promoted', trialOf('good'), 'good'],
+    ['a value that fails every third health check reaches nobody else', trialOf('flaky'), 'of the grove'],
+    [
+      'a good value is promoted when its member is back from a silence',
+      trialOf('good', ...at(7 * second, { do: 'partition', parts: [[1]] }, { do: 'break-links', share: 1 })),
+      'good',
+    ],
     ['a value that its member undoes reaches nobody else', trialOf('wrong'), 'of the grove'],
     [
       'nothing is promoted while a member of the trial is cut off',
@@ -125,14 +133,48 @@ describe('a planted mistake is found', () => {
     const hasty = withPorts(0, ({ clock }) => ({
       clock: {
         now: () => clock.now(),
-        monotonicMs: () => clock.monotonicMs(),
-        setTimeout: (callback, delayMs) =>
-          clock.setTimeout(callback, delayMs === 7 * second ? 5 * second : delayMs),
+        monotonicMs: () => 1.5 * clock.monotonicMs(),
+        setTimeout: (callback, delayMs) => clock.setTimeout(callback, delayMs / 1.5),
         clearTimeout: (handle) => clock.clearTimeout(handle),
       },
     }));
-    expect(played(trialOf('good'), hasty).found).toEqual([
+    expect(played(trialOf('good'), hasty).found).toContain(
       'promoted-on-reports: promotes the trial 4 by itself without a report of n1 after the bake time',
+    );
+  });
+
+  it('when a member forgets the health checks that failed', () => {
+    const forgetful = withPorts(1, ({ changes }) => ({
+      changes: {
+        ...changes,
+        confirm: (request, handler) =>
+          changes.confirm(request, {
+            ...handler,
+            done: (outcome) => handler.done({ ...outcome, failure: null }),
+          }),
+      },
+    }));
+    expect(played(trialOf('flaky'), forgetful).found).toEqual([
+      'promoted-after-bake: gives "flaky" to n0, and no member ran it well for the bake time',
+    ]);
+  });
+
+  it("when a group's value is promoted on the evidence for the grove's", () => {
+    const set = [
+      { name: 'greeting', value: 'good' },
+      { name: 'greeting', value: 'untried', on: 'north' },
+    ];
+    const plan = [
+      ...fleet,
+      ...at(5 * second, { do: 'settings', set, ...tryOn(1) }),
+      ...at(20 * second, { do: 'trial', step: 'abort' }),
+    ];
+    const overlooked = withPorts(2, ({ store }) => ({
+      store: { ...store, apps: { ...store.apps, followedParams: () => [] } },
+    }));
+    expect(played(plan).found).toEqual([]);
+    expect(played(plan, overlooked).found).toEqual([
+      'promoted-after-bake: gives "untried" to n2, and no member ran it well for the bake time',
     ]);
   });
 
@@ -158,3 +200,59 @@ it('a plan with groups and trials is read back from its text', () => {
   const { plan } = scriptOf(groupsAndTrials, 1);
   expect(parsePlan(JSON.stringify(plan))).toEqual({ plan });
 });
+
+// g[verify trial.silence] g[verify trial.waves]
+it.runIf(isLongRun)(
+  'fifty members whose links break for 20 s every ten minutes finish a trial of three waves without a person',
+  () => {
+    const [members, everyMs, bakeSeconds] = [50, 10 * minute, 180];
+    const sites = followers(members + 1);
+    const untilMs = 3.5 * bakeSeconds * second + 2 * minute;
+    // The breaks are spread evenly, so that at every moment some member is cut off.
+    const isCut = (node: number, time: number) =>
+      (time + everyMs - (node * everyMs) / members) % everyMs < 20 * second;
+    const moments = Array.from({ length: untilMs / (4 * second) }, (_, index) => (index + 2) * 4 * second);
+    const waves = [sites.slice(2, members / 3), 90];
+    const plan: Plan = [
+      ...at(0, { do: 'settings', ...greeting('the first') }),
+      ...sites.flatMap((node) => following(node, { app: 'web', params: ['greeting'], confirms: node <= 2 })),
+      ...at(5 * second, {
+        do: 'settings',
+        ...greeting('good'),
+        try: { nodes: [1, 2], bakeSeconds, promotes: true, waves },
+      }),
+      ...moments.flatMap((time) =>
+        at(
+          time,
+          { do: 'mend' },
+          { do: 'partition', parts: sites.filter((node) => isCut(node, time)).map((node) => [node]) },
+        ),
+      ),
+    ];
+    const told: string[] = [];
+    let isPlaying = true;
+    let startMs = 0;
+    const listener: Check = {
+      name: 'listener',
+      heard: (_world, _node, { type }) =>
+        void (isPlaying && type.startsWith('grove.trial-') && told.push(type)),
+    };
+    const { world, violations } = play({
+      ...{ seed: 1, nodes: members + 1, plan, checks: [...standardChecks(), listener] },
+      progress: ({ network, time }, phase) => {
+        isPlaying = phase === 'playing';
+        if (phase === 'settling') startMs = time.now;
+        // A partition of 20 s alone would only delay the lines of open links.
+        const isDown = (node: number) => isPlaying && node !== 0 && isCut(node, time.now - startMs);
+        for (const link of network.links())
+          if (isDown(link.host.node) || isDown(link.peer.node)) link.breakOff('the path broke');
+      },
+    });
+    world.close();
+    expect(violations).toEqual([]);
+    expect(told).toEqual(
+      ['started', 'widened', 'widened', 'passed', 'promoted'].map((step) => `grove.trial-${step}`),
+    );
+  },
+  10 * minute,
+);

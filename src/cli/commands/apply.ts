@@ -21,6 +21,8 @@ import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/old
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
+import { countingDown, inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
+import { unpublishedDifferences } from '../apply/unpublished-differences.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -63,7 +65,10 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .option('--secret <name>', 'in a .env or flat file: make this name a secret; once for each', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
     .option('--dry-run', 'show what would change and publish nothing')
-    .option('--exit-code', `with --dry-run: end with ${exitCodes.differs} when something would change`)
+    .option(
+      '--exit-code',
+      `with --dry-run: end with ${exitCodes.differs} when the grove differs from the file`,
+    )
     .addHelpText(
       'after',
       fileHelp +
@@ -87,11 +92,15 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     throw usageError('--exit-code tells whether something would change: add --dry-run');
   const parsed = parseFile(inputName(path), await readInput(context.io, path));
   const params = await publishParams(context, options);
-  const payload = await readVersion(request);
-  const plan = await planFile(context, { path, parsed, payload }, options);
-  // Only the leader knows who follows a param, and only while the param exists.
-  const followed = await request('/grove/params');
-  const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
+  const optionsNow = countingDown(options);
+  const { payload, plan, followed, answer } = await inTurn(context, optionsNow, async () => {
+    const payload = await readVersion(request);
+    const plan = await planFile(context, { path, parsed, payload }, options);
+    // Only the leader knows who follows a param, and only while the param exists.
+    const followed = await request('/grove/params');
+    const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
+    return { payload, plan, followed, answer };
+  });
 
   const { seq, notes = [] } = answer;
   const changes = inFileOrder(answer.changes, plan.request);
@@ -109,9 +118,10 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const settingsChanges = shown.filter((change) => !isStart(change));
   showApplied(output, settingsChanges, allValues(payload));
   for (const { members = [] } of changes.filter(isStart))
-    output.line(
-      `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
-    );
+    if (members.length > 0)
+      output.line(
+        `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
+      );
   const amount = count(settingsChanges.length, 'change');
   const result = {
     ...answer,
@@ -124,15 +134,27 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       changes.length === 0 ? 'nothing differs: nothing published' : `published ${amount} as version ${seq}`,
     );
     showWarnings(output, warnings);
-    return finishPublish(context, result as Json, seq, { ...options, values: plan.request.set }, warnings);
+    if (payload.trial !== undefined && answer.trial === payload.trial.id)
+      await promoteWhenPassed(context, answer.trial, optionsNow());
+    return finishPublish(
+      context,
+      result as Json,
+      seq,
+      { ...optionsNow(), values: plan.request.set },
+      warnings,
+    );
   }
-  if (changes.length === 0) output.line('nothing differs');
+  const differences = [
+    ...(changes.length === 0 ? [] : [`${amount} would be published`]),
+    ...(options.exitCode === true ? unpublishedDifferences(payload, parsed, plan) : []),
+  ];
+  if (differences.length === 0) output.line('nothing differs');
   for (const note of notes) output.note(`note: ${safe(note, sentenceCharactersMax)}`);
   showWarnings(output, warnings);
   output.result(withWarnings({ ...releasedFields(shown, parsed), ...result } as Json, warnings));
   // i[impl settings.exit-code]
-  if (options.exitCode === true && changes.length > 0) {
-    const message = `version ${seq} differs from ${inputName(path)}: ${amount} would be published`;
+  if (options.exitCode === true && differences.length > 0) {
+    const message = `version ${seq} differs from ${inputName(path)}: ${differences.join('; ')}`;
     throw new CtlError(exitCodes.differs, 'differs', message, { details: { seq } });
   }
 }

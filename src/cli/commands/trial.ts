@@ -1,18 +1,18 @@
-/** `grove trial`: how a tried change stands, and promoting, aborting or resuming it. */
+/** `grove trial`: how a tried change stands, and promoting, aborting, widening or resuming it. */
 import { type Command, Option } from 'commander';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { withWarnings } from '../output.ts';
-import { bakeOption } from '../publish-options.ts';
+import { bakeOption, waveIn } from '../publish-options.ts';
 import { showTrial } from '../trial-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
 import { addWaitOptions, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
 
 const steps = {
   promote: {
-    description: 'give the tried change to every member',
+    description: 'give the tried change to every member; before it has passed, only with --force',
     done: 'promoted',
     needless: 'is promoted already',
     shown: '--wait',
@@ -22,6 +22,12 @@ const steps = {
     done: 'aborted',
     needless: 'is aborted already',
     shown: '--message "too slow"',
+  },
+  widen: {
+    description: 'give the tried change to more members now, with a new bake time',
+    done: 'widened',
+    needless: 'has all members of that wave whose apps get the change',
+    shown: 'north --wait',
   },
   resume: {
     description: 'go on with a paused trial, with a new bake time',
@@ -49,14 +55,20 @@ export function addTrialCommands(grove: Command, run: Run): void {
       ),
     );
   addWaitOptions(trial).action(run(show));
-  for (const step of ['promote', 'abort', 'resume'] as const) {
+  for (const step of ['promote', 'abort', 'widen', 'resume'] as const) {
     const command = trial
       .command(step)
       .description(`${steps[step].description} (leader only)`)
       .addOption(new Option('--id <n>', 'refuse unless this is the running trial').argParser(wholeNumber))
       .addHelpText('after', example(`seedling-ctl grove trial ${step} ${steps[step].shown}`));
-    if (step === 'resume') command.addOption(bakeOption('the new bake time (default: as before)'));
-    addChangeOptions(addWaitOptions(command)).action(run((context) => takeStep(context, step)));
+    if (step === 'widen')
+      command.argument(
+        '[wave...]',
+        'members or groups, so many more, or a share such as 50% (default: the next of --then)',
+      );
+    if (step === 'resume' || step === 'widen')
+      command.addOption(bakeOption('the new bake time (default: as before)'));
+    addChangeOptions(addWaitOptions(command)).action(run((context) => takeStep(context, step, command.args)));
   }
 }
 
@@ -79,12 +91,17 @@ async function show(context: CommandContext, options: WaitOptions): Promise<void
   showChanges(output, trial.changes);
 }
 
-async function takeStep(context: CommandContext, step: keyof typeof steps): Promise<void> {
+async function takeStep(
+  context: CommandContext,
+  step: keyof typeof steps,
+  wave: readonly string[],
+): Promise<void> {
   // Commander hands `--wait` to `trial`, which has that option too. The context has the options of both.
   const options = context.options as StepOptions;
   const answer = await context.request(`/grove/trial/${step}`, {
     id: options.id,
     bake_secs: options.bake,
+    ...(wave.length === 0 ? {} : { wave: await waveIn(context.request, wave) }),
     ...changeParams(options),
   });
   const { seq, changes, trial: id = null } = answer;
@@ -93,6 +110,6 @@ async function takeStep(context: CommandContext, step: keyof typeof steps): Prom
       ? `trial ${id} ${steps[step].needless}: nothing published`
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
-  const followsTrial = step === 'resume' || (step === 'promote' && options.wait === true);
+  const followsTrial = step === 'resume' || step === 'widen' || (step === 'promote' && options.wait === true);
   await finishPublish(context, answer, seq, options, [], followsTrial ? id : null);
 }

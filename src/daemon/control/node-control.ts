@@ -37,8 +37,7 @@ import { olderMembers } from './older-programs.ts';
 import { ownParams } from './own-values.ts';
 import { readHistory } from './read-history.ts';
 import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
-import { chooseTrialMembers } from './trial-members.ts';
-import { trialStatusOf } from './trial-view.ts';
+import { createTrialControl } from './trial-control.ts';
 
 const notMember: { readonly ok: false; readonly reason: Refusal } = {
   ok: false,
@@ -71,8 +70,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     rollout: (timeZone) => rolloutOf(parts, timeZone),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
     rolloutCounts: () => rolloutCountsOf(parts),
-    trial: () => trialStatusOf(parts),
-    chooseTrialMembers: (before, after, count) => chooseTrialMembers(parts, before, after, count),
+    ...createTrialControl(parts),
     history: async (options) => {
       if (currentPayload(parts) === null) return notMember;
       // The newest event may still wait to be written with others.

@@ -1,11 +1,10 @@
-/** Chooses the members for `--try-on NUMBER`, or says why there are too few. */
+/** The choice of a trial's members as version 0.2.0 exports it: exactly so many in all. */
 import { verdictsOf } from '../../../actors/index.ts';
 import { changedNames, chooseMembers, likenessIn } from '../../protocol/index.ts';
 import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 
-// g[impl trial.choice]
-/** `after`: the payload with the change in force for every member. */
+/** @deprecated Use `firstWave` of the node's control, which finds members for each level of a param. */
 export function chooseTrialMembers(
   { system, clock }: Pick<ControlSources, 'system' | 'clock'>,
   before: Payload,

@@ -1,8 +1,9 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
 import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
-import { abortedWithoutReason } from '../../../machines/index.ts';
+import { abortedByChange, abortedWithoutReason } from '../../../machines/index.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
 import {
+  bakeLeftMs,
   ctlStep,
   diffPayloads,
   failsOtherwise,
@@ -12,6 +13,7 @@ import {
   listChanges,
   nextSteps,
   payloadView,
+  planOf,
   run,
   triedNames,
 } from '../../protocol/index.ts';
@@ -25,9 +27,14 @@ import { describeTrial, listText, type TrialCourse, trialSubject } from './trial
 type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
 
 // g[impl trial.shown]
-export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialStatus | null, Refusal>> {
+/** `id` asks for that trial, which a newer one may have followed at once. */
+export async function trialStatusOf(
+  parts: TrialSources,
+  id?: number,
+): Promise<Verdict<TrialStatus | null, Refusal>> {
   const before = currentPayload(parts);
-  const ended = before === null || before.trial !== undefined ? null : await lastEnded(parts, before);
+  const runs = ({ trial }: Payload) => trial !== undefined && trial.id === (id ?? trial.id);
+  const ended = before === null || runs(before) ? null : await lastEnded(parts, before, id);
   // Reading the history takes turns of the event loop.
   const payload = currentPayload(parts);
   if (payload === null) {
@@ -35,8 +42,8 @@ export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialS
     return { ok: false, reason: { code: 'not_found', message } };
   }
   const { trial, leader_fp } = payload;
-  if (trial === undefined) {
-    if (before?.seq !== payload.seq) return trialStatusOf(parts);
+  if (trial === undefined || !runs(payload)) {
+    if (before?.seq !== payload.seq) return trialStatusOf(parts, id);
     return { ok: true, value: ended === null ? null : endedStatus(parts, ended, payload) };
   }
   const course = runningCourse(parts);
@@ -55,18 +62,23 @@ export async function trialStatusOf(parts: TrialSources): Promise<Verdict<TrialS
 export function runningCourse({ system, clock }: Pick<TrialSources, 'system' | 'clock'>): TrialCourse | null {
   const machine = trialMachineOf(system.supervisor.system);
   if (machine === undefined || !machine.matches('running')) return null;
-  const { reason, refusal, bakeEndsMs } = machine.context;
-  const plain = { verdict: null, reason: null, bake_left_secs: null };
+  const { reason, refusal, judgement } = machine.context;
+  const { setbacks = [], bake } = judgement ?? {};
+  const plain = {
+    verdict: null,
+    reason: null,
+    bake_left_secs: null,
+    ...(setbacks.length === 0 ? {} : { setbacks }),
+  };
   if (machine.matches({ running: 'aborting' })) {
     const refused = refusal === null ? '' : `; the abort was refused: ${refusal}`;
     return { ...plain, state: 'paused', verdict: 'failed', reason: `${reason}${refused}` };
   }
   if (machine.matches({ running: 'paused' })) return { ...plain, state: 'paused', verdict: 'paused', reason };
-  if (machine.matches({ running: 'passed' }) || machine.matches({ running: { advancing: 'promoting' } }))
-    return { ...plain, state: 'passed', verdict: 'passed' };
+  if (machine.hasTag('passed')) return { ...plain, state: 'passed', verdict: 'passed' };
   if (machine.matches({ running: { advancing: 'confirming' } })) return { ...plain, state: 'confirming' };
   if (!machine.matches({ running: { advancing: 'baking' } })) return { ...plain, state: 'asking' };
-  const leftMs = (bakeEndsMs ?? 0) - clock.monotonicMs();
+  const leftMs = bake === undefined ? 0 : bakeLeftMs(bake, clock.monotonicMs());
   return { ...plain, state: 'baking', bake_left_secs: Math.max(0, Math.ceil(leftMs / 1_000)) };
 }
 
@@ -87,7 +99,8 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   const course = runningCourse(parts);
   if (course !== null) {
     const mood = course.state === 'paused' ? 'bad' : 'working';
-    return [{ ...about, ...describeTrial(payload, trial, course, context?.judgement?.members ?? []), mood }];
+    const planned = { ...course, ...plannedCourse(parts, trial) };
+    return [{ ...about, ...describeTrial(payload, trial, planned, context?.judgement?.members ?? []), mood }];
   }
   const names = triedNames(payload, parts.ownFingerprint);
   const text =
@@ -107,16 +120,32 @@ function statusOf(
   const { trial: _trial, ...withoutTrial } = payload;
   const changes = listChanges(diffPayloads(withoutTrial, payload)).filter((change) => 'tried' in change);
   const startedMs = receivedMsOf(store, trial.id);
+  const planned = { ...course, ...plannedCourse({ store }, trial) };
   return {
     id: trial.id,
-    ...course,
-    ...describeTrial(payload, trial, course, members),
+    ...planned,
+    ...describeTrial(payload, trial, planned, members),
     started_at: startedMs === null ? payload.created_at : formatTimestamp(startedMs),
     bake_secs: trial.bake_secs,
-    promotes: trial.promotes,
     changes,
     members,
   };
+}
+
+// g[impl trial.waves]
+function plannedCourse(
+  { store }: Pick<TrialSources, 'store'>,
+  trial: Trial,
+): Pick<TrialStatus, 'promotes' | 'waves'> {
+  const { promotes, begun, ahead } = planOf(store.notes().trials, trial);
+  const waves = [
+    ...begun.map(
+      ({ name, membersCount: members_count }, index) =>
+        ({ name, state: index === begun.length - 1 ? 'current' : 'done', members_count }) as const,
+    ),
+    ...ahead.map(({ name }) => ({ name, state: 'planned', members_count: null }) as const),
+  ];
+  return waves.length === 1 ? { promotes } : { promotes, waves };
 }
 
 interface EndedTrial {
@@ -139,15 +168,16 @@ const searchLimits = [4, 200];
 async function lastEnded(
   parts: TrialSources,
   { grove_id, leader_fp, seq }: Payload,
+  id: number | undefined,
 ): Promise<EndedTrial | null> {
-  const term = `${grove_id} ${leader_fp}`;
+  const term = `${grove_id} ${leader_fp} ${id}`;
   const last = searched.get(parts.system);
   const known = last?.term === term && last.seq <= seq ? last : { seq: 0, found: null };
   let found: EndedTrial | null = null;
   if (known.seq < seq) parts.system.events.flush();
   for (const most of searchLimits) {
     const limit = Math.min(most, seq - known.seq);
-    if (limit > 0) found = endedIn(parts, await readHistory(parts, { limit, beforeSeq: seq + 1 }));
+    if (limit > 0) found = endedIn(parts, await readHistory(parts, { limit, beforeSeq: seq + 1 }), id);
     if (found !== null || limit < most) break;
   }
   found ??= known.found;
@@ -155,10 +185,15 @@ async function lastEnded(
   return found;
 }
 
-function endedIn({ store }: TrialSources, entries: readonly HistoryEntry[]): EndedTrial | null {
+function endedIn(
+  { store }: TrialSources,
+  entries: readonly HistoryEntry[],
+  id: number | undefined,
+): EndedTrial | null {
   for (const entry of entries) {
     const end = entry.changes.find(({ change }) => change === 'trial-promoted' || change === 'trial-aborted');
     if (end === undefined || entry.set_aside_by !== undefined) continue;
+    if (id !== undefined && 'trial' in end && end.trial !== id) continue;
     const [stored] = store.history({ limit: 1, beforeSeq: entry.seq });
     const payload = stored === undefined ? null : payloadView(stored.signed.payload);
     if (payload?.trial === undefined) return null;
@@ -171,7 +206,8 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
   const { payload, trial, entry, isPromoted } = ended;
   const isByItself = entry.actor?.kind === 'node';
   // The message of a version is kept by the leader that published it.
-  const reason = entry.message ?? (entry.actor === null ? null : abortedWithoutReason);
+  const ofAbort = entry.message ?? (entry.actor === null ? null : abortedWithoutReason);
+  const reason = entry.changes.length > 1 ? abortedByChange : ofAbort;
   const course: TrialCourse = isPromoted
     ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };

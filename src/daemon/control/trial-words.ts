@@ -1,10 +1,14 @@
 /** The sentences about a trial, for `grove trial`, `status`, the problem `trial-paused` and the page. */
 import type { TrialState, TrialStatus } from '../../operator/index.ts';
-import { ctlStep, nextSteps, run, say, type Wording } from '../../protocol/index.ts';
+import { ctlStep, nextSteps, run, say, setbacksMax, type Wording } from '../../protocol/index.ts';
 import type { Payload, Trial } from '../../protocol/types.ts';
 
 /** The fields of a trial's status that its sentence is made from. */
-export type TrialCourse = Pick<TrialStatus, 'state' | 'verdict' | 'reason' | 'bake_left_secs'>;
+export type TrialCourse = Pick<
+  TrialStatus,
+  'state' | 'verdict' | 'reason' | 'bake_left_secs' | 'waves' | 'setbacks'
+> &
+  Partial<Pick<TrialStatus, 'promotes'>>;
 
 type Members = readonly Pick<TrialStatus['members'][number], 'label' | 'state'>[];
 
@@ -20,12 +24,28 @@ const promoteOrAbort = say`${run(promote)} to give the change to every member, o
 export function describeTrial(
   payload: Pick<Payload, 'members'>,
   trial: Trial,
-  { state, verdict, reason, bake_left_secs }: TrialCourse,
+  {
+    state,
+    verdict,
+    reason,
+    bake_left_secs,
+    waves = [],
+    setbacks = [],
+    promotes = trial.promotes,
+  }: TrialCourse,
   members: Members,
 ): Pick<TrialStatus, 'text' | 'next' | 'actions'> {
-  const subject = `The trial of ${trialSubject(payload, trial)}`;
-  const waiting = members.flatMap((member) => (member.state === 'waiting' ? [member.label] : [])).sort();
+  const waveNumber = waves.findIndex((wave) => wave.state === 'current') + 1;
+  const subject = `The trial of ${trialSubject(payload, trial)}${waveNumber === 0 ? '' : ` (wave ${waveNumber} of ${waves.length})`}`;
+  const waiting = members
+    .flatMap((member) => (member.state === 'waiting' || member.state === 'silent' ? [member.label] : []))
+    .sort();
   const awaited = waiting.length === members.length ? 'its members' : listText(waiting, 'its members');
+  const stopped = waiting.length === 0 ? '' : `, and its clock waits for ${awaited}`;
+  const again =
+    setbacks.length === 0
+      ? ''
+      : `. The bake time began again because ${setbacks.at(-1)} (failure ${setbacks.length} of ${setbacksMax})`;
   const others = 'no other member has the change';
   if (state === 'paused' && verdict === 'failed') {
     const next = say`the leader publishes the abort as soon as it can: see ${ctlStep('status')}`;
@@ -33,14 +53,14 @@ export function describeTrial(
   }
   const words: { readonly [State in TrialState]: readonly [text: string, next: Wording | null] } = {
     confirming: [`waits for ${awaited}; ${others}`, null],
-    baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}; ${others}`, null],
+    baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}${stopped}; ${others}${again}`, null],
     asking: [`has baked, and waits for ${awaited} to confirm it again; ${others}`, null],
-    passed: [`has passed; ${others} yet`, trial.promotes ? null : promoteOrAbort],
+    passed: [`has passed; ${others} yet`, promotes ? null : promoteOrAbort],
     paused: [
       `is paused: ${reason}`,
       trial.members.length === 0
         ? say`${run(abort)}, and try the change on other members`
-        : say`${run(ctlStep('grove trial resume'))} to bake it again, or ${promote} or ${abort}`,
+        : say`${run(ctlStep('grove trial resume'))} to bake it again, or ${promote} with \`--force\`, or ${abort}`,
     ],
     promoted: ['was promoted', null],
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],

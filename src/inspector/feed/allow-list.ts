@@ -7,7 +7,7 @@ import { each, type Fields, fields, plain, plainOr } from './shown.ts';
 const version = fields(plain('seq', 'hash'));
 /** An abort's reason, a close's, or a refusal's. */
 const reason = plainOr(plain('other', 'code', 'message', 'detail'));
-const trial = plainOr(plain('id', 'since', 'asked', 'bakeSeconds', 'promotes'));
+const trial = plainOr(plain('id', 'since', 'asked', 'bakeSeconds', 'promotes', 'membersCount'));
 const judgement = fields({
   ...plain('id', 'question', 'verdict', 'reason'),
   members: each(fields(plain('label', 'state', 'text'))),

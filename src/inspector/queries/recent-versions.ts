@@ -37,6 +37,7 @@ function undoable(entries: readonly HistoryEntry[]): number | null {
 const trialSteps: { readonly [change in HistoryChange['change']]?: string } = {
   'trial-started': 'Trial started',
   'trial-asked': 'The members of the trial were asked again',
+  'trial-widened': 'Trial widened',
   'trial-resumed': 'Trial resumed',
   'trial-promoted': 'Trial promoted',
   'trial-aborted': 'Trial aborted',

@@ -61,6 +61,7 @@ import {
   undoParams,
   unsetParams,
   valuesParams,
+  widenParams,
 } from './params.ts';
 import type {
   AppApplied,
@@ -404,12 +405,18 @@ export const contract = {
   '/grove/groups/remove': { role: 'admin', params: groupParams, result: result<Published>() },
 
   // Trials
-  /** The running trial, or else the last one that ended. */
-  '/grove/trial': { role: 'read', params: none, result: result<{ readonly trial: TrialStatus | null }>() },
+  /** The running trial, or else the last one that ended. With `id`: that trial. */
+  '/grove/trial': {
+    role: 'read',
+    params: () => z.strictObject({ id: seqSchema.optional() }),
+    result: result<{ readonly trial: TrialStatus | null }>(),
+  },
   /** Gives the tried values to all members. */
   '/grove/trial/promote': { role: 'publish', params: stepParams, result: result<Published>() },
   /** Takes the tried values back. */
   '/grove/trial/abort': { role: 'publish', params: stepParams, result: result<Published>() },
+  /** Adds `wave` to the members of the trial, or else its next planned wave. */
+  '/grove/trial/widen': { role: 'publish', params: widenParams, result: result<Published>() },
   /** Lets a paused trial go on. */
   '/grove/trial/resume': { role: 'publish', params: resumeParams, result: result<Published>() },
 

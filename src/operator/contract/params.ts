@@ -10,6 +10,7 @@ import {
   paramKinds,
   paramValueProblem,
   publicKeyRefusal,
+  wavesMax,
 } from '../../protocol/index.ts';
 import { usesMax } from '../enrolment/limits.ts';
 import { applyChangesMax, messageCharactersMax, secretReadersMax } from '../limits.ts';
@@ -35,6 +36,16 @@ export const changeOptions = {
   message: messageSchema.optional(),
 };
 
+const waveSchema = z.union(
+  [
+    z.array(nameSchema).min(1).max(applyChangesMax),
+    countSchema(1, applyChangesMax),
+    z.strictObject({ percent: countSchema(1, 100) }),
+  ],
+  { error: 'must be a list of members and groups, how many more members, or {percent} from 1 to 100' },
+);
+export type WaveRequest = z.infer<typeof waveSchema>;
+
 /** Tries the change on some members first. */
 export const tryOptions = {
   try_on: z
@@ -44,6 +55,7 @@ export const tryOptions = {
     .optional(),
   bake_secs: countSchema(0, bakeSecondsMax).optional(),
   promote: z.boolean().optional(),
+  waves: z.array(waveSchema).max(wavesMax).optional(),
 };
 
 export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
@@ -120,6 +132,9 @@ export const stepParams = () => z.strictObject({ id: seqSchema.optional(), ...ch
 export const resumeParams = () =>
   z.strictObject({ ...stepParams().shape, bake_secs: countSchema(0, bakeSecondsMax).optional() });
 
+export const widenParams = () => z.strictObject({ ...resumeParams().shape, wave: waveSchema.optional() });
+
+export type WidenRequest = z.infer<ReturnType<typeof widenParams>>;
 export type TrialStepRequest = z.infer<ReturnType<typeof stepParams>>;
 export type ResumeRequest = z.infer<ReturnType<typeof resumeParams>>;
 

@@ -1,6 +1,7 @@
 /** The methods `/keys/…`: the keys of operators. */
 import { implement, type Method } from '../method.ts';
 import { findNamed } from '../schemas.ts';
+import { recheckTrialKey } from '../settings/trial.ts';
 
 export const keysMethods = [
   // i[impl keys.list]
@@ -34,6 +35,7 @@ export const keysMethods = [
       return { ok: true, value: { role, role_before: role } };
     const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
     if (!authorised.ok) return authorised;
+    recheckTrialKey(call);
     // i[impl keys.audit]
     call.control.record({
       method: '/keys/authorise',
@@ -50,6 +52,7 @@ export const keysMethods = [
     const { fingerprint } = named.value;
     const revoked = call.keys.revoke(fingerprint);
     if (!revoked.ok) return revoked;
+    recheckTrialKey(call);
     call.control.record({
       method: '/keys/revoke',
       summary: `revoked ${revoked.value.label} (${fingerprint})`,

@@ -26,5 +26,6 @@ export const settingsMethods = [
   ...(['promote', 'abort'] as const).map((step) =>
     implement(`/grove/trial/${step}`, (call, request) => takeStep(call, step, request)),
   ),
+  implement('/grove/trial/widen', (call, request) => takeStep(call, 'widen', request)),
   implement('/grove/trial/resume', (call, request) => takeStep(call, 'resume', request)),
 ] satisfies Method[];

@@ -15,10 +15,11 @@ import { standInProblem } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
+import { publishBesideTrial } from './beside-trial.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
 import { type PlannedEdit, publishSettings, type SettingsOptions } from './publish.ts';
-import { refuseTried, trialNotes } from './trial.ts';
+import { refuseTried } from './trial.ts';
 import type { ParamPublished, Published } from './types.ts';
 import { countOverridden, readersShown } from './views.ts';
 
@@ -45,16 +46,15 @@ export async function applySettings(
   const expect_seq = request.expect_seq ?? (isCompared ? held.value.seq : undefined);
   const options = { ...request, expect_seq };
   if (request.dry_run === false && held.value.leader_fp !== call.control.ownFingerprint) {
-    const compared = await publishSettings(call, held.value, planned.value, { ...options, dry_run: true });
+    const compared = await publishBesideTrial(call, held.value, planned.value, { ...options, dry_run: true });
     if (compared.ok && compared.value.changes.length === 0) return compared;
   }
-  const published = await publishSettings(call, held.value, planned.value, options);
+  const published = await publishBesideTrial(call, held.value, planned.value, options);
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   const notes = [
     ...(published.value.notes ?? []),
     ...(after.ok ? overriddenNotes(after.value, published.value) : []),
-    ...trialNotes(held.value),
   ];
   return { ok: true, value: { ...published.value, ...(notes.length === 0 ? {} : { notes }) } };
 }
@@ -151,7 +151,7 @@ function planEdit(
     if (!level.ok) return level;
     places.push({ name, ...level.value });
   }
-  const present = dry_run === undefined ? null : byPlace(allValues(held));
+  const present = dry_run === undefined ? null : presentValues(held);
   const removed = places.filter((place) => present?.has(placeKey(place)) ?? true);
   const listed = {
     ...values.value.edit,
@@ -258,13 +258,18 @@ function refuseSecret(name: string) {
   );
 }
 
+/** The values in force and those on trial, by their places. */
+function presentValues(held: Payload) {
+  return byPlace([...allValues(held), ...(held.trial?.set ?? [])]);
+}
+
 // i[impl settings.prune]
 /** Also removes the plain values that the edit does not name, and the unlisted groups on which no value stays. */
 function withPruned(held: Payload, edit: SettingsEdit, listed: ReadonlyMap<string, unknown>): SettingsEdit {
   const { set = [], secrets = [], unset = [] } = edit;
   const unsetKeys = new Set(unset.map(placeKey));
   const named = new Set([...set, ...secrets].map(placeKey));
-  const others = allValues(held).filter(
+  const others = [...presentValues(held).values()].filter(
     (value) => !named.has(placeKey(value)) && !unsetKeys.has(placeKey(value)),
   );
   const pruned = others.filter((value) => !isSealed(value)).map(placeOf);

@@ -72,6 +72,10 @@ export interface GroveSettings {
     request: RequestOf<'/grove/trial/abort'>,
     actor: RequestActor,
   ): Promise<Answer<'/grove/trial/abort'>>;
+  widenTrial(
+    request: RequestOf<'/grove/trial/widen'>,
+    actor: RequestActor,
+  ): Promise<Answer<'/grove/trial/widen'>>;
   resumeTrial(
     request: RequestOf<'/grove/trial/resume'>,
     actor: RequestActor,
@@ -115,6 +119,7 @@ export function settingsOf(control: NodeControl): GroveSettings {
     trial: () => readTrial({ control }),
     promoteTrial: changing('/grove/trial/promote', (call, request) => takeStep(call, 'promote', request)),
     abortTrial: changing('/grove/trial/abort', (call, request) => takeStep(call, 'abort', request)),
+    widenTrial: changing('/grove/trial/widen', (call, request) => takeStep(call, 'widen', request)),
     resumeTrial: changing('/grove/trial/resume', (call, request) => takeStep(call, 'resume', request)),
   };
 }

@@ -15,13 +15,12 @@ import {
 } from '../change.ts';
 import type { MembersChanged } from '../contract/results.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { bakeSecondsDefault } from '../limits.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { regroupedNotes, unfollowedNames } from './change-effects.ts';
-import { Names } from './names.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
+import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
 import type { NamedMember, Published } from './types.ts';
 
 export interface PublishOptions extends ChangeOptions {
@@ -30,16 +29,14 @@ export interface PublishOptions extends ChangeOptions {
   readonly showsReaders?: boolean;
 }
 
-export interface SettingsOptions extends PublishOptions {
-  readonly try_on?: readonly string[] | number | undefined;
-  readonly bake_secs?: number | undefined;
-  readonly promote?: boolean | undefined;
-}
+export interface SettingsOptions extends PublishOptions, TryOptions {}
 
 /** An edit, and the values of its `secrets` in their order. They stay apart, because the edit travels in events. */
 export interface PlannedEdit {
   readonly edit: SettingsEdit;
   readonly secretValues: readonly string[];
+  /** The id of the running trial, which the same version aborts. */
+  readonly aborts?: number;
 }
 
 type PublishVerdict = Verdict<Published, Refusal>;
@@ -49,35 +46,44 @@ type PublishVerdict = Verdict<Published, Refusal>;
 export async function publishSettings(
   call: Caller,
   held: Payload,
-  { edit, secretValues }: PlannedEdit,
+  { edit, secretValues, aborts }: PlannedEdit,
   options: SettingsOptions,
 ): Promise<PublishVerdict> {
   const refusal =
     refuseGuesses(call, edit) ?? refuseGroupEdits(call, edit) ?? refuseFirstSecret(call, held, edit, options);
   if (refusal !== null) return refusal;
-  const wanted = { kind: 'settings' as const, ...edit };
-  const { try_on, bake_secs: bakeSeconds = bakeSecondsDefault, promote: promotes = false } = options;
-  if (try_on === undefined) {
-    const field = (['bake_secs', 'promote'] as const).find((name) => (options[name] ?? false) !== false);
-    if (field !== undefined)
-      return refuse('invalid_request', `${field}: only together with try_on`, { field });
+  const wanted = { kind: 'settings' as const, ...edit, ...(aborts === undefined ? {} : { aborts }) };
+  const members = wantedMembers(held, options);
+  if (!members.ok) return members;
+  if (members.value === null && !namesFailedParam(call, edit))
     return publishChange(call, wanted, options, { secretValues });
-  }
-  const named = new Names(held).membersOfLevels(typeof try_on === 'number' ? [] : try_on);
-  if (!named.ok) return named;
   const after = preview(call, held, wanted, secretValues, options);
   if (!after.ok) return after;
   // A job that applies an unchanged file again has nothing to try.
   if (after.value === null) return publishChange(call, wanted, options, { secretValues });
-  if (held.leader_fp !== call.control.ownFingerprint && typeof try_on === 'number') {
-    const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
-    return { ok: false, reason: namingTheLeader(call, reason) };
-  }
-  const members =
-    typeof try_on === 'number' ? call.control.chooseTrialMembers(held, after.value, try_on) : named;
-  if (!members.ok) return members;
-  const tryOn = { members: members.value, bakeSeconds, promotes };
-  return publishChange(call, { ...wanted, tryOn }, options, { secretValues });
+  const previewed = { change: wanted, held, after: after.value };
+  const settled =
+    members.value === null
+      ? planUntried(call, previewed, options)
+      : planTrial(call, previewed, members.value, options);
+  if (!settled.ok) return settled;
+  return withNotes(
+    await publishChange(call, settled.value.change, options, { secretValues }),
+    settled.value.notes,
+  );
+}
+
+function namesFailedParam(
+  { control }: Caller,
+  { set = [], secrets = [], unset = [] }: SettingsEdit,
+): boolean {
+  const failed = new Set(control.failedParams());
+  return [...set, ...secrets, ...unset].some(({ name }) => failed.has(name));
+}
+
+export function withNotes(published: PublishVerdict, notes: readonly string[]): PublishVerdict {
+  if (!published.ok || notes.length === 0) return published;
+  return { ok: true, value: { ...published.value, notes: [...(published.value.notes ?? []), ...notes] } };
 }
 
 /** Publishes any change, and answers with what it changed. `answered`: the node's fields that the answer passes on. */
@@ -176,7 +182,7 @@ function describe(
 
 // i[impl roles.preview]
 /** A dry run tells whether a secret is the present one, so a key that may only read could test guesses. */
-function refuseGuesses({ role = 'admin' }: Caller, { secrets = [] }: SettingsEdit): Refused | null {
+export function refuseGuesses({ role = 'admin' }: Caller, { secrets = [] }: SettingsEdit): Refused | null {
   return secrets.length === 0 ? null : refuseBelow('publish', role, 'comparing a secret');
 }
 

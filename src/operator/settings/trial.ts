@@ -1,37 +1,40 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
 import { underTrial } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, TrialChange, Verdict } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, TrialChange, Verdict, Widening } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
-import type { ResumeRequest } from '../contract/params.ts';
+import type { WidenRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
+import type { MethodNode } from '../method.ts';
 import type { TrialStatus } from '../trial-control.ts';
+import { waveOf } from './plan-trial.ts';
 import { publishChange } from './publish.ts';
 import type { Published } from './types.ts';
 
 export async function readTrial(
   call: Pick<Caller, 'control'>,
+  { id }: { readonly id?: number | undefined } = {},
 ): Promise<Verdict<{ readonly trial: TrialStatus | null }, Refusal>> {
-  const status = await call.control.trial();
+  const status = await call.control.trial(id);
   return status.ok
     ? { ok: true, value: { trial: status.value } }
     : { ok: false, reason: namingTheLeader(call, status.reason) };
 }
 
-const outcomes = { promote: 'promoted', abort: 'aborted', resume: null } as const;
+const outcomes = { promote: 'promoted', abort: 'aborted', resume: null, widen: null } as const;
 
 // g[impl trial.methods]
 export async function takeStep(
   call: Caller,
   step: Exclude<TrialChange['step'], 'ask'>,
-  request: ResumeRequest,
+  request: WidenRequest,
 ): Promise<Verdict<Published, Refusal>> {
   const status = await readTrial(call);
   if (!status.ok) return status;
   const { trial } = status.value;
   if (trial === null) return refuse('not_found', 'no trial is running: `--try-on` begins one');
   const { id, state, ended_seq } = trial;
-  const { id: wanted = id, bake_secs: bakeSeconds, ...options } = request;
+  const { id: wanted = id, bake_secs: bakeSeconds, wave, ...options } = request;
   if (wanted !== id)
     return refuse('not_found', `trial ${wanted} is not running: the newest is trial ${id}`, { trial: id });
   if (ended_seq !== null) {
@@ -41,7 +44,18 @@ export async function takeStep(
       trial: id,
     });
   }
-  if (step === 'resume' && state !== 'paused' && bakeSeconds === undefined) {
+  if (step === 'promote' && state !== 'passed' && options.force !== true) {
+    const message = `trial ${id} has not passed, so there is no evidence for its values. ${trial.text} Use --force to promote it anyway`;
+    return refuse('requirements_invalid', message, { trial: id, state, needs_force: true });
+  }
+  const widened = step === 'widen' ? wideningOf(call, trial, wave) : null;
+  if (widened?.ok === false) return widened;
+  const widening = widened?.value ?? null;
+  const isTaken =
+    step === 'widen'
+      ? widening === null
+      : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
+  if (isTaken) {
     const held = call.control.version();
     return held.ok ? { ok: true, value: { seq: held.value.seq, changes: [], trial: id } } : held;
   }
@@ -49,6 +63,7 @@ export async function takeStep(
     kind: 'trial',
     id,
     step,
+    ...(widening === null ? {} : { widening }),
     ...(bakeSeconds === undefined ? {} : { bakeSeconds }),
   };
   const published = await publishChange(call, change, options);
@@ -57,6 +72,31 @@ export async function takeStep(
   const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;
   const notes = note === undefined ? {} : { notes: [...(published.value.notes ?? []), note] };
   return { ok: true, value: { ...published.value, ...notes, trial: id } };
+}
+
+// g[impl trial.waves]
+/** Null when the wave adds nobody. */
+function wideningOf(
+  { control }: Caller,
+  { id, verdict, reason, waves = [] }: TrialStatus,
+  request: WidenRequest['wave'],
+): Verdict<Widening | null, Refusal> {
+  if (verdict === 'failed')
+    return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
+  if (request === undefined) {
+    if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: control.nextWave() };
+    const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
+    return refuse('requirements_invalid', message, { trial: id, field: 'wave' });
+  }
+  const held = control.version();
+  const wave = held.ok ? waveOf(held.value, request) : held;
+  return wave.ok ? { ok: true, value: control.nextWave(wave.value) } : wave;
+}
+
+// g[impl trial.key-revoked]
+/** Called after every change of the operators' keys. A stolen key's change must not be promoted after the key is out. */
+export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 'keys'>): void {
+  control.recheckTrialKey((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
 }
 
 // i[impl settings.during-trial]
@@ -73,7 +113,7 @@ export function refuseTried({ trial }: Payload, isMeant: (place: Place) => boole
 const namedMax = 5;
 
 // i[impl settings.during-trial]
-/** For a change that describes a whole state. Files and earlier versions leave the trial out, so they do not end it. */
+/** For a change that describes a whole state, and leaves the trial running. */
 export function trialNotes({ trial }: Payload): readonly string[] {
   if (trial === undefined) return [];
   const names = [...new Set([...trial.set, ...trial.unset].map(({ name }) => name))].sort();

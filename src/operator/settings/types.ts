@@ -58,7 +58,7 @@ export interface Published {
   readonly seq: number;
   /** Empty when nothing was published. After a dry run: what would be. */
   readonly changes: readonly HistoryChange[];
-  /** The id of the trial that the change began. */
+  /** The id of the trial that the change began, or that runs already with values of the applied file. */
   readonly trial?: number;
   /** The members that this change makes readers of existing secrets. */
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];

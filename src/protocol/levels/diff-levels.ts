@@ -86,6 +86,7 @@ function trialChanges(before: Trial | undefined, next: Payload, named: Namer): r
     members: members.map(named),
   });
   if (before !== undefined && before.id === after?.id) {
+    if (after.members.length > before.members.length) return [lineOf('trial-widened', after)];
     if (before.since !== after.since) return [lineOf('trial-resumed', after)];
     return before.asked === after.asked ? [] : [lineOf('trial-asked', after)];
   }

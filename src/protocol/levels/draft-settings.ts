@@ -34,6 +34,7 @@ import type {
 import { editedGroups } from './level-members.ts';
 import { describePlace, levelsProblem, tooManyParams } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
+import { changedNames } from './member-values.ts';
 import {
   allValues,
   byPlace,
@@ -232,12 +233,18 @@ function hasText(
 }
 
 // g[impl levels.under-trial]
+/** A tried place stays as it is, and so does the value that a member of the trial has of a tried param. */
 function triedProblem(current: Payload, next: Payload): Refused | null {
-  if (current.trial === undefined) return null;
-  const tried = new Set([...current.trial.set, ...current.trial.unset].map(({ name }) => name));
+  const { trial } = current;
+  if (trial === undefined) return null;
+  const tried = byPlace([...trial.set, ...trial.unset]);
+  const names = new Set([...tried.values()].map(({ name }) => name));
   const { set, unset } = differenceOf(allValues(current), allValues(next));
-  const name = [...set, ...unset].find((place) => tried.has(place.name))?.name;
-  return name === undefined ? null : underTrial(name, current.trial);
+  const changed = [...set, ...unset].filter(({ name }) => names.has(name));
+  if (changed.length === 0) return null;
+  const ofTesters = new Set(trial.members.flatMap((fp) => changedNames(current, next, fp)));
+  const place = changed.find((one) => tried.has(placeKey(one)) || ofTesters.has(one.name));
+  return place === undefined ? null : underTrial(place.name, trial);
 }
 
 export function underTrial(name: string, { id }: Trial): Refused {

@@ -1,13 +1,32 @@
-/** Drafts the steps of a trial: its beginning, the question after the bake time, a new start, the promotion and the abort. */
+/** Drafts the steps of a trial: its beginning, the question after the bake time, a new start, a wave, the promotion and the abort. */
 import { assert } from '../assert.ts';
 import { bakeSecondsMax } from '../limits.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
-import type { Payload, SecretEdit, SettingsEdit, Trial, TrialChange, TrialPlan, Value } from '../types.ts';
+import type {
+  Payload,
+  SecretEdit,
+  SettingsChange,
+  SettingsEdit,
+  Trial,
+  TrialChange,
+  TrialPlan,
+  Value,
+} from '../types.ts';
 import { type Drafting, draftSettings, type EditVerdict, strangerAmong } from './draft-settings.ts';
 import { describePlace } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
 import { concernedMembers } from './member-values.ts';
-import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf } from './places.ts';
+import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf, withoutTrial } from './places.ts';
+
+/** A change of settings may abort the running trial and begin another, so that no member goes through the values in between. */
+export function changeSettings(current: Payload, change: SettingsChange, drafting: Drafting): EditVerdict {
+  const { aborts, tryOn } = change;
+  if (aborts !== undefined && aborts !== current.trial?.id) return notRunning(aborts);
+  const base = aborts === undefined ? current : withoutTrial(current);
+  const edited =
+    tryOn === undefined ? draftSettings(base, change, drafting) : beginTrial(base, change, tryOn, drafting);
+  return edited.ok && edited.value === null && aborts !== undefined ? { ok: true, value: base } : edited;
+}
 
 // g[impl levels.trial-begins]
 /** The edit is drafted in full first, so that a trial never holds a change that would be refused. */
@@ -23,18 +42,14 @@ export function beginTrial(
   const edited = draftSettings(current, edit, drafting);
   if (!edited.ok || edited.value === null) return edited;
   const promoted = edited.value;
-  if (current.trial !== undefined) {
-    const message =
-      'another trial is running: end it first with `grove trial promote` or `grove trial abort`';
-    return refuse('operation_in_progress', message, { trial: current.trial.id });
-  }
+  if (current.trial !== undefined) return anotherTrial(current.trial);
   if (promoted.groups !== current.groups)
     return refuse(
       'requirements_invalid',
       'a trial changes values only: publish the change of groups first, without --try-on',
     );
   const concerned = new Set(concernedMembers(current, promoted));
-  if (!members.some((fp) => concerned.has(fp)))
+  if (members.length > 0 && !members.some((fp) => concerned.has(fp)))
     return refuse(
       'requirements_invalid',
       'the change gives no member of the trial another value: try it on members that get it',
@@ -45,7 +60,8 @@ export function beginTrial(
     since: drafting.seq,
     members,
     bake_secs: plan.bakeSeconds,
-    promotes: plan.promotes,
+    // Only this leader knows the waves, and another one must not skip them.
+    promotes: plan.promotes && (plan.waves ?? []).length === 0,
     set: set.map((value) => forTrial(promoted, value, drafting)),
     unset,
   };
@@ -66,28 +82,30 @@ function forTrial(promoted: Payload, value: Value, { sealer }: Drafting): Value 
 // g[impl levels.trial-steps]
 export function stepTrial(
   current: Payload,
-  { id, step, bakeSeconds }: TrialChange,
+  { id, step, bakeSeconds, widening }: TrialChange,
   drafting: Drafting,
 ): EditVerdict {
-  const { trial, ...withoutTrial } = current;
-  if (trial?.id !== id)
-    return refuse('not_found', `trial ${id} is not running: see \`grove trial\``, { trial: id });
+  const { trial } = current;
+  if (trial?.id !== id) return notRunning(id);
   switch (step) {
     case 'abort':
-      return { ok: true, value: withoutTrial };
+      return { ok: true, value: withoutTrial(current) };
     case 'promote':
-      return promote(withoutTrial, trial, drafting);
+      return promote(withoutTrial(current), trial, drafting);
     case 'ask':
       return { ok: true, value: { ...current, trial: { ...trial, asked: drafting.seq } } };
-    case 'resume': {
-      if (trial.members.length === 0)
+    case 'resume':
+    case 'widen': {
+      const members = [...new Set([...trial.members, ...(widening?.members ?? [])])].sort();
+      if (members.length === 0 && trial.removed !== undefined)
         return refuse(
           'requirements_invalid',
           'all members of the trial were revoked: run `grove trial abort`, and try the change on others',
         );
       const { asked: _asked, removed: _removed, ...kept } = trial;
-      const resumed = { ...kept, since: drafting.seq, bake_secs: bakeSeconds ?? trial.bake_secs };
-      return bakeProblem(resumed.bake_secs) ?? { ok: true, value: { ...current, trial: resumed } };
+      const resumed = { ...kept, members, since: drafting.seq, bake_secs: bakeSeconds ?? trial.bake_secs };
+      const problem = strangerAmong(current, members) ?? bakeProblem(resumed.bake_secs);
+      return problem ?? { ok: true, value: { ...current, trial: resumed } };
     }
   }
 }
@@ -118,6 +136,16 @@ function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerd
   const edit = { set, secrets, unset: [...trial.unset, ...replaced] };
   const promoted = draftSettings(current, edit, { seq: trial.id, sealer, secretValues });
   return promoted.ok ? { ok: true, value: promoted.value ?? current } : promoted;
+}
+
+export function anotherTrial({ id }: Trial): Refused {
+  const message =
+    'another trial is running: wait for it with `grove trial --wait`, or end it with `grove trial promote` or `grove trial abort`';
+  return refuse('operation_in_progress', message, { trial: id });
+}
+
+function notRunning(id: number): Refused {
+  return refuse('not_found', `trial ${id} is not running: see \`grove trial\``, { trial: id });
 }
 
 function bakeProblem(seconds: number): Refused | null {

@@ -46,6 +46,14 @@ export function describePlace({ members }: Pick<Payload, 'members'>, { name, on 
   return on === undefined ? param : `${param} on ${printable(labelOf(members, on), 64)}`;
 }
 
+const placesNamedMax = 5;
+
+/** The first few places for people, and the number of the others. */
+export function describePlaces(payload: Pick<Payload, 'members'>, places: readonly Place[]): string {
+  const named = places.slice(0, placesNamedMax).map((place) => describePlace(payload, place));
+  return named.join(', ') + (places.length > named.length ? ` and ${places.length - named.length} more` : '');
+}
+
 function labelOf(members: Payload['members'], level: string): string {
   return members.find(({ fp }) => fp === level)?.label ?? level;
 }

@@ -24,6 +24,11 @@ export function withLevels<Content extends Levels>(
   } as Content;
 }
 
+/** The payload as members outside its trial see it. */
+export function withoutTrial({ trial: _trial, ...payload }: Payload): Payload {
+  return payload;
+}
+
 /** The values of all three levels, without those under trial. */
 export function allValues(payload: Pick<Payload, 'params' | 'secrets' | 'values'>): readonly Value[] {
   return [...payload.params, ...secretsOf(payload), ...(payload.values ?? [])];

@@ -16,7 +16,7 @@ import {
 } from '../leaders/draft-succession.ts';
 import { successionOf } from '../leaders/terms.ts';
 import { draftSettings } from '../levels/draft-settings.ts';
-import { beginTrial, stepTrial } from '../levels/draft-trial.ts';
+import { changeSettings, stepTrial } from '../levels/draft-trial.ts';
 import { editedGroups, joining, levelsOfMembers, passedOn } from '../levels/level-members.ts';
 import { levelsProblem, newcomerProblem } from '../levels/level-rules.ts';
 import { levelSecrets, withReaders } from '../levels/level-secrets.ts';
@@ -157,9 +157,7 @@ function apply(
       );
     }
     case 'settings':
-      return change.tryOn === undefined
-        ? draftSettings(current, change, drafting)
-        : beginTrial(current, change, change.tryOn, drafting);
+      return changeSettings(current, change, drafting);
     case 'trial':
       return stepTrial(current, change, drafting);
     default: {
@@ -205,7 +203,7 @@ function withNewGroveKey(payload: Payload, sealer: SecretSealer | undefined): Pa
  */
 function isUrgent(change: Change, current: Payload, next: Payload): boolean {
   if (change.kind === 'standby') return !change.add;
-  if (change.kind === 'trial') return change.step !== 'promote';
+  if (change.kind === 'trial') return change.step !== 'promote' && change.step !== 'widen';
   if (change.kind === 'invite' || change.kind === 'rename')
     return next.members.length < current.members.length + (change.kind === 'invite' ? 1 : 0);
   return ['republish', 'take-over', 'revoke', 'no-standby'].includes(change.kind);

@@ -400,7 +400,7 @@ export const problemTable = {
         return say`the trial of ${subject} has failed, and is not aborted yet: ${reason}. The leader keeps trying`;
       const abort = step('grove trial abort');
       const steps = trial.hasMembers
-        ? say`${run(step('grove trial resume'), 'Run')}, ${step('grove trial promote')} or ${abort}`
+        ? say`${run(step('grove trial resume'), 'Run')}, ${step('grove trial promote')} with \`--force\`, or ${abort}`
         : say`${run(abort, 'Run')}, and try the change on other members`;
       return say`the trial of ${subject} is paused: ${reason}. ${steps}`;
     },

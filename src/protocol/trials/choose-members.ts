@@ -1,49 +1,132 @@
-/** Chooses the members of a trial when the operator gives only their number. */
+/** Chooses the members of a trial, at its start and for each later wave. The same grove always gives the same choice. */
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
-import { countFollowers, detailsOf, knowsLevels } from '../gossip/report-details.ts';
-import type { Payload } from '../types.ts';
+import { detailsOf, knowsLevels, listsName } from '../gossip/report-details.ts';
+import type { Payload, Place, Wave, Widening } from '../types.ts';
+import { type ChangedPlaces, type Coverage, coverageOf, followedPlaces } from './changed-places.ts';
 
-export interface TrialChoice {
+/** A change, and the grove that is to try it. */
+export interface Choosing {
   readonly members: readonly JudgedMember[];
   readonly payload: Pick<Payload, 'leader_fp' | 'standby'>;
+  readonly changed: ChangedPlaces;
+}
+
+export interface FirstWave extends Coverage {
+  /** Fingerprints. */
+  readonly members: readonly string[];
+}
+
+/** Codes with which an app waits for the operator of its machine. */
+export const needsOperator: readonly string[] = ['on-hold', 'not-installed', 'value-missing'];
+
+// g[impl trial.choice]
+/** `wanted`: fingerprints, or how many members are to try each changed place. */
+export function firstWave(choosing: Choosing, wanted: readonly string[] | number): FirstWave {
+  const chosen = typeof wanted === 'number' ? forEachPlace(choosing, wanted) : new Set(wanted);
+  const testers = choosing.members.filter((member) => chosen.has(member.fp) && isReachable(member));
+  return { members: [...chosen], ...coverageOf(choosing.changed, choosing.members, testers) };
+}
+
+/** The places with the fewest followers choose first, and others prefer their members, which keeps the trial small. */
+function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
+  const followers = new Map(choosing.changed.all.map((place): [Place, JudgedMember[]] => [place, []]));
+  for (const member of choosing.members.filter(isReachable))
+    for (const place of followedPlaces(member, choosing.changed)) followers.get(place)?.push(member);
+  const chosen = new Set<string>();
+  for (const [place, members] of [...followers].sort(([, left], [, right]) => left.length - right.length)) {
+    const ranked = bestFirst(members, (member) => [
+      ...drawbacksOf(member, [place], choosing),
+      !chosen.has(member.fp),
+    ]);
+    for (const { fp } of ranked.slice(0, count)) chosen.add(fp);
+  }
+  return chosen;
+}
+
+// g[impl trial.waves]
+/** The first of the waves that adds a member to the `present` ones; null when none does. */
+export function nextWave(
+  choosing: Choosing,
+  present: readonly string[],
+  waves: readonly Wave[],
+): Widening | null {
+  for (const [index, wave] of waves.entries()) {
+    const members = addedBy(wave, new Set(present), choosing).map(({ fp }) => fp);
+    if (members.length > 0) return { name: wave.name, members, plannedCount: index + 1 };
+  }
+  return null;
+}
+
+/**
+ * A wave leaves out members that are off, because in a large fleet some always are. If it can reach nobody it takes them after
+ * all, and the trial waits for them: skipping the wave would promote the change with less evidence than the operator asked for.
+ */
+function addedBy(wave: Wave, present: ReadonlySet<string>, choosing: Choosing): readonly JudgedMember[] {
+  const placesOf = (member: JudgedMember) => followedPlaces(member, choosing.changed);
+  const named = 'members' in wave ? new Set(wave.members) : null;
+  const followers = choosing.members.filter(
+    (member) => (named?.has(member.fp) ?? true) && placesOf(member).length > 0,
+  );
+  const outside = followers.filter(({ fp }) => !present.has(fp));
+  const candidates = outside.some(isReachable) ? outside.filter(isReachable) : outside;
+  if ('members' in wave) return candidates;
+  const insideCount = followers.length - outside.length;
+  const count =
+    'count' in wave ? wave.count : Math.ceil((followers.length * wave.percent) / 100) - insideCount;
+  return bestFirst(candidates, (member) => drawbacksOf(member, placesOf(member), choosing)).slice(
+    0,
+    Math.max(0, count),
+  );
+}
+
+function isReachable({ evidence: { heard, hasConflict }, verdict }: JudgedMember): boolean {
+  const answers = ['up-to-date', 'applying', 'failing'].includes(verdict.state) && !hasConflict;
+  return answers && heard !== null && knowsLevels(heard.report);
+}
+
+/**
+ * The reasons against trying these places on a member, gravest first. A bad value must not take down the leader, which aborts the
+ * trial, nor a standby, which could take its place.
+ */
+function drawbacksOf(
+  { fp, evidence, verdict }: JudgedMember,
+  places: readonly Place[],
+  { payload }: Choosing,
+): readonly boolean[] {
+  const details = evidence.heard === null ? null : detailsOf(evidence.heard.report);
+  return [
+    fp === payload.leader_fp,
+    details?.troubles.some(({ code }) => needsOperator.includes(code)) === true,
+    !places.some(({ name }) => listsName(details?.checked ?? '', name)),
+    payload.standby?.some(({ leader_fp }) => leader_fp === fp) === true,
+    verdict.state === 'failing',
+  ];
+}
+
+/** Members with equal drawbacks are ordered by label. */
+function bestFirst(
+  members: readonly JudgedMember[],
+  drawbacks: (member: JudgedMember) => readonly boolean[],
+): readonly JudgedMember[] {
+  return members
+    .map((member) => ({ member, key: drawbacks(member).map(Number).join('') + member.label }))
+    .sort((left, right) => (left.key < right.key ? -1 : 1))
+    .map(({ member }) => member);
+}
+
+// Exports of version 0.2.0, which did not tell the levels of a param apart.
+
+export interface TrialChoice extends Omit<Choosing, 'changed'> {
   /** The params whose value the change alters for a member. */
   readonly changedFor: (fingerprint: string) => readonly string[];
 }
 
-interface Candidate {
-  readonly fp: string;
-  readonly label: string;
-  /** The changed params that its apps follow. */
-  readonly names: readonly string[];
-  /** Lower is chosen first. */
-  readonly rank: number;
-}
-
-// g[impl trial.choice]
-/** Fingerprints of `count` members, or of fewer when no more can give evidence. The same grove gives the same choice. */
+/** @deprecated Use `firstWave`, which finds members for each level of a param. */
 export function chooseMembers(choice: TrialChoice, count: number): readonly string[] {
-  const candidates = choice.members
-    .flatMap((member) => candidateOf(member, choice) ?? [])
-    .sort((left, right) => left.rank - right.rank || (left.label < right.label ? -1 : 1));
-  // First a member for each changed param, so that no param is promoted untried where a member could have tried it.
-  const tried = new Set<string>();
-  const covering = candidates.filter(({ fp, names }) => {
-    const isNeeded = fp !== choice.payload.leader_fp && names.some((name) => !tried.has(name));
-    if (isNeeded) for (const name of names) tried.add(name);
-    return isNeeded;
-  });
-  return [...new Set([...covering, ...candidates])].slice(0, count).map(({ fp }) => fp);
-}
-
-function candidateOf({ fp, label, evidence, verdict }: JudgedMember, choice: TrialChoice): Candidate | null {
-  const report = evidence.heard?.report;
-  const isReachable = ['up-to-date', 'applying', 'failing'].includes(verdict.state) && !evidence.hasConflict;
-  if (report === undefined || !isReachable || !knowsLevels(report)) return null;
-  const followersOf = countFollowers([detailsOf(report)]);
-  const names = choice.changedFor(fp).filter((name) => followersOf(name) > 0);
-  if (names.length === 0) return null;
-  const { leader_fp, standby = [] } = choice.payload;
-  // A bad value must not take down the node that aborts the trial, nor one that could take its place.
-  const post = fp === leader_fp ? 4 : standby.some((next) => next.leader_fp === fp) ? 2 : 0;
-  return { fp, label, names, rank: post + (verdict.state === 'failing' ? 1 : 0) };
+  const all = [...new Set(choice.members.flatMap(({ fp }) => choice.changedFor(fp)))].map((name) => ({
+    name,
+  }));
+  const of = (fp: string) => all.filter(({ name }) => choice.changedFor(fp).includes(name));
+  const choosing = { ...choice, changed: { all, of } };
+  return [...new Set([...forEachPlace(choosing, 1), ...forEachPlace(choosing, count)])].slice(0, count);
 }

@@ -1,23 +1,34 @@
 /**
- * The verdict on a trial, from the reports of its members. The leader's machine acts on the result, and `grove trial`
- * shows it. Times are milliseconds by the leader's monotonic clock.
+ * The judgement of a trial: has the change proved itself?
+ *
+ * A trial gives new values to a few members, its testers, before everybody gets them. The leader cannot look at these machines.
+ * It has only their signed reports, which may come late or never, so the absence of bad news proves nothing. A change is proved
+ * when three things hold. Every changed value that reaches an app anywhere is run by a tester (`changed-places.ts`). Every tester
+ * has run its values for the whole bake time without a failure (`bake.ts`). And the testers say so in reports that name the
+ * question, a version published after the bake time, which no delayed report can do (`judge-tester.ts`).
+ *
+ * Short of that, a trial has failed, is in doubt, or waits. It has failed when there is evidence against the values. It is in doubt
+ * when more time will bring no evidence, so that an operator has to decide. Otherwise it waits, and every wait has a bound after
+ * which it becomes a doubt. This file only judges: the machine in `machines/trial` publishes the steps that follow.
  */
-import type { GroveVerdicts, JudgedMember } from '../gossip/grove-verdicts.ts';
-import { answerWithinMs, type Wanted } from '../gossip/member-standing.ts';
-import { detailsOf, knowsLevels, type TriedApps } from '../gossip/report-details.ts';
-import { troubleWords } from '../gossip/trouble-words.ts';
-import type { Trial } from '../types.ts';
+import type { GroveVerdicts } from '../gossip/grove-verdicts.ts';
+import { detailsOf, listsName, troubleParamsMax } from '../gossip/report-details.ts';
+import { describePlaces } from '../levels/level-rules.ts';
+import { placeKey } from '../levels/places.ts';
+import type { Payload, Place, Trial, Widening } from '../types.ts';
+import { advanceBake, type Bake, type BakeProgress, progressOf, type Sighting, setbacksMax } from './bake.ts';
+import { type ChangedPlaces, coverageOf, followedPlaces, triedPlaces } from './changed-places.ts';
+import { nextWave } from './choose-members.ts';
+import { judgeTesters, questionOf, type Tester, type TrialMember } from './judge-tester.ts';
+import type { KeptPlan } from './trial-notes.ts';
 
-/** Stable: operators' programs read it. */
-export type TrialMemberState = 'waiting' | 'confirmed' | 'failed' | 'silent' | 'no-evidence';
-
-export interface TrialMember {
-  readonly fingerprint: string;
-  readonly label: string;
-  readonly state: TrialMemberState;
-  /** The state in words, without the label. */
-  readonly text: string;
-}
+export {
+  questionOf,
+  type TrialMember,
+  type TrialMemberState,
+  trialAnswerMs,
+  trialPatienceMs,
+} from './judge-tester.ts';
 
 export interface TrialJudgement {
   readonly id: number;
@@ -28,123 +39,216 @@ export interface TrialJudgement {
   /** One line, of a failure and of a doubt. */
   readonly reason: string | null;
   readonly members: readonly TrialMember[];
+  readonly bake?: BakeProgress;
+  /** Each failed check and restart of this wave, in words. */
+  readonly setbacks?: readonly string[];
+  /** Of a failure: the tried places that are to blame. */
+  readonly failed?: readonly Place[];
+  /** After the bake time: the wave that comes next, if one is left. */
+  readonly widening?: Widening;
+  /** The leader is to promote the trial by itself after the last wave. */
+  readonly promotes?: boolean;
 }
 
-/** A member that has not answered a publish for this long is silent. A pause needs an operator, so a late report gets some slack. */
-export const trialAnswerMs = 2 * answerWithinMs;
-/** An app may wait this much longer than its `rest`, `spread` and `within` say: for its commands, and for a key. */
-export const trialPatienceMs = 15 * 60_000;
+/** A running trial, and what its leader knows at the time `nowMs` of its monotonic clock. */
+export interface WatchedTrial {
+  readonly payload: Payload;
+  readonly trial: Trial;
+  readonly plan: KeptPlan;
+  readonly grove: GroveVerdicts;
+  readonly nowMs: number;
+}
+
+type Outcome = Pick<TrialJudgement, 'verdict' | 'reason' | 'failed'>;
+
+/** A tester that is silent for this long pauses the trial. */
+const silenceMsMax = 15 * 60_000;
+/** A link that broke is up again within this time. */
+const briefSilenceMs = 60_000;
+/** The share of the testers that may be briefly silent at a pass. */
+const brieflySilentShareMax = 0.1;
 /** As long as the message of a version, in which the reason of an abort is kept. */
 const reasonCharactersMax = 500;
 
-/** Codes with which an app waits for the operator of its machine. */
-const needsOperator: readonly string[] = ['on-hold', 'not-installed', 'value-missing'];
-
-/** The number of the payload that a report has to name, or exceed, to confirm the trial now. */
-export function questionOf({
-  since,
-  asked,
-}: {
-  readonly since: number;
-  readonly asked?: number | null;
-}): number {
-  return asked ?? since;
+/** `earlier`: the `bake` of the previous call, or null at the first. */
+export function judgeWatchedTrial(
+  watched: WatchedTrial,
+  earlier: Bake | null,
+): { readonly judgement: TrialJudgement; readonly bake: Bake } {
+  const { payload, trial, plan, grove, nowMs } = watched;
+  const changed = triedPlaces(payload, trial);
+  const testers = judgeTesters(trial, grove, nowMs);
+  const bake = advanceBake(
+    earlier,
+    trial,
+    testers.map((tester) => sightingOf(tester, changed)),
+    nowMs,
+  );
+  const facts = { ...watched, changed, testers, bake };
+  const outcome = failureOf(facts) ?? doubtOf(trial, testers) ?? lackOfEvidence(facts) ?? answerOf(facts);
+  const progress = progressOf(bake, nowMs);
+  const choosing = { members: grove.members, payload, changed };
+  const widening = progress.phase === 'over' ? nextWave(choosing, trial.members, plan.ahead) : null;
+  const judgement = {
+    ...asJudgement(trial, testers, outcome),
+    bake: progress,
+    setbacks: setbackTexts(facts),
+    promotes: plan.promotes,
+    ...(widening === null ? {} : { widening }),
+  };
+  return { judgement, bake };
 }
 
-// g[impl trial.verdict]
-export function judgeTrial(trial: Trial, { members, wanted }: GroveVerdicts, nowMs: number): TrialJudgement {
-  const chosen = new Set(trial.members);
-  const judged = members.flatMap((member) =>
-    chosen.has(member.fp)
-      ? [{ fingerprint: member.fp, label: member.label, ...judgeOne(member, trial, wanted, nowMs) }]
-      : [],
+/** The testers at this moment alone, without the bake time and the values that they try. No step may rest on this judgement. */
+export function judgeTrial(trial: Trial, grove: GroveVerdicts, nowMs: number): TrialJudgement {
+  const testers = judgeTesters(trial, grove, nowMs);
+  const isConfirmed = testers.every(isWell) && testers.some(({ state }) => state === 'confirmed');
+  const outcome =
+    because('failed', testers.filter(hasFailed)) ?? doubtOf(trial, testers) ?? confirmedIf(isConfirmed);
+  return asJudgement(trial, testers, outcome);
+}
+
+interface Facts extends WatchedTrial {
+  readonly changed: ChangedPlaces;
+  readonly testers: readonly Tester[];
+  readonly bake: Bake;
+}
+
+// g[impl trial.failed] g[impl trial.bake]
+function failureOf(facts: Facts): Outcome | null {
+  const { testers, bake, changed } = facts;
+  const blame = (some: readonly Tester[]) => [
+    ...new Set(some.flatMap((tester) => blamedPlaces(tester, changed))),
+  ];
+  const failing = testers.filter(hasFailed);
+  const failure = because('failed', failing);
+  if (failure !== null) return { ...failure, failed: blame(failing) };
+  if (bake.setbacks.length < setbacksMax) return null;
+  return {
+    verdict: 'failed',
+    reason: `${setbacksMax} failures in the bake time: ${[...new Set(setbackTexts(facts))].join(', ')}`,
+    failed: blame(testers.filter(({ fp }) => bake.setbacks.some(({ fingerprint }) => fingerprint === fp))),
+  };
+}
+
+/** The tester's tried places, narrowed to those of its failing apps where the report names them. */
+function blamedPlaces(tester: Tester, changed: ChangedPlaces): readonly Place[] {
+  const places = followedPlaces(tester, changed);
+  if (!hasFailed(tester) || tester.report === null) return places;
+  const { failingFollows } = detailsOf(tester.report);
+  const params = tester.apps?.failing === 1 ? (tester.apps.trouble?.params ?? []) : [];
+  const namesAll = params.length > 0 && params.length < troubleParamsMax;
+  const blamed = places.filter(({ name }) =>
+    namesAll ? params.includes(name) : listsName(failingFollows ?? '', name),
   );
-  const conclude = (verdict: TrialJudgement['verdict'], reason: string | null = null): TrialJudgement => ({
-    id: trial.id,
-    question: questionOf(trial),
-    verdict,
-    reason: reason?.slice(0, reasonCharactersMax) ?? null,
-    members: judged.map(({ isDoubt: _isDoubt, ...member }) => member),
-  });
-  const failed = judged.filter(({ state }) => state === 'failed');
-  if (failed.length > 0) return conclude('failed', reasonOf(failed));
-  if (trial.removed !== undefined) return conclude('in-doubt', 'a member of the trial was revoked');
-  const doubts = judged.filter(({ isDoubt }) => isDoubt === true);
-  if (doubts.length > 0) return conclude('in-doubt', reasonOf(doubts));
-  if (judged.some(({ state }) => state === 'waiting')) return conclude('waiting');
-  if (judged.some(({ state }) => state === 'confirmed')) return conclude('confirmed');
-  return conclude(
+  return blamed.length > 0 ? blamed : places;
+}
+
+// g[impl trial.paused]
+function doubtOf({ removed }: Trial, testers: readonly Tester[]): Outcome | null {
+  if (removed !== undefined) return { verdict: 'in-doubt', reason: 'a member of the trial was revoked' };
+  return because(
     'in-doubt',
-    'there is no evidence: no member of the trial has an app that follows a tried param',
+    testers.filter(({ isDoubt }) => isDoubt === true),
   );
 }
 
-type Standing = Pick<TrialMember, 'state' | 'text'> & { readonly isDoubt?: boolean };
+// g[impl trial.evidence] g[impl trial.silence]
+function lackOfEvidence(facts: Facts): Outcome | null {
+  const { payload, grove, changed, testers } = facts;
+  const { untested } = coverageOf(
+    changed,
+    grove.members,
+    testers.filter(({ state }) => state !== 'no-evidence'),
+  );
+  if (untested.length === 0)
+    return because(
+      'in-doubt',
+      testers.filter((tester) => silentMs(tester, facts) >= silenceMsMax),
+    );
+  const reason = `there is no evidence for ${describePlaces(payload, untested)}: no member of the trial has an app that gets the change`;
+  return { verdict: 'in-doubt', reason };
+}
 
-function judgeOne(
-  { evidence, verdict }: JudgedMember,
-  trial: Trial,
-  wanted: Wanted,
-  nowMs: number,
-): Standing {
-  const { heard, link, hasConflict } = evidence;
-  // A higher number alone says nothing: it may be that of a losing line, which had another trial.
-  const isOfLine = wanted.versions.some(({ hash }) => hash === heard?.report.hash);
-  const report = heard !== null && isOfLine && heard.report.seq >= trial.id ? heard.report : null;
-  const said = report === null ? null : detailsOf(report).trial;
-  const apps = said?.id === trial.id ? said : null;
-  if (apps !== null && apps.failing > 0) return { state: 'failed', text: appsText(apps, 'an app fails') };
-  if (hasConflict) return silent('is not one machine: two processes use its key');
-  if (verdict.state === 'off') return silent(verdict.cause === 'left' ? 'has left the grove' : 'is off');
-  if (report === null ? link?.sendsReports === false : !knowsLevels(report))
-    return {
-      state: 'no-evidence',
-      text: 'runs an older program, which takes no tried values',
-      isDoubt: true,
-    };
-  const unanswered = wanted.versions.find(({ seq }) => seq >= trial.since && seq > (report?.seq ?? 0));
-  if (unanswered !== undefined && nowMs - unanswered.publishedMs >= trialAnswerMs)
-    return silent(verdict.state === 'behind' ? 'does not take the newest version' : 'does not answer');
-  if (heard === null || report === null || report.seq < questionOf(trial))
-    return { state: 'waiting', text: 'has not answered yet' };
+// g[impl trial.passed]
+/**
+ * Among hundreds of testers some link is always down. So a few may have fallen silent a moment ago, if they had confirmed the
+ * question and other testers still run their values.
+ */
+function answerOf(facts: Facts): Outcome {
+  const { trial, changed, testers } = facts;
+  const missing = testers.filter((tester) => !isWell(tester));
+  const isExcused = (tester: Tester) =>
+    tester.state === 'silent' &&
+    silentMs(tester, facts) < briefSilenceMs &&
+    (tester.report?.seq ?? 0) >= questionOf(trial) &&
+    tester.apps?.waiting === 0;
+  return confirmedIf(
+    missing.length <= testers.length * brieflySilentShareMax &&
+      missing.every(isExcused) &&
+      coverageOf(changed, missing, testers.filter(isWell)).untested.length === 0,
+  );
+}
 
-  const askedMs = wanted.versions.find(({ seq }) => seq >= questionOf(trial))?.publishedMs ?? nowMs;
-  const waitedMs = nowMs - Math.max(askedMs, heard.sinceMs);
-  const waits = (
-    text: string,
-    patienceMs = trialPatienceMs + detailsOf(report).takesSeconds * 1_000,
-  ): Standing => ({
-    state: 'waiting',
-    text,
-    isDoubt: waitedMs >= patienceMs,
+function sightingOf(tester: Tester, changed: ChangedPlaces): Sighting {
+  const { fp: fingerprint, state, report, apps } = tester;
+  // Version 0.2.0 reports only the failures since the last check that passed.
+  const inRow = apps?.trouble?.code === 'health-failing' ? (apps.trouble.count ?? 1) : 0;
+  return {
+    fingerprint,
+    isWell: isWell(tester),
+    isSilent: state === 'silent',
+    tries: followedPlaces(tester, changed).map(placeKey).join(),
+    process:
+      report === null || apps === null
+        ? null
+        : { boot: detailsOf(report).boot, failedChecks: apps.failures ?? inRow },
+  };
+}
+
+/** A tester without an app that follows the change has only to answer. */
+function isWell({ state }: Tester): boolean {
+  return state === 'confirmed' || state === 'no-evidence';
+}
+
+function hasFailed({ state }: Tester): boolean {
+  return state === 'failed';
+}
+
+function silentMs({ fp }: Tester, { bake, nowMs }: Facts): number {
+  return nowMs - (bake.clocks.get(fp)?.silentSinceMs ?? nowMs);
+}
+
+function setbackTexts({ bake, testers }: Facts): readonly string[] {
+  return bake.setbacks.map(({ fingerprint, cause }) => {
+    const label = testers.find(({ fp }) => fp === fingerprint)?.label ?? 'a revoked member';
+    return cause === 'restart' ? `${label} restarted` : `a health check failed on ${label}`;
   });
-  if (verdict.cause === 'restarted') return waits('has started again, and has not reported since');
-  if (apps === null) return waits('cannot say how its apps stand', trialAnswerMs);
-  if (apps.waiting > 0) {
-    const text = appsText(apps, 'an app is taking the new values');
-    return needsOperator.includes(apps.trouble?.code ?? '') ? waits(text, trialAnswerMs) : waits(text);
-  }
-  if (apps.followed === 0) return { state: 'no-evidence', text: 'has no app that follows a tried param' };
-  const who = apps.followed === 1 ? 'its app runs' : `${apps.followed} apps run`;
-  return { state: 'confirmed', text: `${who} with the tried values` };
 }
 
-function silent(text: string): Standing {
-  return { state: 'silent', text, isDoubt: true };
+function confirmedIf(isConfirmed: boolean): Outcome {
+  return { verdict: isConfirmed ? 'confirmed' : 'waiting', reason: null };
 }
 
-function appsText({ trouble }: TriedApps, otherwise: string): string {
-  return trouble === undefined ? otherwise : troubleWords(trouble).reason;
-}
-
-/** Names the first of these members, and counts the others. */
-function reasonOf([first, ...others]: readonly TrialMember[]): string {
+/** Names the first of these testers as the reason, and counts the others. Null without any. */
+function because(verdict: Outcome['verdict'], [first, ...others]: readonly Tester[]): Outcome | null {
   const more =
     others.length === 0 ? '' : ` (and ${others.length} more ${others.length === 1 ? 'member' : 'members'})`;
-  return `${first === undefined ? '' : trialMemberText(first)}${more}`;
+  if (first === undefined) return null;
+  return { verdict, reason: `${first.label}${first.isOfApp === true ? ':' : ''} ${first.text}${more}` };
 }
 
-/** "clinic-1 undid release: the health check failed", "clinic-2: shop failed once". */
+function asJudgement(trial: Trial, testers: readonly Tester[], outcome: Outcome): TrialJudgement {
+  return {
+    id: trial.id,
+    question: questionOf(trial),
+    ...outcome,
+    reason: outcome.reason?.slice(0, reasonCharactersMax) ?? null,
+    members: testers.map(({ fp: fingerprint, label, state, text }) => ({ fingerprint, label, state, text })),
+  };
+}
+
+/** @deprecated An export of version 0.2.0. The `reason` of a judgement names its member. */
 export function trialMemberText({ label, text }: Pick<TrialMember, 'label' | 'text'>): string {
   return /^(undid|is|has|does|runs|cannot) /.test(text) ? `${label} ${text}` : `${label}: ${text}`;
 }

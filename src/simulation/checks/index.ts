@@ -13,6 +13,7 @@ import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
 import { oneContentPerNumber } from './one-content-per-number.ts';
+import { promotedAfterBake } from './promoted-after-bake.ts';
 import { promotedOnReports } from './promoted-on-reports.ts';
 import { removedStaysOut } from './removed-stays-out.ts';
 import { reportsAreGenuine } from './reports-are-genuine.ts';
@@ -49,6 +50,7 @@ export function standardChecks(): readonly Check[] {
     valuesFollowLevels(),
     triedStaysInTrial(),
     promotedOnReports(),
+    promotedAfterBake(),
     oneCommandAnApp(),
     filesAreGood(),
     serviceRunsWhatWorked(),

@@ -7,7 +7,7 @@ import type { Trial } from '../../protocol/types.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { Process, SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
-import { trialBookOf, watchSigned } from './trial-book.ts';
+import { isPromotedByHand, trialBookOf, watchSigned } from './trial-book.ts';
 import { payloadOnDisk, unfollowed } from './values-by-the-rules.ts';
 
 const name = 'promoted-on-reports';
@@ -38,7 +38,9 @@ export function promotedOnReports(): Check {
   }
 
   function objection(world: World, leader: SimulatedNode, trial: Trial, run: Run | undefined): string | null {
-    if (!trial.promotes) return 'although a person was to decide';
+    const inWaves = trialBookOf(world)?.inWaves;
+    if (!trial.promotes && !trial.set.some(({ value }) => inWaves?.get(value)?.promotes))
+      return 'although a person was to decide';
     if (run?.process !== leader.process) return 'although another process began or resumed it';
     if (trial.removed !== undefined || trial.members.length === 0)
       return 'although a member of it was removed';
@@ -65,9 +67,7 @@ export function promotedOnReports(): Check {
         const begun = { process: node.process, storedAt: new Map(), confirmedAt: new Map() };
         const run = payload.trial?.since === version.seq ? begun : before;
         if (payload.trial !== undefined && run !== undefined) runs.set(version.hash, run);
-        const isByHand = [...(trialBookOf(world)?.promoting ?? [])].some(
-          ({ process }) => process === node.process,
-        );
+        const isByHand = isPromotedByHand(world, node);
         const detail = promoted === null || isByHand ? null : objection(world, node, promoted, before);
         if (detail !== null)
           world.violate(name, node, `promotes the trial ${promoted?.id} by itself ${detail}`);

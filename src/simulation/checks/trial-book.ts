@@ -1,4 +1,4 @@
-/** What the operator of a world has asked of trials, and which payloads promote one. Both checks of trials read it. */
+/** What the operator of a world has asked of trials, and which payloads promote one. The checks of trials read it. */
 import { isSealed, payloadView } from '../../protocol/index.ts';
 import type { Payload, Place, Trial, Version } from '../../protocol/types.ts';
 import type { Process, SimulatedNode } from '../world/simulated-node.ts';
@@ -8,6 +8,8 @@ import { valuesOnLevels } from './values-by-the-rules.ts';
 export interface TrialBook {
   /** By the text of a value that is not promoted, the fingerprints of the members that it is tried on. */
   readonly tried: Map<string, readonly string[]>;
+  /** By the text of a value that is tried in waves, what the operator asked for: the payload does not say. */
+  readonly inWaves: Map<string, { readonly promotes: boolean }>;
   /** Requests of a person to promote a trial that wait for their answer. */
   readonly promoting: Set<{ readonly process: Process | null }>;
 }
@@ -15,7 +17,7 @@ export interface TrialBook {
 const books = new WeakMap<World, TrialBook>();
 
 export function openTrialBook(world: World): TrialBook {
-  const book = books.get(world) ?? { tried: new Map(), promoting: new Set() };
+  const book = books.get(world) ?? { tried: new Map(), inWaves: new Map(), promoting: new Set() };
   books.set(world, book);
   return book;
 }
@@ -23,6 +25,11 @@ export function openTrialBook(world: World): TrialBook {
 /** Undefined while the plan has tried nothing: the checks then cost nothing. */
 export function trialBookOf(world: World): TrialBook | undefined {
   return books.get(world);
+}
+
+/** Whether a person has asked this process to promote its trial. */
+export function isPromotedByHand(world: World, leader: SimulatedNode): boolean {
+  return [...(books.get(world)?.promoting ?? [])].some(({ process }) => process === leader.process);
 }
 
 export interface Signed {

@@ -1,4 +1,4 @@
-/** Checks that no command of a member outside a trial ever gets a value that was not promoted. The members are those of the plan. */
+/** Checks that no command of a member outside a trial ever gets a value that was not promoted. The members are those of the plan, and of its waves. */
 import type { Check } from '../world/world.ts';
 import { trialBookOf, watchSigned } from './trial-book.ts';
 import { textOf } from './values-by-the-rules.ts';
@@ -12,9 +12,14 @@ export function triedStaysInTrial(): Check {
     stored: (world, node, version) => {
       const { payload, promoted } = signed(world, node, version) ?? {};
       if (payload === undefined) return;
+      const book = trialBookOf(world);
+      const { set = [], members = [] } = payload.trial ?? {};
+      for (const { value } of set)
+        if (book?.inWaves.has(value) === true)
+          book.tried.set(value, [...new Set([...(book.tried.get(value) ?? []), ...members])]);
       for (const value of promoted?.set ?? []) {
         const text = textOf(node, payload, value);
-        if (text !== undefined) trialBookOf(world)?.tried.delete(text);
+        if (text !== undefined) book?.tried.delete(text);
       }
     },
     afterStep: (world, node) => {

@@ -19,7 +19,7 @@ export function carryOutOnApp(node: SimulatedNode, deed: AppDeed, world: World):
   if (deed.do === 'commands') node.manners.set(deed.app, mannerOf(deed));
   else if (deed.do === 'crash-in-change') crashInChange(node, deed, world);
   else {
-    if (deed.do === 'create-app' && deed.confirms === true) node.judges.set(deed.app, judgeByValue);
+    if (deed.do === 'create-app' && deed.confirms === true) node.judges.set(deed.app, flakyOr(judgeByValue));
     node.askApp(deed.app, askOf(deed));
   }
 }
@@ -31,6 +31,17 @@ export function guardedFilesOf(app: string): readonly string[] {
 
 export function isWrongValue(value: string): boolean {
   return value.startsWith('wrong') || value.startsWith('refused');
+}
+
+/** A value that begins with `flaky` passes its probation, and then fails every third health check of its trial. */
+function flakyOr(judge: (run: HookRun) => HookManner): (run: HookRun) => HookManner {
+  let checks = 0;
+  return (run) => {
+    if (!run.id.startsWith('health-') || run.environment.PARAM_GREETING?.startsWith('flaky') !== true)
+      return judge(run);
+    checks += 1;
+    return { exitCode: checks % 3 === 0 ? 1 : 0 };
+  };
 }
 
 function judgeByValue({ environment: { OPERATION, PARAM_GREETING = '' } }: HookRun): HookManner {

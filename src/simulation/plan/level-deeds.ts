@@ -1,7 +1,7 @@
 /** Groups, values on their levels, and trials as actions of plans. */
 import * as z from 'zod';
-import { isName } from '../../protocol/index.ts';
-import type { Place } from '../../protocol/types.ts';
+import { isName, wavesMax } from '../../protocol/index.ts';
+import type { Place, Wave } from '../../protocol/types.ts';
 import { newSecretValue } from '../checks/secret-only-for-readers.ts';
 import { openTrialBook, trialBookOf } from '../checks/trial-book.ts';
 import { payloadOnDisk } from '../checks/values-by-the-rules.ts';
@@ -31,6 +31,8 @@ export type LevelDeed =
         readonly nodes: readonly number[];
         readonly bakeSeconds: number;
         readonly promotes: boolean;
+        /** The nodes of each later wave, or its share of the fleet in percent. */
+        readonly waves?: readonly (readonly number[] | number)[];
       };
     }
   /** A person decides on the leader's trial, if it has one. */
@@ -61,7 +63,17 @@ export const levelSchemas = [
       .optional(),
     secrets: places,
     unset: places,
-    try: z.strictObject({ nodes, bakeSeconds: z.int().min(0).max(86_400), promotes: z.boolean() }).optional(),
+    try: z
+      .strictObject({
+        nodes,
+        bakeSeconds: z.int().min(0).max(86_400),
+        promotes: z.boolean(),
+        waves: z
+          .array(z.union([nodes, z.int().min(1).max(100)]))
+          .max(wavesMax)
+          .optional(),
+      })
+      .optional(),
   }),
   z.strictObject({ at, do: z.literal('trial'), step: z.enum(['promote', 'abort', 'resume']) }),
 ] as const;
@@ -94,11 +106,18 @@ function changeSettings(world: World, deed: Extract<LevelDeed, { do: 'settings' 
     world.leader.setSecret(change, values);
     return;
   }
-  const { nodes: numbers, ...how } = deed.try;
+  const { nodes: numbers, waves: planned = [], ...how } = deed.try;
   const members = fingerprintsOf(world, numbers);
-  const { tried } = openTrialBook(world);
+  const waves = planned.map(
+    (wave): Wave =>
+      typeof wave === 'number'
+        ? { name: `${wave}%`, percent: wave }
+        : { name: wave.join(), members: fingerprintsOf(world, wave) },
+  );
+  const { tried, inWaves } = openTrialBook(world);
+  if (waves.length > 0) for (const text of texts) inWaves.set(text, how);
   for (const text of texts) tried.set(text, members);
-  world.leader.setSecret({ ...change, tryOn: { members, ...how } }, values);
+  world.leader.setSecret({ ...change, tryOn: { members, waves, ...how } }, values);
 }
 
 function decideTrial(world: World, step: 'promote' | 'abort' | 'resume'): void {

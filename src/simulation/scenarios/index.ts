@@ -41,7 +41,7 @@ import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
 import { secondFaults } from './services.ts';
 import { tokensEnd } from './tokens.ts';
-import { groupsAndTrials } from './trials.ts';
+import { groupsAndTrials, trialEvidence } from './trials.ts';
 
 export type { ExpectedFailure, Scenario, Script } from './scenario.ts';
 
@@ -100,6 +100,7 @@ export const scenarios: readonly Scenario[] = [
   everything,
   everythingBriefly,
   groupsAndTrials,
+  trialEvidence,
   thousandNodes,
 ];
 

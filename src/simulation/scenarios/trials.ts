@@ -1,4 +1,4 @@
-/** A scenario in which groups, values on three levels and trials meet faults and changes of leaders. */
+/** Scenarios in which groups, values on three levels and trials meet faults and changes of leaders. */
 import type { Action, Deed } from '../plan/index.ts';
 import type { PlannedPlace } from '../plan/level-deeds.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
@@ -46,6 +46,49 @@ export const groupsAndTrials: Scenario = {
       plan,
       conditions: { loss: random.pick([0, 0, 0.1]) ?? 0, latencyMs: random.pick([10, 40, 200]) ?? 40 },
     };
+  },
+};
+
+export const trialEvidence: Scenario = {
+  name: 'trial-evidence',
+  about:
+    'Good, flaky and wrong values for the grove and a group are tried in waves, while members restart and fall silent: for thousands of seeds.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const value = () =>
+      `${random.pick(['good', 'good', 'good', 'good', 'flaky', 'wrong'])} ${random.uint32()}`;
+    const levels = random.pick([[undefined], [undefined], [undefined, 'south']]) ?? [];
+    const fault = (): Action[] => {
+      const [node, from] = [1 + random.below(nodes - 1), random.between(fromMs, 12 * second)];
+      const until = from + random.between(100, 5 * second);
+      return random.chance(0.6)
+        ? [...at(from, { do: 'crash', node }), ...at(until, { do: 'start', node })]
+        : [...at(from, { do: 'partition', parts: [[node]] }), ...at(until, { do: 'mend' })];
+    };
+    const plan = [
+      ...at(
+        0,
+        { do: 'settings', set: [{ name: 'greeting', value: 'the first' }] },
+        { do: 'group', group: 'south', add: [2] },
+      ),
+      ...everybody(nodes).flatMap((node) =>
+        following(node, { app: 'web', params: ['greeting'], confirms: true }),
+      ),
+      ...at(fromMs, {
+        do: 'settings',
+        set: levels.map((on) => ({ ...placeOf('greeting', on), value: value() })),
+        try: {
+          nodes: random.chance(0.6) ? [1] : [1, 2],
+          bakeSeconds: 3 + random.below(5),
+          promotes: true,
+          waves: random.chance(0.4) ? [50] : [],
+        },
+      }),
+      ...Array.from({ length: random.below(4) }, fault).flat(),
+      ...at(untilMs, { do: 'trial', step: 'abort' }),
+    ];
+    return { plan };
   },
 };
 

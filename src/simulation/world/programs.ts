@@ -29,6 +29,8 @@ export interface ProgramWatch {
 export class Programs {
   /** By app: the values that its last command received; null while a command runs or after it failed. */
   readonly told = new Map<string, ParamValues | null>();
+  /** By app: how many of its commands, checks and probes have ended badly. */
+  readonly failures = new Map<string, number>();
   readonly #running = new Map<string, { readonly program: Program; readonly timer: unknown }>();
   readonly #timers: Timers;
   readonly #watch: ProgramWatch;
@@ -50,6 +52,7 @@ export class Programs {
     const timer = this.#timers.setTimeout(() => {
       this.#running.delete(program.id);
       if (well && program.isJudge !== true) this.told.set(program.app, program.params);
+      if (!well) this.failures.set(program.app, (this.failures.get(program.app) ?? 0) + 1);
       this.#watch.ended?.(program, well ? 'well' : 'badly');
       done();
     }, ms);

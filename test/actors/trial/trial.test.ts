@@ -2,9 +2,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { trialName } from '../../../machines/index.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
-import type { TrialStatus } from '../../../src/operator/index.ts';
+import { settingsOf, type TrialStatus } from '../../../src/operator/index.ts';
 import { createPureSigner } from '../../../src/protocol/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
@@ -181,6 +182,7 @@ describe('a change that is good', () => {
 
   // g[verify trial.verdict]
   it('passes on the word of one member when the other has no such app, and pauses when none has', async () => {
+    await install(shop(), [other]);
     const id = await tryRelease('1.6');
     grove.advance(5_000);
     expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('no evidence') });
@@ -400,11 +402,16 @@ describe('a trial in doubt', () => {
   beforeEach(() => install());
 
   // g[verify trial.paused]
-  it('is paused while a member is off, and stays so when the member is back', async () => {
+  it('is paused when a member is off for a quarter of an hour, and stays so when the member is back', async () => {
     const id = await tryRelease('1.6');
     grove.advance(10_000);
     await two.crash();
-    grove.advance(2 * bakeMs);
+    grove.advance(14 * 60_000);
+    expect(await status()).toMatchObject({
+      state: 'baking',
+      text: expect.stringContaining('clock waits for node-3'),
+    });
+    grove.advance(2 * 60_000);
     expect(await status()).toMatchObject({ state: 'paused', reason: 'node-3 is off' });
     expect(problemsOf(leader)).toMatchObject([{ code: 'trial-paused' }]);
     two = started(two);
@@ -420,12 +427,12 @@ describe('a trial in doubt', () => {
     expect(told()).toEqual(['started', 'paused', 'resumed', 'passed', 'promoted']);
   });
 
-  it('is paused when a member is cut off unnoticed, and says after the abort that it has the tried values', async () => {
+  it('waits for a member that is cut off unnoticed, and says after the abort that it has the tried values', async () => {
     const id = await tryRelease('1.6');
     grove.advance(bakeMs);
     for (const link of two.transport.links) link.send = () => true;
     grove.advance(20_000);
-    expect(await status()).toMatchObject({ state: 'paused', reason: 'node-3 does not answer' });
+    expect([(await status()).state, (await seen(two))?.text]).toEqual(['asking', 'does not answer']);
     await step('abort', id);
     grove.advance(10_000);
     expect(await status()).toMatchObject({
@@ -502,6 +509,240 @@ describe('a trial in doubt', () => {
     },
   );
 });
+
+const actor = { kind: 'program', id: 'test', display: 'test' };
+const settings = (node = leader) =>
+  settingsOf(createNodeControl({ ...partsOf(node), startedMs: 0, loopbackOnly: true }));
+const job = { try_on: 1, bake_secs: bakeMs / 1_000, promote: true };
+const release = (value: string, on?: string) => ({
+  name: 'release',
+  value,
+  ...(on === undefined ? {} : { on }),
+});
+const apply = (request: Parameters<ReturnType<typeof settings>['apply']>[0]) =>
+  settings().apply({ dry_run: false, ...request }, actor);
+const testers = async () => (await status()).members.map(({ label }) => label).sort();
+const needsForce = (text: string) => ({
+  reason: { message: expect.stringContaining(text), details: { needs_force: true } },
+});
+
+// g[verify trial.evidence] g[verify trial.choice]
+describe('the evidence for a change', () => {
+  const both = [release('1.6', 'north'), release('1.7', 'south')];
+
+  beforeEach(async () => {
+    const { confirm: _confirm, ...unguarded } = shop();
+    await install(unguarded, [one]);
+    await install(shop(), [two, other]);
+    await apply({
+      groups: [
+        { name: 'north', members: ['node-2', 'node-3'] },
+        { name: 'south', members: ['node-4'] },
+      ],
+    });
+  });
+
+  it('comes from members of each level, those with a health check first', async () => {
+    await apply({ set: both, ...job });
+    expect(await testers()).toEqual(['node-3', 'node-4']);
+  });
+
+  it('is missing without a reachable member: the trial is refused, and when forced it is never promoted by itself', async () => {
+    expect(await apply({ set: both, ...job, try_on: ['north'] })).toMatchObject(
+      needsForce('release on south'),
+    );
+    await other.stop();
+    grove.advance(5_000);
+    const onBoth = { set: both, ...job, try_on: ['north', 'south'] };
+    for (const request of [{ set: both, ...job }, onBoth])
+      expect(await apply(request)).toMatchObject(needsForce('release on south'));
+    await apply({ ...onBoth, force: true });
+    other = started(other);
+    grove.advance(2 * bakeMs);
+    expect(await status()).toMatchObject({ state: 'passed', promotes: false });
+  });
+
+  it('is lost when its member leaves the group', async () => {
+    await apply({ set: both, ...job });
+    await settings().removeFromGroup({ group: 'north', members: ['node-3'] }, actor);
+    grove.advance(5_000);
+    expect(await status()).toMatchObject({
+      state: 'paused',
+      reason: expect.stringContaining('release on north'),
+    });
+  });
+
+  it('is not needed for a param that nobody follows, which is named', async () => {
+    expect(await apply({ set: [{ name: 'motto', value: 'new' }], ...job })).toMatchObject({
+      value: {
+        notes: expect.arrayContaining([expect.stringContaining('No app follows the change of motto')]),
+      },
+    });
+    grove.advance(10_000);
+    expect(other.param('motto')).toBe('new');
+  });
+});
+
+// g[verify trial.bake]
+describe('the bake time', () => {
+  beforeEach(() => install());
+
+  function failOneCheck(): void {
+    two.hooks.manner = () => {
+      byValue(two.hooks);
+      return { exitCode: 1 };
+    };
+  }
+
+  it('begins again at a failed check and at a restart, and the third fails the trial', async () => {
+    await tryRelease('1.6');
+    grove.advance(bakeMs - 10_000);
+    failOneCheck();
+    grove.advance(bakeMs - 10_000);
+    await one.crash();
+    one = started(one);
+    grove.advance(bakeMs - 10_000);
+    expect(await status()).toMatchObject({
+      state: 'baking',
+      setbacks: ['a health check failed on node-3', 'node-2 restarted'],
+    });
+    failOneCheck();
+    grove.advance(5_000);
+    expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed' });
+  });
+
+  // g[verify trial.methods]
+  it('gives a pass that lasts while the members do, and without a pass a promotion needs force', async () => {
+    await tryRelease('1.6', false);
+    grove.advance(bakeMs + 10_000);
+    expect((await status()).state).toBe('passed');
+    await two.stop();
+    grove.advance(5_000);
+    expect(await settings().promoteTrial({}, actor)).toMatchObject(needsForce('waits for node-3'));
+    expect(await settings().promoteTrial({ force: true }, actor)).toMatchObject({ ok: true });
+  });
+});
+
+// g[verify trial.waves]
+describe('a trial in waves', () => {
+  beforeEach(async () => {
+    await install(shop(), [leader, one, two, other]);
+    await apply({ set: [release('1.6')], ...job, waves: [['node-4'], { percent: 50 }, { percent: 75 }] });
+  });
+
+  it('bakes each wave that adds a member, also after a restart of the leader', async () => {
+    grove.advance(bakeMs + 10_000);
+    expect(await testers()).toEqual(['node-2', 'node-4']);
+    await leader.crash();
+    leader = started(leader);
+    grove.advance(35_000);
+    await settings().resumeTrial({}, actor);
+    grove.advance(bakeMs + 10_000);
+    expect((await status()).waves).toEqual([
+      { name: 'first members', state: 'done', members_count: 1 },
+      { name: 'node-4', state: 'done', members_count: 2 },
+      { name: '75%', state: 'current', members_count: 3 },
+    ]);
+    grove.advance(bakeMs);
+    expect(leader.param('release')).toBe('1.6');
+  });
+
+  it('is widened by hand, and aborted for all when the new wave fails', async () => {
+    other.hooks.manner = ({ environment }) => ({ exitCode: Number(environment.PARAM_RELEASE === '1.6') });
+    expect(await settings().widenTrial({}, actor)).toMatchObject({
+      value: { changes: [{ change: 'trial-widened' }] },
+    });
+    grove.advance(20_000);
+    expect([told(), one.param('release'), ranWith(two)]).toEqual([
+      ['started', 'widened', 'aborted'],
+      '1.5',
+      ['1.5'],
+    ]);
+  });
+
+  it('is not promoted by another leader, which does not know the waves', async () => {
+    await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+    await leader.change({ kind: 'hand-over', fp: two.fingerprint });
+    grove.advance(35_000);
+    await settings(two).resumeTrial({}, actor);
+    grove.advance(bakeMs + 10_000);
+    expect(await status(two)).toMatchObject({ state: 'passed' });
+  });
+});
+
+// i[verify settings.heading]
+describe('a file that is applied during a trial', () => {
+  const key = (value: string) => ({ name: 'key', value, secret: true });
+  const motto = { name: 'motto', value: 'new' };
+  const tried = [release('1.6'), motto, key('the key that is tried')];
+  let id: number;
+
+  beforeEach(async () => {
+    await install();
+    await apply({ set: tried, ...job });
+    id = leader.seq;
+  });
+
+  it('waits for the trial if it has the tried values, and changes the values of other members meanwhile', async () => {
+    expect(await apply({ set: tried, prune: true, ...job })).toMatchObject({
+      value: { changes: [], trial: id },
+    });
+    expect(await apply({ set: [...tried, release('1.4', 'node-4')] })).toMatchObject({
+      value: { seq: id + 1, trial: id },
+    });
+    const ofTester = { set: [...tried, release('1.4', 'node-2')] };
+    expect(await apply(ofTester)).toMatchObject({ reason: { code: 'operation_in_progress' } });
+    expect(await apply({ ...ofTester, dry_run: true })).toMatchObject({
+      value: { changes: [{ new_value: '1.4' }] },
+    });
+  });
+
+  it('aborts the trial if it has the earlier value or another one, or prunes a tried one', async () => {
+    for (const request of [
+      { set: [release('1.5')] },
+      { set: [key('another key')] },
+      { set: [release('1.6')], prune: true },
+    ])
+      expect(await apply({ ...request, dry_run: true })).toMatchObject({
+        value: { changes: expect.arrayContaining([expect.objectContaining({ change: 'trial-aborted' })]) },
+      });
+    expect(await apply({ set: [release('1.7')], ...job })).toMatchObject({ value: { trial: id + 1 } });
+    expect(await until(grove, trialStatusOf(partsOf(leader), id))).toMatchObject({
+      value: { state: 'aborted', reason: 'a newer change replaced it' },
+    });
+    grove.advance(bakeMs + 20_000);
+    expect([told(), ranWith(other)]).toEqual([
+      ['started', 'aborted', 'started', 'passed', 'promoted'],
+      ['1.5', '1.7'],
+    ]);
+  });
+});
+
+// g[verify trial.remembered]
+it.each([false, true])(
+  'a failed value (secret: %s) needs force on every level, until it has passed a trial',
+  async (secret) => {
+    const key = (value: string, on?: string) => ({ ...release(value, on), name: 'key', secret });
+    await apply({ set: [key('the earlier one')] });
+    await install(shop({ params: [paramOf('key', { secret })], follow: { key: 'key' } }));
+    one.hooks.manner = ({ stdin }) => ({
+      exitCode: Number(new TextDecoder().decode(stdin).includes('the bad one')),
+    });
+    await apply({ set: [key('the bad one', 'node-2'), key('the good one', 'node-3')], ...job });
+    const id = leader.seq;
+    grove.advance(20_000);
+    await leader.stop();
+    leader = started(leader);
+    grove.advance(35_000);
+    const bad = { set: [key('the bad one')] };
+    expect(await apply(bad)).toMatchObject(needsForce(`failed in trial ${id}: node-2`));
+    expect(await apply({ set: [key('the good one')] })).toMatchObject({ ok: true });
+    byValue(one.hooks);
+    await apply({ set: [key('the bad one', 'node-4')], ...job });
+    grove.advance(bakeMs + 20_000);
+    expect(await apply(bad)).toMatchObject({ ok: true });
+  },
+);
 
 // g[verify report.lost-after]
 it('a leader that was replaced is not lost after a version of its successor, however late its links end', async () => {

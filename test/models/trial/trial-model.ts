@@ -2,6 +2,7 @@
 import type { StandingTrial } from '../../../machines/events.ts';
 import { trialMachine } from '../../../machines/index.ts';
 import type { TrialChanged } from '../../../machines/trial/trial-events.ts';
+import type { TrialJudgement } from '../../../src/protocol/index.ts';
 import { operator } from '../../machines/grove-fixtures.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
@@ -10,16 +11,21 @@ import { beginTrial, judgeTrialStep, type TrialMemory } from './trial-oracle.ts'
 type TrialMachine = typeof trialMachine;
 
 const firstSeq = 5;
-/** Enough for a beginning, a question, a resumption and a second question. */
-const publishesMax = 4;
+/** Enough for a beginning, a question, and a wave or a second question. */
+const publishesMax = 3;
 
-function trialAt(seq: number, promotes: boolean): StandingTrial {
-  return { id: seq, since: seq, asked: null, bakeSeconds: 60, promotes };
+function trialAt(seq: number): StandingTrial {
+  return { id: seq, since: seq, asked: null, bakeSeconds: 60, promotes: false, membersCount: 1 };
 }
+
+const disowned = {
+  label: 'its key is revoked',
+  event: { type: 'trial.disowned', reason: 'revoked' },
+} as const;
 
 function alphabet({ memory, reach }: Moment<TrialMachine, TrialMemory>): readonly Possible<TrialMachine>[] {
   const grows = reach === 'walk' || memory.seq < firstSeq + publishesMax;
-  return [...(grows ? payloads(memory) : []), ...judgements(memory), ...refusals(memory)];
+  return [...(grows ? payloads(memory) : []), ...judgements(memory), ...refusals(memory), disowned];
 }
 
 function payloads({ trial, requested, seq: held }: TrialMemory): readonly Possible<TrialMachine>[] {
@@ -28,18 +34,15 @@ function payloads({ trial, requested, seq: held }: TrialMemory): readonly Possib
     label,
     event: { type: 'trial.changed' as const, seq, trial: next, actor: operator, ending: null, ...more },
   });
-  const takenBack = payload('a member hands back a trial', trial ?? trialAt(seq, true), { actor: null });
-  if (trial === null)
-    return [
-      payload('begins', trialAt(seq, false)),
-      payload('begins, to promote', trialAt(seq, true)),
-      takenBack,
-    ];
+  const takenBack = payload('a member hands back a trial', trial ?? trialAt(seq), { actor: null });
+  if (trial === null) return [payload('begins', trialAt(seq)), takenBack];
   return [
     takenBack,
     payload('a member hands back its end', null, { actor: null }),
     payload('another change', trial),
     payload('resumed', { ...trial, since: seq, asked: null, bakeSeconds: 5 }),
+    payload('widened', { ...trial, since: seq, asked: null, membersCount: (trial.membersCount ?? 0) + 1 }),
+    payload('replaced', trialAt(seq)),
     payload('promoted', null, { ending: { step: 'promote', message: null } }),
     payload('aborted', null, { ending: { step: 'abort', message: null } }),
     ...(requested === 'ask' ? [payload('asked', { ...trial, asked: seq })] : []),
@@ -49,21 +52,39 @@ function payloads({ trial, requested, seq: held }: TrialMemory): readonly Possib
 function judgements({ trial }: TrialMemory): readonly Possible<TrialMachine>[] {
   if (trial === null) return [];
   const present = trial.asked ?? trial.since;
-  return (['waiting', 'confirmed', 'failed', 'in-doubt'] as const).flatMap((verdict) =>
-    [present, present - 1].map((question) => ({
-      label: question === present ? verdict : `${verdict}, of an earlier question`,
-      event: {
-        type: 'trial.judged' as const,
-        judgement: { id: trial.id, question, verdict, reason: verdict, members: [] },
-        now: 0,
-      },
-    })),
-  );
+  const judged = (
+    verdict: TrialJudgement['verdict'],
+    phase: 'awaited' | 'begun' | 'over',
+    more: Partial<TrialJudgement> = {},
+  ) => {
+    const bake = { phase, endsMs: 0, stoppedLeftMs: 0 };
+    const judgement = {
+      id: trial.id,
+      question: present,
+      verdict,
+      reason: verdict,
+      members: [],
+      bake,
+      ...more,
+    };
+    const label = `${verdict}, bake time ${phase}, ${'question' in more ? 'of an earlier question' : Object.keys(more)}`;
+    return { label, event: { type: 'trial.judged' as const, judgement, now: 0 } };
+  };
+  return [
+    judged('waiting', 'awaited'),
+    ...(['waiting', 'confirmed', 'failed', 'in-doubt'] as const).flatMap((verdict) => [
+      judged(verdict, 'begun'),
+      judged(verdict, 'over'),
+      judged(verdict, 'over', { question: present - 1 }),
+    ]),
+    judged('confirmed', 'over', { promotes: true }),
+    judged('confirmed', 'over', { widening: { name: 'north', members: [], plannedCount: 1 } }),
+  ];
 }
 
 function refusals({ trial }: TrialMemory): readonly Possible<TrialMachine>[] {
   if (trial === null) return [];
-  return ['ask', 'promote', 'abort'].flatMap((step) =>
+  return ['ask', 'widen', 'promote', 'abort'].flatMap((step) =>
     [{}, { details: { withdrawn: true } }].map((more) => ({
       label: `${step} is ${'details' in more ? 'withdrawn' : 'refused'}`,
       event: {
@@ -82,7 +103,7 @@ export const trialModel: Model<TrialMachine, TrialMemory> = {
   machine: trialMachine,
   starts: [
     { name: 'no trial', input: { ...input, trial: null } },
-    { name: 'a trial that was asked', input: { ...input, trial: { ...trialAt(3, true), asked: firstSeq } } },
+    { name: 'a trial that was asked', input: { ...input, trial: { ...trialAt(3), asked: firstSeq } } },
   ],
   alphabet,
   view: ({ context: { seq, trial } }) => ({ seq, trial }),
@@ -105,7 +126,9 @@ export const trialModel: Model<TrialMachine, TrialMemory> = {
     {
       mistake: 'the members are not asked after the bake time',
       machine: redefined(trialMachine, (root) => {
-        state(root, 'running.advancing.baking').after.bakeTime = 'promoting';
+        state(root, 'running.advancing.baking').on = {
+          'trial.judged': { guard: 'hasBaked', target: 'proved.promoting' },
+        };
       }),
       complaint: /should request ask/,
     },
@@ -114,7 +137,9 @@ export const trialModel: Model<TrialMachine, TrialMemory> = {
       machine: trialMachine.provide({
         guards: {
           isConfirmed: ({ event }) =>
-            event.type === 'trial.judged' && event.judgement.verdict === 'confirmed',
+            event.type === 'trial.judged' &&
+            event.judgement.verdict === 'confirmed' &&
+            event.judgement.bake?.phase === 'over',
         },
       }),
       complaint: /of an earlier question/,
@@ -129,10 +154,27 @@ export const trialModel: Model<TrialMachine, TrialMemory> = {
     {
       mistake: 'a paused trial goes on when its members confirm',
       machine: redefined(trialMachine, (root) => {
-        const goesOn = { guard: 'isConfirmed', target: 'advancing.baking' };
+        const goesOn = { guard: 'isConfirmed', target: 'advancing.asking' };
         state(root, 'running.paused').on = { 'trial.judged': goesOn };
       }),
-      complaint: /should wait for \[\]/,
+      complaint: /requests ask, should request null/,
+    },
+    {
+      mistake: 'a setback after the question is overlooked',
+      machine: redefined(trialMachine, (root) => {
+        state(root, 'running.advancing.asking').on['trial.judged'] = { guard: 'bakes' };
+      }),
+      complaint: /requests ask, should request null/,
+    },
+    {
+      mistake: 'a pass outlives its members',
+      machine: trialMachine.provide({ guards: { isWaiting: () => false } }),
+      complaint: /should request null|should tell \[passed\]/,
+    },
+    {
+      mistake: 'the waves are skipped',
+      machine: trialMachine.provide({ guards: { isWaveDue: () => false } }),
+      complaint: /should request widen/,
     },
     {
       mistake: 'a promotion that waits in the publisher is not withdrawn',

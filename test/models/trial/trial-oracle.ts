@@ -4,15 +4,16 @@ import type { ToTrial, TrialChanged, TrialInput } from '../../../machines/trial/
 import { demand, type Happening, to } from '../model.ts';
 import { labelOf, lives } from '../surroundings.ts';
 
-type Step = 'ask' | 'promote' | 'abort';
+type Step = 'ask' | 'widen' | 'promote' | 'abort';
 type Seen = Omit<Happening<unknown>, 'event' | 'planned'>;
 
 /** The oracle's record of the trial since its beginning or last resumption. */
 interface Facts {
-  readonly isConfirmed: boolean;
   readonly isBaked: boolean;
-  /** The last judgement of the question after the bake time confirmed it. */
-  readonly isConfirmedAgain: boolean;
+  /** The question was published after the bake time. */
+  readonly isAsked: boolean;
+  /** What follows from the members' confirmation of that question; null while it is missing. */
+  readonly due: 'widen' | 'promote' | 'operator' | null;
   readonly isPaused: boolean;
   readonly hasFailed: boolean;
 }
@@ -25,9 +26,9 @@ export interface TrialMemory extends Facts {
 }
 
 const unknown: Facts = {
-  isConfirmed: false,
   isBaked: false,
-  isConfirmedAgain: false,
+  isAsked: false,
+  due: null,
   isPaused: false,
   hasFailed: false,
 };
@@ -47,24 +48,27 @@ export function judgeTrialStep(before: TrialMemory, happening: Happening<ToTrial
 
 /** The memory after the event, and the events that operators are due. */
 function hear(memory: TrialMemory, { event, planned }: Happening<ToTrial>): [TrialMemory, string[]] {
-  const { trial, isPaused, hasFailed, isConfirmedAgain } = memory;
-  if (planned) return [{ ...memory, isBaked: memory.isBaked || event.type.includes('bakeTime') }, []];
+  const { trial, isPaused, hasFailed, isAsked, due } = memory;
+  if (planned) return [memory, []];
   if (event.type === 'trial.changed') return hearPayload(memory, event);
   if (trial === null) return [memory, []];
   if (event.type === 'publish.refused') {
     const isOwn = event.requestId.endsWith(`.${memory.requested}`) && event.refusal.details === undefined;
     return isOwn && !hasFailed ? [{ ...memory, isPaused: true }, ['paused']] : [memory, []];
   }
-  const { question, verdict } = event.judgement;
+  if (event.type === 'trial.disowned')
+    return isPaused || hasFailed ? [memory, []] : [{ ...memory, isPaused: true }, ['paused']];
+  const { question, verdict, bake, widening, promotes } = event.judgement;
   if (question !== (trial.asked ?? trial.since)) return [memory, []];
   if (verdict === 'failed') return [{ ...memory, hasFailed: true }, []];
-  const awaitsOperator = isPaused || (isConfirmedAgain && !trial.promotes);
-  if (hasFailed || awaitsOperator) return [memory, []];
+  if (hasFailed || isPaused) return [memory, []];
   if (verdict === 'in-doubt') return [{ ...memory, isPaused: true }, ['paused']];
-  const confirms = verdict === 'confirmed';
-  if (trial.asked === null || !memory.isBaked)
-    return [{ ...memory, isConfirmed: memory.isConfirmed || confirms }, []];
-  return [{ ...memory, isConfirmedAgain: confirms }, confirms && !isConfirmedAgain ? ['passed'] : []];
+  if (bake?.phase === 'awaited') return [memory, []];
+  if (bake?.phase === 'begun') return [{ ...memory, ...unknown }, []];
+  if (!isAsked || verdict === 'waiting') return [{ ...memory, isBaked: true, due: null }, []];
+  if (due === 'widen' || due === 'promote') return [memory, []];
+  if (due === null && widening !== undefined) return [{ ...memory, due: 'widen' }, []];
+  return [{ ...memory, due: promotes === true ? 'promote' : 'operator' }, due === null ? ['passed'] : []];
 }
 
 function hearPayload(
@@ -76,15 +80,18 @@ function hearPayload(
     return [afresh, actor === null ? [] : [ending?.step === 'promote' ? 'promoted' : 'aborted']];
   if (actor === null) return [{ ...afresh, isPaused: true }, ['paused']];
   if (memory.trial === null) return [afresh, ['started']];
-  return trial.since === memory.trial.since ? [{ ...memory, seq, trial }, []] : [afresh, ['resumed']];
+  if (trial.id !== memory.trial.id) return [afresh, ['aborted', 'started']];
+  if (trial.since === memory.trial.since)
+    return [{ ...memory, seq, trial, isAsked: memory.isAsked || trial.asked === seq }, []];
+  return [afresh, [trial.membersCount === memory.trial.membersCount ? 'resumed' : 'widened']];
 }
 
-function wantedStep({ trial, hasFailed, isPaused, isBaked, isConfirmedAgain }: TrialMemory): Step | null {
+function wantedStep({ trial, hasFailed, isPaused, isBaked, isAsked, due }: TrialMemory): Step | null {
   if (trial === null) return null;
   if (hasFailed) return 'abort';
   if (isPaused || !isBaked) return null;
-  if (trial.asked === null) return 'ask';
-  return isConfirmedAgain && trial.promotes ? 'promote' : null;
+  if (!isAsked) return 'ask';
+  return due === 'operator' ? null : due;
 }
 
 function judgeOutputs(memory: TrialMemory, news: readonly string[], { rows, after }: Seen): TrialMemory {
@@ -101,14 +108,12 @@ function judgeOutputs(memory: TrialMemory, news: readonly string[], { rows, afte
   const wanted = wantedStep(memory);
   demand(requested === wanted, `requests ${requested}, should request ${wanted}`);
   demand(told.join() === news.join(), `tells [${told}], should tell [${news}]`);
-  const { trial, isConfirmed, isBaked, isPaused, hasFailed } = memory;
-  const bakes = isConfirmed && !isBaked && !isPaused && !hasFailed;
-  const timers = [...(bakes ? ['after bakeTime'] : []), ...(wanted === null ? [] : ['after stepRetry'])];
+  const timers = wanted === null ? [] : ['after stepRetry'];
   demand(after.planned.map(labelOf).join() === timers.join(), `should wait for [${timers}]`);
-  for (const row of rows)
-    if ('after' in row && row.after === 'bakeTime')
-      demand(row.delay === (trial?.bakeSeconds ?? 0) * 1_000, 'the bake time is that of the payload');
-  demand(lives(after, 'watchTrial') === (trial !== null), 'the members are judged as long as the trial runs');
+  demand(
+    lives(after, 'watchTrial') === (memory.trial !== null),
+    'the members are judged as long as the trial runs',
+  );
   return { ...memory, requested };
 }
 
@@ -117,8 +122,8 @@ function judgeRequest({ trial, seq }: TrialMemory, { change, expectSeq, force }:
   demand(change.step !== 'resume', 'only an operator resumes');
   demand(!force, 'a step waits for the members like any change');
   demand(
-    expectSeq === (change.step === 'promote' ? seq : null),
-    'a promotion holds for the judged payload only',
+    expectSeq === (change.step === 'promote' || change.step === 'widen' ? seq : null),
+    'a wave and a promotion hold for the judged payload only',
   );
   demand((change.message === 'failed') === (change.step === 'abort'), 'an abort carries its reason');
   return change.step;

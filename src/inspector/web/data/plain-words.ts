@@ -59,6 +59,7 @@ export function eventWords({ type, data }: EventRecord): string {
     case 'grove.trial-passed':
     case 'grove.trial-paused':
     case 'grove.trial-resumed':
+    case 'grove.trial-widened':
     case 'grove.trial-promoted':
     case 'grove.trial-aborted':
       return `Trial ${text('trial')} ${type.replace('grove.trial-', '')}${typeof data.reason === 'string' ? `: ${data.reason}` : ''}`;

@@ -150,6 +150,7 @@ const trialWords = {
   'trial-started': () => 'Trial on',
   'trial-asked': (id: number) =>
     `Trial of version ${id}: the bake time is over, and its members are asked again`,
+  'trial-widened': (id: number) => `Trial of version ${id} widened`,
   'trial-resumed': (id: number) => `Trial of version ${id} resumed`,
   'trial-promoted': (id: number) => `Trial of version ${id} promoted`,
   'trial-aborted': (id: number) => `Trial of version ${id} aborted`,

@@ -24,6 +24,8 @@ export interface PublishOptions {
   readonly who: 'number' | 'chosen';
   readonly count: string;
   readonly chosen: readonly string[];
+  /** The later waves, with commas between them. */
+  readonly waves?: string;
   readonly bake: BakeTime;
   readonly promotes: boolean;
 }
@@ -40,12 +42,24 @@ export const plainPublish: PublishOptions = {
 
 export function optionParams(options: PublishOptions) {
   const { message, isTried, who, count, chosen, bake, promotes } = options;
+  const waves = (options.waves ?? '')
+    .split(',')
+    .filter((text) => text.trim() !== '')
+    .map(waveIn);
   const trial = {
+    ...(waves.length === 0 ? {} : { waves }),
     try_on: who === 'number' ? Number(count) : chosen,
     bake_secs: secondsOf(bake),
     promote: promotes,
   };
   return { ...(message.trim() === '' ? {} : { message: message.trim() }), ...(isTried ? trial : {}) };
+}
+
+/** A share such as `50%`, a number of further members, or the name of a group or a member. */
+export function waveIn(typed: string) {
+  const text = typed.trim();
+  if (/^\d+\s*%$/.test(text)) return { percent: Number.parseInt(text, 10) };
+  return /^\d+$/.test(text) ? Number(text) : [text];
 }
 
 export function isIncomplete({ isTried, who, chosen }: PublishOptions): boolean {
@@ -62,7 +76,7 @@ export type Published = ResultOf<'/grove/params/apply'>;
 /** Says no more than that it was published: the strip tells whether the change works. */
 export function announce({ seq, changes, trial, unfollowed = [] }: Published, more = ''): void {
   if (changes.length === 0) notify('Nothing differs, so nothing was published.');
-  else notify(`${trial === undefined ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
+  else notify(`${trial !== seq ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
   for (const name of unfollowed) notify(`${unfollowedText(name)}.`, 'bad');
 }
 
@@ -118,6 +132,12 @@ function TrialFields({ options, change }: OptionsProps) {
         )}
         <BakeField bake={bake} change={(time) => set({ bake: time })} />
       </div>
+      <Field
+        label="Then in waves"
+        value={options.waves ?? ''}
+        change={(waves) => set({ waves })}
+        hint="Optional, such as: north, 50%. Each wave bakes anew."
+      />
       <Tick text="Promote by itself" value={promotes} change={(isWanted) => set({ promotes: isWanted })} />
       <p class="hint">
         If an app of one of them fails, the trial is aborted. If all are well after the bake time,{' '}

@@ -10,9 +10,10 @@ import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { showDialog } from '../grove/dialog-state.ts';
 import { leads } from '../grove/leader-only.tsx';
 import { ChangeList } from '../history/change-list.tsx';
+import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Ago, durationText } from '../parts/time.tsx';
-import { BakeField, bakeTimeOf, secondsOf } from './publish-options.tsx';
+import { BakeField, bakeTimeOf, secondsOf, waveIn } from './publish-options.tsx';
 
 type TrialMember = TrialStatus['members'][number];
 
@@ -83,6 +84,9 @@ function Trial({ trial, canAct }: { readonly trial: TrialStatus; readonly canAct
                 Resume…
               </button>
             )}
+            <button type="button" onClick={() => showDialog(<WidenDialog trial={trial} />)}>
+              Widen…
+            </button>
             <button
               type="button"
               class={trial.state === 'passed' ? 'primary' : ''}
@@ -97,6 +101,7 @@ function Trial({ trial, canAct }: { readonly trial: TrialStatus; readonly canAct
         )}
       </header>
       <p class="wrap">{trial.text}</p>
+      {trial.waves !== undefined && <Waves waves={trial.waves} tone={tone} />}
       {step >= 0 && <Steps trial={trial} step={step} />}
       <div class="trial-parts">
         <div>
@@ -109,6 +114,26 @@ function Trial({ trial, canAct }: { readonly trial: TrialStatus; readonly canAct
   );
 }
 
+function Waves({
+  waves,
+  tone,
+}: {
+  readonly waves: NonNullable<TrialStatus['waves']>;
+  readonly tone: string;
+}) {
+  const tones = { done: 'good', current: tone, planned: 'quiet' };
+  return (
+    <ol class="trial-waves" aria-label="Waves">
+      {waves.map(({ name, state, members_count }, place) => (
+        <li key={place} aria-current={state === 'current' ? 'true' : undefined}>
+          <span class={`chip ${tones[state]}`}>Wave {place + 1}</span> <bdi>{name}</bdi>{' '}
+          <span class="faint">{members_count === null ? 'not begun' : `${members_count} in all`}</span>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
 function Steps({ trial, step }: { readonly trial: TrialStatus; readonly step: number }) {
   const { members, bake_secs, bake_left_secs, promotes } = trial;
   const confirmed = members.filter(({ state }) => state === 'confirmed').length;
@@ -116,6 +141,8 @@ function Steps({ trial, step }: { readonly trial: TrialStatus; readonly step: nu
   // Rounded up, as in the node's sentence.
   const shownLeft = left < 60 ? left : Math.min(bake_secs, Math.ceil(left / 60) * 60);
   const bake = durationText(bake_secs * 1_000);
+  const hasNextWave = step < 3 && nextWaveOf(trial) !== undefined;
+  const ending = hasNextWave ? 'Next wave' : promotes ? 'Promoted by itself' : 'You promote it';
   const steps = [
     { title: 'Members apply it', share: confirmed / Math.max(1, members.length) },
     {
@@ -124,7 +151,7 @@ function Steps({ trial, step }: { readonly trial: TrialStatus; readonly step: nu
       share: 1 - left / Math.max(1, bake_secs),
     },
     { title: 'Members confirm again', share: confirmed / Math.max(1, members.length) },
-    { title: step > 3 ? 'Promoted' : promotes ? 'Promoted by itself' : 'You promote it', share: 0 },
+    { title: step > 3 ? 'Promoted' : ending, share: 0 },
   ];
   return (
     <ol class="trial-steps">
@@ -174,7 +201,8 @@ function PromoteDialog({ trial }: { readonly trial: TrialStatus }) {
       title="Promote the trial"
       method="/grove/trial/promote"
       {...actsOn(trial)}
-      submit="Promote"
+      params={() => ({ id: trial.id, force: trial.state !== 'passed' })}
+      submit={trial.state === 'passed' ? 'Promote' : 'Promote anyway'}
       said={(seq) => `Promoted in version ${seq}.`}
     >
       <p>The other members get this change, too.</p>
@@ -195,6 +223,33 @@ function AbortDialog({ trial }: { readonly trial: TrialStatus }) {
       said={(seq) => `Aborted in version ${seq}.`}
     >
       <p>The members of the trial go back to their former values. No other member has had the change.</p>
+    </ChangeDialog>
+  );
+}
+
+function nextWaveOf({ waves = [] }: TrialStatus): string | undefined {
+  return waves.find(({ state }) => state === 'planned')?.name;
+}
+
+function WidenDialog({ trial }: { readonly trial: TrialStatus }) {
+  const [wave, setWave] = useState('');
+  const planned = nextWaveOf(trial);
+  return (
+    <ChangeDialog
+      title="Widen the trial"
+      method="/grove/trial/widen"
+      {...actsOn(trial)}
+      params={() => ({ id: trial.id, ...(wave.trim() === '' ? {} : { wave: waveIn(wave) }) })}
+      submit="Widen"
+      said={(seq) => `The trial has that wave in version ${seq}.`}
+    >
+      <p>More members get the change now, and the bake time begins anew.</p>
+      <Field
+        label="Wave"
+        value={wave}
+        change={setWave}
+        hint={`A group, a member, a number of further members, or a share such as 50%.${planned === undefined ? '' : ` Empty: ${planned}, as planned.`}`}
+      />
     </ChangeDialog>
   );
 }

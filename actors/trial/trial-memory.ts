@@ -1,0 +1,52 @@
+/** On the leader: keeps its notes on trials up to date, and finds the values in a change that have failed on trial. */
+import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { GroveNotes } from '../../src/ports/index.ts';
+import {
+  allValues,
+  differenceOf,
+  digestedValues,
+  type FailedValue,
+  isSameFailure,
+  isSealed,
+  nextTrialNotes,
+  noTrialNotes,
+  utf8Bytes,
+} from '../../src/protocol/index.ts';
+import type { Payload, Value } from '../../src/protocol/types.ts';
+import { secretText } from '../apps/grove-value.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+
+type MemoryPorts = Pick<GrovePorts, 'store' | 'signer'>;
+
+/** The notes that change in the transaction of `after`. */
+export function trialNotesAfter(
+  ports: MemoryPorts,
+  { change }: PublishRequest,
+  before: Payload | null,
+  after: Payload,
+): GroveNotes {
+  if (change.kind === 'found' || before === null || (before.trial ?? after.trial) === undefined) return {};
+  const publish = { change, before, after, digestOf: digestIn(ports, before) };
+  const trials = nextTrialNotes(ports.store.notes().trials ?? noTrialNotes, publish);
+  return trials === null ? {} : { trials };
+}
+
+// g[impl trial.remembered]
+/** The failures of the values that `after` puts in force. */
+export function failedValuesIn(ports: MemoryPorts, before: Payload, after: Payload): readonly FailedValue[] {
+  const values = digestedValues(differenceOf(allValues(before), allValues(after)), digestIn(ports, after));
+  const { failed } = ports.store.notes().trials ?? noTrialNotes;
+  return failed.filter((known) => values.some((value) => isSameFailure(value, known)));
+}
+
+/**
+ * A secret is signed before it is hashed, so that nobody can test guesses against its digest without the node's key. Ed25519 gives
+ * the same signature each time.
+ */
+function digestIn({ signer }: MemoryPorts, payload: Payload): (value: Value) => string {
+  return (value) => {
+    if (!isSealed(value)) return signer.sha256(utf8Bytes(value.value));
+    const text = secretText({ signer }, payload, value) ?? value.value;
+    return signer.sha256(utf8Bytes(signer.sign(utf8Bytes(`bes.grove/failed-secret\0${text}`))));
+  };
+}

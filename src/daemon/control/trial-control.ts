@@ -1,0 +1,41 @@
+/** Answers the operator interface about trials, from the members' reports and the leader's notes. */
+import { disownTrial, verdictsOf } from '../../../actors/index.ts';
+import type { TrialControl } from '../../operator/index.ts';
+import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload } from './grove-view.ts';
+import { chooseTrialMembers } from './trial-members.ts';
+import { trialStatusOf } from './trial-view.ts';
+
+export function createTrialControl(parts: ControlSources): TrialControl {
+  const { system, store, clock } = parts;
+  const members = () => verdictsOf(system, clock)?.members ?? [];
+  /** The trial that its key's revocation has paused. Once an operator resumes it, changes of other keys leave it alone. */
+  let disowned: number | null = null;
+  return {
+    trial: (id) => trialStatusOf(parts, id),
+    firstWave: (before, after, wanted) =>
+      firstWave({ members: members(), payload: before, changed: changedPlaces(before, after) }, wanted),
+    nextWave: (wave) => {
+      const payload = currentPayload(parts);
+      if (payload?.trial === undefined) return null;
+      const { trial } = payload;
+      const choosing = { members: members(), payload, changed: triedPlaces(payload, trial) };
+      if (wave === undefined)
+        return nextWave(choosing, trial.members, planOf(store.notes().trials, trial).ahead);
+      const unplanned = nextWave(choosing, trial.members, [wave]);
+      return unplanned === null ? null : { ...unplanned, plannedCount: 0 };
+    },
+    failedParams: () => (store.notes().trials?.failed ?? []).map(({ name }) => name),
+    failedValues: (before, after) => system.failedValues(before, after),
+    recheckTrialKey: (mayPublish) => {
+      const trial = currentPayload(parts)?.trial;
+      if (trial === undefined || trial.id === disowned) return;
+      const { begunBy } = planOf(store.notes().trials, trial);
+      if (begunBy === null || mayPublish(begunBy)) return;
+      disowned = trial.id;
+      disownTrial(system.supervisor.system, 'the key that began it was revoked, or may no longer publish');
+    },
+    chooseTrialMembers: (before, after, count) => chooseTrialMembers(parts, before, after, count),
+  };
+}

@@ -1,0 +1,170 @@
+/** What the leader settles before it publishes values: who tries them, and whether one of them has failed before. */
+import {
+  anotherTrial,
+  answerWithinMs,
+  describePlace,
+  describePlaces,
+  type FailedValue,
+} from '../../protocol/index.ts';
+import type { Payload, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
+import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
+import type { WaveRequest } from '../contract/params.ts';
+import { refuse } from '../errors.ts';
+import { bakeSecondsDefault } from '../limits.ts';
+import { Names } from './names.ts';
+
+export interface TryOptions extends ChangeOptions {
+  readonly dry_run?: boolean | undefined;
+  readonly try_on?: readonly string[] | number | undefined;
+  readonly waves?: readonly WaveRequest[] | undefined;
+  readonly bake_secs?: number | undefined;
+  readonly promote?: boolean | undefined;
+}
+
+/** A change, the payload in force, and the payload with the change in force for every member. */
+export interface Previewed {
+  readonly change: SettingsChange;
+  readonly held: Payload;
+  readonly after: Payload;
+}
+
+/** The change to publish, and sentences for its answer. */
+export type Settled = Verdict<
+  { readonly change: SettingsChange; readonly notes: readonly string[] },
+  Refusal
+>;
+
+/** The members of a trial as the operator asked for them, with all names found. */
+export interface WantedMembers {
+  readonly first: readonly string[] | number;
+  readonly waves: readonly Wave[];
+}
+
+const waveNameCharactersMax = 80;
+
+/** Null for a change without a trial. */
+export function wantedMembers(held: Payload, options: TryOptions): Verdict<WantedMembers | null, Refusal> {
+  const { try_on } = options;
+  if (try_on === undefined) {
+    const field = (['bake_secs', 'promote', 'waves'] as const).find(
+      (name) => (options[name] ?? false) !== false,
+    );
+    return field === undefined
+      ? { ok: true, value: null }
+      : refuse('invalid_request', `${field}: only together with try_on`, { field });
+  }
+  const waves: Wave[] = [];
+  for (const request of options.waves ?? []) {
+    const wave = waveOf(held, request);
+    if (!wave.ok) return wave;
+    waves.push(wave.value);
+  }
+  if (typeof try_on === 'number') return { ok: true, value: { first: try_on, waves } };
+  const named = new Names(held).membersOfLevels(try_on);
+  return named.ok ? { ok: true, value: { first: named.value, waves } } : named;
+}
+
+/** A group stands for the members that it has now, so that renaming or removing it later skips no wave. */
+export function waveOf(held: Payload, request: WaveRequest): Verdict<Wave, Refusal> {
+  if (typeof request === 'number') return { ok: true, value: { name: `${request} more`, count: request } };
+  if ('percent' in request) return { ok: true, value: { name: `${request.percent}%`, ...request } };
+  const members = new Names(held).membersOfLevels(request);
+  if (!members.ok) return members;
+  const text = request.join(', ');
+  const name = text.length <= waveNameCharactersMax ? text : `${members.value.length} named members`;
+  return { ok: true, value: { name, members: members.value } };
+}
+
+// g[impl trial.evidence] g[impl trial.choice]
+export function planTrial(
+  call: Caller,
+  previewed: Previewed,
+  { first, waves }: WantedMembers,
+  options: TryOptions,
+): Settled {
+  const { change, held, after } = previewed;
+  const { bake_secs = bakeSecondsDefault, promote: promotes = false, force = false } = options;
+  const plan = { bakeSeconds: bake_secs, promotes, waves, key: call.key };
+  if (held.leader_fp !== call.control.ownFingerprint) {
+    // Only the leader has the reports. Another node can still preview a trial on named members.
+    if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
+    const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
+    return { ok: false, reason: namingTheLeader(call, reason) };
+  }
+  const { members, unfollowed, untested } = call.control.firstWave(held, after, first);
+  const notes =
+    unfollowed.length === 0
+      ? []
+      : [
+          `No app follows the change of ${describePlaces(after, unfollowed)}, so it needs no member to try it.`,
+        ];
+  const needsNobody = members.length === 0 && untested.length === 0;
+  if (held.trial !== undefined && change.aborts === undefined)
+    return needsNobody && promotes && changesNoGroup(change)
+      ? planUntried(call, previewed, options, notes)
+      : anotherTrial(held.trial);
+  // An app that was added a moment ago is in no report yet. Its member answers this version in time, and the trial then pauses.
+  if (needsNobody)
+    return settled(
+      { ...change, tryOn: { ...plan, members, bakeSeconds: Math.min(bake_secs, answerWithinMs / 1_000) } },
+      notes,
+    );
+  if (untested.length === 0) return settled({ ...change, tryOn: { ...plan, members } }, notes);
+  const lacking = `reachable member${typeof first === 'number' ? '' : ' of the trial'} has an app that gets the change of ${describePlaces(after, untested)}`;
+  if (force)
+    return settled({ ...change, tryOn: { ...plan, members, promotes: false } }, [
+      ...notes,
+      `No ${lacking}, so the trial is not promoted by itself.`,
+    ]);
+  const remedy =
+    typeof first === 'number'
+      ? 'wait until one is back (see `grove rollout`)'
+      : 'name one, or give --try-on a number';
+  return refuse(
+    'requirements_invalid',
+    `no ${lacking}: ${remedy}. With --force the trial begins, and is never promoted by itself`,
+    {
+      field: 'try_on',
+      found: 0,
+      untested: untested.map((place) => describePlace(after, place)),
+      needs_force: true,
+    },
+  );
+}
+
+// g[impl trial.remembered]
+/** A preview only names the failure, because a job previews its file before it tries the file. */
+export function planUntried(
+  { control }: Caller,
+  { change, held, after }: Previewed,
+  { force, dry_run }: TryOptions,
+  notes: readonly string[] = [],
+): Settled {
+  const failures = control.failedValues(held, after);
+  const [first] = failures;
+  if (first === undefined || force === true || dry_run === true)
+    return settled(change, [...notes, ...failures.map((failed) => `This ${failureText(failed)}.`)]);
+  const more = failures.length === 1 ? '' : ` (and ${failures.length - 1} more)`;
+  return refuse(
+    'requirements_invalid',
+    `this ${failureText(first)}${more}. Try it again with --try-on, or publish it with --force`,
+    {
+      name: first.name,
+      trial: first.trial,
+      reason: first.reason,
+      needs_force: true,
+    },
+  );
+}
+
+function failureText({ name, digest, trial, reason }: FailedValue): string {
+  return `${digest === null ? 'removal' : 'value'} of ${name} failed in trial ${trial}: ${reason}`;
+}
+
+function changesNoGroup({ groups = [], dropGroups = [] }: SettingsChange): boolean {
+  return groups.length + dropGroups.length === 0;
+}
+
+function settled(change: SettingsChange, notes: readonly string[]): Settled {
+  return { ok: true, value: { change, notes } };
+}

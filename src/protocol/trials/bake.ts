@@ -1,0 +1,121 @@
+/**
+ * The bake time of a trial: time in which its members run the tried values without a failure.
+ *
+ * Each member has a clock of its own, which runs while the leader hears that the member is well. The bake time is over when every
+ * clock has run out. One clock for all would hardly ever run in a large fleet, where some link is always down. A failed health
+ * check or a restart is a setback, and resets all clocks. The leader need not see a setback happen: each report has the boot number
+ * of its process and the total of its failed checks, so the first report after a silence shows what happened meanwhile.
+ *
+ * Times are milliseconds by the leader's monotonic clock.
+ */
+import type { Trial } from '../types.ts';
+
+/** What the leader knows of one member of the trial at one moment. */
+export interface Sighting {
+  readonly fingerprint: string;
+  readonly isWell: boolean;
+  readonly isSilent: boolean;
+  /** Names the tried places that reach the member's apps. Empty for a member without such an app. */
+  readonly tries: string;
+  /** From the member's last report on this trial; null before the first. */
+  readonly process: { readonly boot: string | null; readonly failedChecks: number } | null;
+}
+
+export interface Setback {
+  readonly fingerprint: string;
+  readonly cause: 'failed-check' | 'restart';
+}
+
+interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
+  /** The time that was left when the clock last started or stopped. */
+  readonly leftMs: number;
+  /** Null while the clock is stopped. */
+  readonly runsSinceMs: number | null;
+  readonly silentSinceMs: number | null;
+  /** The member has been well with the tried values. An earlier restart may be how its app takes them, and is no setback. */
+  readonly hasRun: boolean;
+}
+
+/** The leader's record of a wave, from its beginning or resumption on. */
+export interface Bake {
+  readonly id: number;
+  readonly since: number;
+  /** When the bake time ends if no clock stops. */
+  readonly earliestEndMs: number;
+  /** By fingerprint. */
+  readonly clocks: ReadonlyMap<string, MemberClock>;
+  readonly setbacks: readonly Setback[];
+}
+
+/** One setback may be a busy machine or a power cut. So many fail the trial. */
+export const setbacksMax = 3;
+
+// g[impl trial.bake] g[impl trial.silence]
+export function advanceBake(
+  earlier: Bake | null,
+  { id, since, bake_secs }: Trial,
+  sightings: readonly Sighting[],
+  nowMs: number,
+): Bake {
+  const known = earlier?.id === id ? earlier.clocks : undefined;
+  const ofWave = earlier?.id === id && earlier.since === since ? earlier : null;
+  const setbacks = sightings.flatMap((seen) => setbacksOf(seen, known?.get(seen.fingerprint)));
+  const goesOn = ofWave !== null && setbacks.length === 0;
+  const bakeMs = bake_secs * 1_000;
+  const clockOf = ({ fingerprint, isWell, isSilent, tries, process }: Sighting): MemberClock => {
+    const before = known?.get(fingerprint);
+    // A member that has changed its group, or got an app, is no evidence yet for the values that it runs now.
+    const time = goesOn && before?.tries === tries ? before : { leftMs: bakeMs, runsSinceMs: null };
+    return {
+      tries,
+      process: process ?? before?.process ?? null,
+      leftMs: isWell ? time.leftMs : Math.max(0, time.leftMs - (nowMs - (time.runsSinceMs ?? nowMs))),
+      runsSinceMs: isWell ? (time.runsSinceMs ?? nowMs) : null,
+      silentSinceMs: isSilent ? (ofWave?.clocks.get(fingerprint)?.silentSinceMs ?? nowMs) : null,
+      hasRun: isWell || before?.hasRun === true,
+    };
+  };
+  return {
+    id,
+    since,
+    earliestEndMs: goesOn ? ofWave.earliestEndMs : nowMs + bakeMs,
+    clocks: new Map(sightings.map((seen) => [seen.fingerprint, clockOf(seen)])),
+    setbacks: [...(ofWave?.setbacks ?? []), ...setbacks].slice(0, setbacksMax),
+  };
+}
+
+/** The first report only sets the mark: for a leader that has just started, its failures may be those of earlier waves. */
+function setbacksOf(
+  { fingerprint, tries, process }: Sighting,
+  before: MemberClock | undefined,
+): readonly Setback[] {
+  if (tries === '' || process === null || before === undefined || before.process === null) return [];
+  const hasRestarted = process.boot !== before.process.boot;
+  const failedChecks = process.failedChecks - (hasRestarted ? 0 : before.process.failedChecks);
+  const times = (count: number, cause: Setback['cause']) =>
+    Array.from({ length: Math.min(setbacksMax, Math.max(0, count)) }, () => ({ fingerprint, cause }));
+  return [...times(Number(hasRestarted && before.hasRun), 'restart'), ...times(failedChecks, 'failed-check')];
+}
+
+/** The clocks in short. Time alone changes only `phase`, so the machine needs no event for each second. */
+export interface BakeProgress {
+  /** `awaited`: some member has not run the tried values yet. */
+  readonly phase: 'awaited' | 'begun' | 'over';
+  /** When the last running clock runs out. */
+  readonly endsMs: number;
+  /** The most time that is left on a stopped clock. */
+  readonly stoppedLeftMs: number;
+}
+
+export function progressOf({ clocks, earliestEndMs }: Bake, nowMs: number): BakeProgress {
+  const all = [...clocks.values()];
+  const ends = all.flatMap(({ leftMs, runsSinceMs }) => (runsSinceMs === null ? [] : [runsSinceMs + leftMs]));
+  const stopped = all.flatMap(({ leftMs, runsSinceMs }) => (runsSinceMs === null ? [leftMs] : []));
+  const times = { endsMs: Math.max(earliestEndMs, ...ends), stoppedLeftMs: Math.max(0, ...stopped) };
+  if (!all.every(({ hasRun }) => hasRun)) return { phase: 'awaited', ...times };
+  return { phase: bakeLeftMs(times, nowMs) > 0 ? 'begun' : 'over', ...times };
+}
+
+export function bakeLeftMs({ endsMs, stoppedLeftMs }: Omit<BakeProgress, 'phase'>, nowMs: number): number {
+  return Math.max(stoppedLeftMs, endsMs - nowMs);
+}

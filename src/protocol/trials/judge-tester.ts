@@ -1,0 +1,125 @@
+/** How one member of a trial, a tester, stands at this moment. Times are milliseconds by the leader's monotonic clock. */
+import type { GroveVerdicts, JudgedMember } from '../gossip/grove-verdicts.ts';
+import { answerWithinMs, type MemberEvidence, type Wanted } from '../gossip/member-standing.ts';
+import { detailsOf, knowsLevels, type TriedApps } from '../gossip/report-details.ts';
+import { troubleReason } from '../gossip/trouble-words.ts';
+import type { Trial } from '../types.ts';
+import { needsOperator } from './choose-members.ts';
+
+/** Stable: operators' programs read it. */
+export type TrialMemberState = 'waiting' | 'confirmed' | 'failed' | 'silent' | 'no-evidence';
+
+export interface TrialMember {
+  readonly fingerprint: string;
+  readonly label: string;
+  readonly state: TrialMemberState;
+  /** The state in words, without the label. */
+  readonly text: string;
+}
+
+/** `isDoubt`: waiting longer will not do, and an operator has to decide. `isOfApp`: the member is not the subject of `text`. */
+type Finding = Pick<TrialMember, 'state' | 'text'> & {
+  readonly isDoubt?: boolean;
+  readonly isOfApp?: boolean;
+};
+
+/** The member's last report since the trial began, and what it says of the trial. */
+interface Said {
+  readonly report: NonNullable<MemberEvidence['heard']>['report'] | null;
+  readonly apps: TriedApps | null;
+}
+
+export type Tester = JudgedMember & Said & Finding;
+
+/** A member that has not answered a publish for this long is silent. */
+export const trialAnswerMs = 2 * answerWithinMs;
+/** An app may wait this much longer than its `rest`, `spread` and `within` say: for its commands, and for a key. */
+export const trialPatienceMs = 15 * 60_000;
+
+/** The number of the payload that a report has to name, or exceed, to confirm the trial now. */
+export function questionOf({
+  since,
+  asked,
+}: {
+  readonly since: number;
+  readonly asked?: number | null;
+}): number {
+  return asked ?? since;
+}
+
+// g[impl trial.verdict]
+export function judgeTesters(
+  trial: Trial,
+  { members, wanted }: GroveVerdicts,
+  nowMs: number,
+): readonly Tester[] {
+  const chosen = new Set(trial.members);
+  return members
+    .filter(({ fp }) => chosen.has(fp))
+    .map((member) => ({ ...member, ...saidBy(member.evidence, trial, wanted) }))
+    .map((member) => ({ ...member, ...judgeOne(member, trial, wanted, nowMs) }));
+}
+
+function saidBy({ heard }: MemberEvidence, trial: Trial, wanted: Wanted): Said {
+  // A higher number alone says nothing: it may be that of a losing line, which had another trial.
+  const isOfLine = wanted.versions.some(({ hash }) => hash === heard?.report.hash);
+  const report = heard !== null && isOfLine && heard.report.seq >= trial.id ? heard.report : null;
+  const said = report === null ? null : detailsOf(report).trial;
+  return { report, apps: said?.id === trial.id ? said : null };
+}
+
+function judgeOne(
+  { evidence, verdict, report, apps }: JudgedMember & Said,
+  trial: Trial,
+  wanted: Wanted,
+  nowMs: number,
+): Finding {
+  const { heard, link, hasConflict } = evidence;
+  if (apps !== null && apps.failing > 0) return { state: 'failed', ...appsWords(apps, 'an app fails') };
+  if (hasConflict) return { ...silent('is not one machine: two processes use its key'), isDoubt: true };
+  if (verdict.cause === 'left') return { ...silent('has left the grove'), isDoubt: true };
+  if (verdict.state === 'off') return silent('is off');
+  if (verdict.cause === 'cut-off') return silent('is cut off from the leader');
+  if (report === null ? link?.sendsReports === false : !knowsLevels(report))
+    return {
+      state: 'no-evidence',
+      text: 'runs an older program, which takes no tried values',
+      isDoubt: true,
+    };
+  const unanswered = wanted.versions.find(({ seq }) => seq >= trial.since && seq > (report?.seq ?? 0));
+  if (unanswered !== undefined && nowMs - unanswered.publishedMs >= trialAnswerMs)
+    return silent(verdict.state === 'behind' ? 'does not take the newest version' : 'does not answer');
+  if (heard === null || report === null || report.seq < questionOf(trial))
+    return { state: 'waiting', text: 'has not answered yet' };
+
+  const askedMs = wanted.versions.find(({ seq }) => seq >= questionOf(trial))?.publishedMs ?? nowMs;
+  const waitedMs = nowMs - Math.max(askedMs, heard.sinceMs);
+  const waits = (
+    text: string,
+    patienceMs = trialPatienceMs + detailsOf(report).takesSeconds * 1_000,
+  ): Finding => ({
+    state: 'waiting',
+    text,
+    isDoubt: waitedMs >= patienceMs,
+  });
+  if (verdict.cause === 'restarted') return waits('has started again, and has not reported since');
+  if (apps === null) return waits('cannot say how its apps stand', trialAnswerMs);
+  if (apps.waiting > 0) {
+    const { text, isOfApp } = appsWords(apps, 'an app is taking the new values');
+    const patienceMs = needsOperator.includes(apps.trouble?.code ?? '') ? trialAnswerMs : undefined;
+    return { ...waits(text, patienceMs), isOfApp };
+  }
+  if (apps.followed === 0) return { state: 'no-evidence', text: 'has no app that follows a tried param' };
+  const who = apps.followed === 1 ? 'its app runs' : `${apps.followed} apps run`;
+  return { state: 'confirmed', text: `${who} with the tried values` };
+}
+
+function silent(text: string): Finding {
+  return { state: 'silent', text };
+}
+
+function appsWords({ trouble }: TriedApps, otherwise: string) {
+  if (trouble === undefined) return { text: otherwise, isOfApp: true };
+  const { reason, form } = troubleReason(trouble);
+  return { text: reason, isOfApp: form === 'app' || form === 'state' };
+}

@@ -1,0 +1,99 @@
+/**
+ * What a leader stores about trials beside the payload: the plan of the newest trial, and the values that have failed.
+ *
+ * Neither is in the payload, because a standby of version 0.2.0 cannot take over a grove whose payload has a field that it does not
+ * know. So the payload of a trial with waves never says `promotes`: a successor, which lacks the plan, must not skip the waves.
+ */
+import { byPlace, placeKey, placeOf } from '../levels/places.ts';
+import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
+
+export interface TrialNotes {
+  readonly plan: KeptPlan | null;
+  /** Oldest first. */
+  readonly failed: readonly FailedValue[];
+}
+
+export interface KeptPlan {
+  /** Of the trial. */
+  readonly id: number;
+  /** The operator's key that began the trial; null when no key of this node did. */
+  readonly begunBy: string | null;
+  readonly promotes: boolean;
+  /** The waves that have begun, each with the number of members that the trial had from then on. */
+  readonly begun: readonly { readonly name: string; readonly membersCount: number }[];
+  readonly ahead: readonly Wave[];
+}
+
+/** A value that can be recognised, but not read. `digest` is null for the removal of the place. */
+export type DigestedValue = Place & { readonly digest: string | null };
+export type FailedValue = DigestedValue & { readonly trial: number; readonly reason: string };
+
+export const noTrialNotes: TrialNotes = { plan: null, failed: [] };
+/** Planned waves of one trial after the first. */
+export const wavesMax = 16;
+const failedValuesMax = 256;
+
+/** The stored plan of this trial, or else as much of one as the payload shows. */
+export function planOf(notes: TrialNotes | undefined, { id, promotes, members }: Trial): KeptPlan {
+  if (notes?.plan?.id === id) return notes.plan;
+  return {
+    id,
+    begunBy: null,
+    promotes,
+    begun: [{ name: 'first members', membersCount: members.length }],
+    ahead: [],
+  };
+}
+
+export interface NotedPublish {
+  readonly change: Change;
+  readonly before: Payload;
+  readonly after: Payload;
+  /** For values of `before`. */
+  readonly digestOf: (value: Value) => string;
+}
+
+// g[impl trial.waves] g[impl trial.remembered]
+/** The notes after a publish; null when they stay as they are. */
+export function nextTrialNotes(
+  notes: TrialNotes,
+  { change, before, after, digestOf }: NotedPublish,
+): TrialNotes | null {
+  if (change.kind === 'settings' && change.tryOn !== undefined && after.trial !== undefined) {
+    const { promotes, waves: ahead = [], key: begunBy = null } = change.tryOn;
+    return { ...notes, plan: { ...planOf(noTrialNotes, after.trial), begunBy, promotes, ahead } };
+  }
+  const { trial } = before;
+  if (change.kind !== 'trial' || trial === undefined) return null;
+  if (change.widening !== undefined && after.trial !== undefined) {
+    const plan = planOf(notes, trial);
+    const begun = [...plan.begun, { name: change.widening.name, membersCount: after.trial.members.length }];
+    return { ...notes, plan: { ...plan, begun, ahead: plan.ahead.slice(change.widening.plannedCount) } };
+  }
+  const others = (values: readonly DigestedValue[]) =>
+    notes.failed.filter((failed) => !values.some((value) => isSameFailure(value, failed)));
+  if (change.step === 'promote') return { ...notes, failed: others(digestedValues(trial, digestOf)) };
+  if (change.failed === undefined) return null;
+  const places = byPlace(change.failed);
+  const failed = digestedValues(trial, digestOf)
+    .filter((value) => places.has(placeKey(value)))
+    .map((value) => ({ ...value, trial: trial.id, reason: change.message ?? '' }));
+  return { ...notes, failed: [...others(failed), ...failed].slice(-failedValuesMax) };
+}
+
+export function digestedValues(
+  { set, unset }: Pick<Trial, 'set' | 'unset'>,
+  digestOf: (value: Value) => string,
+): readonly DigestedValue[] {
+  return [
+    ...set.map((value) => ({ ...placeOf(value), digest: digestOf(value) })),
+    ...unset.map((place) => ({ ...place, digest: null })),
+  ];
+}
+
+/** A release that failed for one group is suspect on every level. A removal says something about its own place only. */
+export function isSameFailure(one: DigestedValue, other: DigestedValue): boolean {
+  return (
+    one.name === other.name && one.digest === other.digest && (one.digest !== null || one.on === other.on)
+  );
+}
