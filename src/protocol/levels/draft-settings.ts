@@ -13,6 +13,7 @@ import {
 } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { say, step } from '../problems/wording.ts';
 import {
   draftSecret,
   draftSecrets,
@@ -248,11 +249,9 @@ function triedProblem(current: Payload, next: Payload): Refused | null {
 }
 
 export function underTrial(name: string, { id }: Trial): Refused {
-  return refuse(
-    'operation_in_progress',
-    `${name} is under trial: end the trial first with \`grove trial promote\` or \`grove trial abort\``,
-    { name, trial: id },
-  );
+  const { text, actions } =
+    say`${name} is under trial: end the trial first with ${step('grove trial promote')} or ${step('grove trial abort')}`;
+  return refuse('operation_in_progress', text, { name, trial: id, actions });
 }
 
 // g[impl secret.names]

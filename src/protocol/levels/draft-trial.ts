@@ -2,6 +2,7 @@
 import { assert } from '../assert.ts';
 import { bakeSecondsMax } from '../limits.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { say, step } from '../problems/wording.ts';
 import type {
   Payload,
   SecretEdit,
@@ -139,9 +140,9 @@ function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerd
 }
 
 export function anotherTrial({ id }: Trial): Refused {
-  const message =
-    'another trial is running: wait for it with `grove trial --wait`, or end it with `grove trial promote` or `grove trial abort`';
-  return refuse('operation_in_progress', message, { trial: id });
+  const { text, actions } =
+    say`another trial is running: wait for it with ${step('grove trial', '--wait')}, or end it with ${step('grove trial promote')} or ${step('grove trial abort')}`;
+  return refuse('operation_in_progress', text, { trial: id, actions });
 }
 
 function notRunning(id: number): Refused {
