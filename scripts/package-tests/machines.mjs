@@ -96,7 +96,7 @@ export class Site {
    * @param {string} name
    */
   smallDisk(name) {
-    mkdirSync(join(this.place, name));
+    mkdirSync(join(this.place, name), { recursive: true });
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=96m', 'none', join(this.place, name)]);
   }
 
@@ -106,7 +106,7 @@ export class Site {
     await Promise.all(machines.map((machine) => machine.cutPower()));
     for (const { root } of machines) {
       execFileSync('umount', ['--lazy', root]);
-      rmSync(join(root, '../upper'), { recursive: true });
+      for (const part of ['upper', 'work']) rmSync(join(root, '..', part), { recursive: true });
     }
   }
 }
