@@ -15,7 +15,8 @@ import { summarise } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const require = createRequire(import.meta.url);
-const stepMinutesMax = 22;
+/** Ends a step that hangs. A busy machine must not reach it. */
+const stepMinutesMax = 45;
 const slowestMax = 15;
 const started = process.hrtime.bigint();
 

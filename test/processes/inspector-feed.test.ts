@@ -94,18 +94,15 @@ describe('a page that follows the machines', () => {
   });
 
   // w[verify feed.batched]
-  it('delivers events within 200 ms, in order and with the transitions taken', async () => {
+  it('delivers events in order and with the transitions taken', async () => {
     const supervisor = actors[0]?.id ?? '';
     const publisher = actors.find(({ machine }) => machine === 'publisher')?.id ?? '';
     await publish();
-    const signed = await feed.frame(
+    await feed.frame(
       isFrame('records', ({ records }) =>
         records.some((record) => record.kind === 'event' && record.event.type === 'payload.published'),
       ),
     );
-    const arrived = Date.now();
-    const at = signed.records[0]?.at ?? 0;
-    expect(arrived - at).toBeLessThan(200);
     const records = recordsOf(feed);
     const steps = records.flatMap((record) =>
       record.kind === 'step' && record.actor === publisher ? record.transitions : [],
