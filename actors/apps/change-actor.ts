@@ -35,6 +35,7 @@ import { groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
+import { areFirstValues, takesChangeBack } from './urgent-values.ts';
 
 type NoEvent = { type: string };
 
@@ -114,7 +115,7 @@ function consider(
   const begun = ask?.what === 'apply' ? redefineApp(parts, braked, ask.definition) : asItIs(parts, braked);
   if (!begun.ok) return begun;
   const { held: wanted, waiting, redefinition } = begun.value;
-  const planWith = (more: readonly { name: string; value: string }[]) =>
+  const planWith = (more: AppPlan['values']) =>
     planChange(wanted, waiting, asked?.value ?? null, [...(redefinition?.stored ?? []), ...more]);
   const first = planWith([]);
   const standIns = first.ok ? standInsFor(parts, row, first.value) : [];
@@ -133,6 +134,7 @@ function consider(
       triedParams: triedParamsAfter(parts, row, wanted, planned.value),
       isLastGood: hasSpread && isLastGood(parts, row, withValues(wanted, values, generation)),
       isNewMachine: hasSpread && areFirstValues(parts, begun.value),
+      isTakenBack: hasSpread && takesChangeBack(parts, begun.value, planned.value),
       isAfterPrepare:
         definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
     },
@@ -154,12 +156,15 @@ function consider(
 }
 
 // g[impl change.tried]
-/** The last good values of params whose tried value was taken back, when the grove has none that fits them. */
+/**
+ * The last good values of params whose tried value was taken back, when the grove has none that fits them. A param that had no
+ * value before the trial loses the tried one, if the app's changes can be undone.
+ */
 function standInsFor(parts: ChangeNeeds, row: AppRow, { progress }: AppPlan) {
   return progress.flatMap(({ appParam: name, misfit }) => {
-    const isLeft = misfit !== null && row.triedParams.includes(name);
-    const value = isLeft ? (lastGoodOf(parts, row)?.values[name] ?? null) : null;
-    return value === null ? [] : [{ name, value }];
+    if (misfit === null || !row.triedParams.includes(name)) return [];
+    const value = lastGoodOf(parts, row)?.values[name] ?? null;
+    return value === null && row.definition.confirm === undefined ? [] : [{ name, value }];
   });
 }
 
@@ -180,15 +185,6 @@ function triedParamsAfter(
       row.triedParams.includes(appParam) && !plan.values.some(({ name }) => name === appParam);
     return (fits ? names?.has(groveParam) : keepsTried) ? [appParam] : [];
   });
-}
-
-/** Some of them came with the node's first payload, or are a secret whose key had to follow that payload. */
-function areFirstValues({ ports }: ChangeNeeds, { held, waiting }: BegunChange): boolean {
-  return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
-    appliedSeq === null
-      ? ports.store.history({ limit: 1, beforeSeq: pendingSeq }).length === 0
-      : misfit !== null && held.values[appParam] === undefined && isSecret(held.definition, appParam),
-  );
 }
 
 function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitMs: number): ChangeDone {

@@ -59,6 +59,16 @@ export function secretText(
   return opened.ok ? opened.value : null;
 }
 
+/** This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the secret. */
+export function untriedText(
+  ports: Pick<GrovePorts, 'signer'>,
+  { trial: _trial, ...payload }: Payload,
+  param: string,
+): string | null {
+  const entry = valuesOf(payload, ports.signer.fingerprint).find(({ name }) => name === param);
+  return entry !== undefined && isSealed(entry) ? secretText(ports, payload, entry) : (entry?.value ?? null);
+}
+
 /** The mappings of an app that wait for a value, with the values that it gets. */
 export function pendingValues(
   parts: Needs<never, 'store' | 'signer'>,

@@ -4,8 +4,10 @@ import {
   type AppValues,
   effectiveValues,
   type HeldApp,
+  hasSameContent,
   hasSameSteps,
   hasSameValues,
+  isGoingBack,
   isRunFor,
   type LastGoodCopy,
   missingValues,
@@ -48,6 +50,20 @@ export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
     values: effectiveValues(definition, values),
     stamp: stampOf(copy),
   };
+}
+
+// g[impl change.undo-retried]
+/**
+ * What the next try of an undo runs. A definition that only names another check, process or unit runs nothing when it is applied,
+ * and may stay unconfirmed for months. What the last good one names may be gone by then, so after two failures the two take turns.
+ */
+export function undoTargetOf(needs: GoodNeeds, row: AppRow): LastGood | null {
+  const { phase, definition } = row;
+  const good = lastGoodOf(needs, row);
+  const isTurnOfWanted = isGoingBack(phase) && phase.failures > 0 && phase.failures % 2 === 0;
+  return good !== null && isTurnOfWanted && hasSameContent(good.definition, definition)
+    ? { ...good, definition, isEarlierDefinition: false }
+    : good;
 }
 
 // g[impl change.repair]

@@ -25,11 +25,12 @@ import type {
   RunningTask,
 } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
 import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
-import { isLastGood, lastGoodOf } from './last-good.ts';
+import { isLastGood, undoTargetOf } from './last-good.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
@@ -61,11 +62,15 @@ export function prepareOperationActor({
   outcomes,
   pace,
   probes,
-}: Needs<'outcomes' | 'pace' | 'probes', 'store' | 'secrets'>) {
+}: Needs<'outcomes' | 'pace' | 'probes', 'store'> & {
+  readonly ports: Partial<Pick<GrovePorts, 'secrets'>>;
+}) {
+  // A program that was written for 0.2.0 passes no `secrets`, and each of its runs is judged as a change.
+  const reader = ports.secrets && { ports: { store: ports.store, secrets: ports.secrets } };
   return fromCallback<OperationCancel, RunInput>(({ input: { app, operation }, sendBack, receive, self }) => {
     const row = storedApp(ports, app);
     const { definition, phase } = row;
-    const isRepair = isLastGood({ ports }, row, readApp({ ports }, row));
+    const isRepair = reader !== undefined && isLastGood(reader, row, readApp(reader, row));
     let isOver = false;
     let cancelProbe = () => {};
     const end = (outcome: OperationOutcome | null) => {
@@ -256,18 +261,19 @@ function beginOperation(
 function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo }: RunInput['operation']) {
   const { definition } = row;
   if (!isUndo) return definition[kind];
-  const good = lastGoodOf(needs, row);
+  const good = undoTargetOf(needs, row);
   return good === null ? (definition.on_first_undo ?? definition.on_change) : good.definition.on_change;
 }
 
-/** Returns the reason when a secret of the app cannot be read. */
+/** Returns the reason when nothing can be run, as when a secret of the app cannot be read. */
 function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHandler): RunningTask | string {
   const { definition, phase } = row;
   const [newest, before] = ports.store.apps.operations(definition.name, 2);
   assert(newest?.id === id, 'an operation runs after it was stored');
   const held = readApp({ ports }, row);
   const task = { id: taskId(id), definition, knownSecrets: knownSecrets({ ports }, held) };
-  if (newest.reason === 'prepare') return ports.changes.prepare(task, handler);
+  if (newest.reason === 'prepare')
+    return ports.changes.prepare?.(task, handler) ?? 'this node cannot run prepare';
   const lost = lostSecret(held);
   if (lost !== null) return lost;
   const news = { ...newsOf(held, newest), ...task };
@@ -279,7 +285,7 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
     );
   }
   // g[impl change.last-good]
-  const good = lastGoodOf({ ports }, row) ?? { values: null, stamp: goodStampOf(row) };
+  const good = undoTargetOf({ ports }, row) ?? { values: null, stamp: goodStampOf(row) };
   const changes = news.changes.map(({ name, old_value, new_value }) => {
     return {
       name,

@@ -81,6 +81,8 @@ export function probeChangeActor(
               probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
             } else if (invocation !== undefined && invocation !== probation.invocation) {
               // g[impl change.restarted]
+              // The change of another app may have restarted the unit, so `for` only begins again.
+              if (sharesUnit(row, ports.store.apps.apps())) probation.invocation = invocation;
               const message = `the health check failed: ${definition.restart?.unit} restarted during the probation`;
               probed({ step: 'confirm', message, exitCode: null });
             } else if (link === null) probed(null);
@@ -100,6 +102,11 @@ export function probeChangeActor(
       cancelLink();
     };
   });
+}
+
+function sharesUnit(row: AppRow, all: readonly AppRow[]): boolean {
+  const unitOf = ({ definition }: AppRow) => definition.restart?.unit.replace(/\.service$/, '');
+  return all.some((other) => other.definition.name !== row.definition.name && unitOf(other) === unitOf(row));
 }
 
 // g[impl change.verdict]

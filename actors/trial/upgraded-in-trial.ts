@@ -1,8 +1,8 @@
 /** For a node that is upgraded during a trial: version 0.2.0 took a tried value for a good one once its probation had passed. */
 import type { PhaseChange } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
-import { isSealed, payloadView, valuesOf } from '../../src/protocol/index.ts';
-import { secretText } from '../apps/grove-value.ts';
+import { payloadView } from '../../src/protocol/index.ts';
+import { untriedText } from '../apps/grove-value.ts';
 import { copyLastGood } from '../apps/last-good.ts';
 import type { Needs } from '../node-resources.ts';
 import type { OwnTrial } from './own-trial.ts';
@@ -14,7 +14,7 @@ export function recoverUntried(
   row: AppRow,
   { names }: OwnTrial,
 ): PhaseChange | null {
-  const { store, signer } = needs.ports;
+  const { store } = needs.ports;
   const { definition, phase, generation, toldGeneration } = row;
   if (row.triedParams.length > 0 || phase.is !== 'settled' || toldGeneration < generation) return null;
   const tried = store.apps
@@ -24,13 +24,10 @@ export function recoverUntried(
     );
   const signed = tried.length === 0 ? undefined : store.membership()?.signed;
   if (signed === undefined) return null;
-  const { trial: _trial, ...payload } = payloadView(signed.payload);
-  const untried = tried.map(({ appParam, groveParam }) => {
-    const entry = valuesOf(payload, signer.fingerprint).find(({ name }) => name === groveParam);
-    const text =
-      entry !== undefined && isSealed(entry) ? secretText(needs.ports, payload, entry) : entry?.value;
-    return [appParam, text ?? null] as const;
-  });
+  const payload = payloadView(signed.payload);
+  const untried = tried.map(
+    ({ appParam, groveParam }) => [appParam, untriedText(needs.ports, payload, groveParam)] as const,
+  );
   const copy = copyLastGood(needs, row, definition, Object.fromEntries(untried));
   return {
     phase: { is: 'baking' },

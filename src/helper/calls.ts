@@ -68,6 +68,8 @@ export function performOn(changes: AppChanges): Perform {
         return changes.confirm(call.request, handler);
       case 'compare':
         return changes.compare(call.request, (comparison) => void hear({ type: 'compared', comparison }));
+      case 'prepare':
+        return changes.prepare?.(call.request, handler) ?? refuseCall(hear, 'this node cannot run prepare');
       default:
         return changes[call.method](call.request, handler);
     }

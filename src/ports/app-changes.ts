@@ -115,8 +115,8 @@ export interface RunningTask {
 }
 
 export interface AppChanges {
-  /** Runs the app's `prepare`, and touches no file. */
-  prepare(task: AppTask, handler: ChangeHandler): RunningTask;
+  /** Runs the app's `prepare`, and touches no file. A port that was written for 0.2.0 lacks it. */
+  prepare?(task: AppTask, handler: ChangeHandler): RunningTask;
   /** For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change. */
   change(request: ChangeRequest, handler: ChangeHandler): RunningTask;
   /** Writes no file of the app. */

@@ -175,6 +175,25 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect((await compared()).files).toMatchObject([{ outcome: { result: { byOthers: true } } }]);
     });
 
+    // g[verify change.last-good]
+    it.each(['before', 'after'])(
+      'undoes a template when a value that changed no file came %s the last confirmation',
+      async (when) => {
+        writeFileSync(path('a.tpl'), 'good', { mode: 0o644 });
+        const render = [{ target: path('a.conf'), template_file: path('a.tpl') }];
+        define({ confirm: true, on_change: null, render });
+        await change('1');
+        if (when === 'after') await confirm('accept', '1');
+        await change('2');
+        if (when === 'before') await confirm('accept', '2');
+        writeFileSync(path('a.tpl'), 'broken');
+        await change('2');
+        expect(read('a.conf')).toBe('broken');
+        await undo({ size: '2' });
+        expect(read('a.conf')).toBe('good');
+      },
+    );
+
     // g[verify change.repair]
     it('says when the last good values give other files', async () => {
       define({ confirm: true });
@@ -200,7 +219,7 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
         params: [{ name: 'size', default_value: '1' }],
         prepare: shell('echo "$OPERATION$PARAM_SIZE"'),
       });
-      const outcome = await ended((handler) => harness.changes.prepare(task(), handler));
+      const outcome = await ended((handler) => harness.changes.prepare?.(task(), handler));
       expect([outcome.output, ...files()]).toEqual(['prepare\n', null, null]);
     });
 

@@ -67,7 +67,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   };
   if (!progress.anyChanged && !isAnyStepDue(run, operation, progress)) {
     // No probation follows, so these files become the good ones without being accepted.
-    const stale = run.hasNewFiles && open?.tried === null ? closeJournal(run, undefined) : null;
+    const isOutdated = run.hasNewFiles || !hasSameValues(open?.good?.values ?? values, values);
+    const stale = isOutdated && open?.tried === null ? closeJournal(run, undefined) : null;
     return stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress));
   }
   const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
@@ -198,7 +199,8 @@ function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure |
 export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequest): Ending {
   if (step === 'accept') {
     const open = readJournal(run);
-    return closeJournal(run, open?.placed ?? open?.good);
+    // Newer values that gave the same files have not been written down.
+    return closeJournal(run, open?.placed === undefined ? open?.good : { ...open.placed, values });
   }
   const command = definition.confirm?.command ?? null;
   const news = {

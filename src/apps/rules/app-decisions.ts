@@ -62,6 +62,8 @@ export interface Occasion {
   readonly isLastGood: boolean;
   /** The values are the first that this machine gets from its grove. */
   readonly isNewMachine: boolean;
+  /** The leader has taken back the change that gave the app its values. */
+  readonly isTakenBack: boolean;
   /** The app's newest operation ran `prepare`. */
   readonly isAfterPrepare: boolean;
 }
@@ -121,6 +123,8 @@ export function decide(app: AppFacts, occasion: Occasion): Decision {
   const plan = { ...occasion.plan, told, run: run === 'change' ? occasion.plan.run : null };
   const taken = { plan, run, triedParams, ...(run === 'change' ? waitOf(app, occasion) : {}) };
   if (told) return { ...taken, phase: phase.is === 'baking' ? phase : settledPhase };
+  if (run === null && isStranded(app, plan))
+    return { ...taken, run: 'undo', phase: undoing({ ...app, generation: plan.generation }, withdrawal) };
   const isSuperseded =
     phase.is === 'undone' && (insists(ask) || !isAbout(phase.change, subjectOf(app, plan)));
   if (isSuperseded) return { ...taken, phase: settledPhase, failure: null };
@@ -145,6 +149,14 @@ function nextRun(app: AppFacts, { ask, plan, installAgain, isAfterPrepare }: Occ
   return isGoingBack(phase) ? 'undo' : null;
 }
 
+// g[impl change.tried]
+/** Unconfirmed values are in force and no longer wanted, and the wanted ones lack a required value, so no change will replace them. */
+function isStranded({ phase, hold, definition, toldGeneration }: AppFacts, { generation }: AppPlan): boolean {
+  if (hold !== null || definition.confirm === undefined) return false;
+  if (phase.is === 'baking') return generation > toldGeneration;
+  return (phase.is === 'changing' || phase.is === 'probation') && generation > phase.change.generation;
+}
+
 // g[impl change.remembered]
 /** These values and this definition are on probation or were found bad, so they do not run once more by themselves. */
 function isKnown(phase: AppPhase, subject: ChangeSubject): boolean {
@@ -165,9 +177,12 @@ function isKnown(phase: AppPhase, subject: ChangeSubject): boolean {
 // g[impl change.rest] g[impl change.spread]
 /** The spread keeps a fleet that works from restarting all at once. An app that does not work yet, or may not, gains nothing by it. */
 function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
-  const { ask, plan, isLastGood, isNewMachine } = occasion;
+  const { ask, plan, isLastGood, isNewMachine, isTakenBack } = occasion;
   if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
-  const isSpread = plan.values.length > 0 && app.hasGoodValues && !isNewMachine && !isLastGood;
+  // While newer values wait, nothing else runs: no repair, no run after a restore, and no change that a crash cut short.
+  const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || app.owed === 'run';
+  const works = app.hasGoodValues && !isNewMachine && !needsRun;
+  const isSpread = plan.values.length > 0 && works && !isLastGood && !isTakenBack;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
 }
 
@@ -405,6 +420,12 @@ function subjectOf({ revision }: AppFacts, { generation }: AppPlan): ChangeSubje
 function insists(ask: Occasion['ask']): boolean {
   return ask === 'run' || ask === 'retry';
 }
+
+const withdrawal: AppFailure = {
+  step: 'undo',
+  message: 'its unconfirmed values were taken back, and a required param has no other value',
+  exitCode: null,
+};
 
 const cancellation = { step: null, message: cancelledDetail, exitCode: null };
 

@@ -104,7 +104,7 @@ export function planChange(
   app: HeldApp,
   waiting: readonly WaitingValue[],
   request: AppRequestChange | null,
-  more: readonly { readonly name: string; readonly value: string }[] = [],
+  more: AppPlan['values'] = [],
 ): Verdict<AppPlan, Refusal> {
   const asked = request === null || request.kind === 'run' ? null : judgeRequest(app, request);
   const owed = request?.kind === 'run' ? 'run' : app.owed;

@@ -124,10 +124,15 @@ function owedFor(
   return isSame(before.render, after.render) ? null : 'template';
 }
 
-/** Both write the same files and run the same commands for a change. How a change is judged and paced may differ. */
+/** Both write the same files and run the same commands for a change. Their probation and pace may differ. */
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
-  const steps = ['render', 'on_change', 'signal', 'restart', 'user'] as const;
+  const steps = ['render', 'check', 'on_change', 'signal', 'restart', 'user'] as const;
   return steps.every((field) => isSame(one[field], other[field]));
+}
+
+/** Both have the same params, files and `on_change`, so that applying one after the other runs nothing. */
+export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
+  return (['params', 'render', 'on_change'] as const).every((field) => isSame(one[field], other[field]));
 }
 
 /** A param without a value counts like one that does not exist. */

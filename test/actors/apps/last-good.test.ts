@@ -181,6 +181,47 @@ describe('a bad definition', () => {
   });
 });
 
+describe('a definition that ran nothing when it was applied', () => {
+  // g[verify change.undo-retried]
+  it('takes over an undo that fails at a check which is gone', async () => {
+    await apply({ check: commandOf('old-lint') });
+    await apply({ check: commandOf('lint') });
+    failing.add('old-lint');
+    await publish('bad health', 30_000);
+    expect([ran().at(-1), state()]).toEqual(['reload good', ['good', 'rolled-back']]);
+  });
+
+  // g[verify change.last-good]
+  it('does not keep an aborted value in force with its wrong check', async () => {
+    await apply();
+    const end = await tryRelease('tried');
+    await apply({ check: commandOf('misspelt') });
+    await end('abort', 10_000);
+    expect([ran().findLast((run) => run.startsWith('reload')), state()[0]]).toEqual(['reload good', 'good']);
+  });
+});
+
+// g[verify change.tried]
+it.each([
+  ['during', 3_000],
+  ['after', 0],
+])(
+  'a first value whose trial is aborted %s its probation is undone, and can be tried again',
+  async (_when, for_ms) => {
+    await leader.change({ kind: 'params', set: [], unset: ['release'] });
+    grove.advance(1_000);
+    const params = [paramOf('release', { required: true })];
+    await apply({ params, confirm: { ...confirm, for_ms }, on_first_undo: commandOf('flush') }, 30_000);
+    await (await tryRelease('tried'))('abort', 600_000);
+    expect([ran(), state()]).toEqual([
+      ['reload tried', 'flush -'],
+      [null, 'rolled-back'],
+    ]);
+    await publish('tried', 10_000);
+    expect([state(), problemsOf(member)]).toEqual([['tried', 'idle'], []]);
+  },
+);
+
 // g[verify change.repair]
 describe('confirmed values', () => {
   it.each([
@@ -293,6 +334,26 @@ describe('no spread delays', () => {
     await apply({ ...spread, rest_ms: 3_600_000 });
     await end('abort');
     expect(state()[0]).toBe('good');
+  });
+
+  it.each([
+    ['a change that the leader takes back', 1_000, 'good'],
+    ['a return to the earlier value, unless it comes after twice the spread', 1_300_000, 'bad'],
+  ])('%s', async (_what, inForceMs, expected) => {
+    await apply();
+    await publish('bad', inForceMs);
+    await apply({ spread_ms: 600_000 });
+    await publish('good');
+    expect(state()[0]).toBe(expected);
+  });
+
+  it('a restored machine for which a newer value waits', async () => {
+    await apply(spread);
+    await publish('better');
+    expect(state()[0]).toBe('good');
+    await restoreOnNewMachine();
+    grove.advance(1_000);
+    expect(state()[0]).toBe('better');
   });
 
   it('the first values of a machine whose app ran before it joined', async () => {

@@ -72,3 +72,16 @@ it('a value is undone when its unit restarts during the probation, although ever
     { reason: expect.stringContaining('web.service restarted') },
   ]);
 });
+
+// g[verify change.restarted]
+it.each([
+  ['stays when the unit restarts once', () => 'the next start', 'second'],
+  ['is undone when the unit keeps restarting', () => String(Math.floor(grove.manual.now() / 9_000)), 'first'],
+])('a value of an app that shares its unit with another %s', async (_what, invocation, last) => {
+  member.hooks.invocation = () => 'one start';
+  const restart = { unit: 'web.service', action: 'restart', timeout_ms: 1_000 } as const;
+  await create(member, appOf('www', { restart: { ...restart, unit: 'web' } }));
+  const ran = await onProbation(member, { restart });
+  member.hooks.invocation = invocation;
+  expect(ran().at(-1)).toBe(last);
+});

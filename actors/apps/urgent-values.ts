@@ -1,0 +1,48 @@
+/** Tells from the node's history of payloads which waiting values of the grove must not wait for an app's `spread`. */
+import type { AppPlan } from '../../src/apps/rules/index.ts';
+import type { PendingMapping } from '../../src/ports/index.ts';
+import { parseTimestamp, payloadView } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { isSecret } from './app-values.ts';
+import { untriedText } from './grove-value.ts';
+import type { BegunChange } from './redefine-app.ts';
+
+type HistoryNeeds = Needs<never, 'store' | 'signer'>;
+
+/** Some of them came with the node's first payload, or are a secret whose key had to follow that payload. */
+export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: BegunChange): boolean {
+  return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
+    appliedSeq === null
+      ? ports.store.history({ limit: 1, beforeSeq: pendingSeq }).length === 0
+      : misfit !== null && held.values[appParam] === undefined && isSecret(held.definition, appParam),
+  );
+}
+
+// g[impl change.spread]
+/**
+ * Whether the newest waiting version only takes back values that the app has, as `undo` and `revert` do.
+ *
+ * No payload names an undo, so a member knows it by the values. A switch that is turned on and off looks the same, and must not
+ * restart a whole fleet at once. So only a change counts that is taken back while it spreads, or within as long again.
+ */
+export function takesChangeBack(
+  { ports }: HistoryNeeds,
+  { held, waiting }: BegunChange,
+  { values }: AppPlan,
+): boolean {
+  const wanted = new Map(values.map(({ name, value }) => [name, value]));
+  const changing = waiting.filter(({ appParam }) => wanted.has(appParam));
+  if (changing.length === 0) return false;
+  const payloadsUpTo = (seq: number, limit: number) =>
+    ports.store.history({ limit, beforeSeq: seq + 1 }).map(({ signed }) => payloadView(signed.payload));
+  const newestSeq = Math.max(...changing.map(({ pendingSeq }) => pendingSeq));
+  const [newest] = payloadsUpTo(newestSeq, 1);
+  const goesBack = ({ appParam, groveParam, appliedSeq }: PendingMapping) => {
+    const [applied, before] = appliedSeq === null ? [] : payloadsUpTo(appliedSeq, 2);
+    if (newest === undefined || applied === undefined || before === undefined) return false;
+    const ageMs = (parseTimestamp(newest.created_at) ?? 0) - (parseTimestamp(applied.created_at) ?? 0);
+    const isRecent = ageMs <= 2 * (held.definition.spread_ms ?? 0);
+    return isRecent && untriedText(ports, before, groveParam) === wanted.get(appParam);
+  };
+  return changing.filter(({ pendingSeq }) => pendingSeq === newestSeq).every(goesBack);
+}
