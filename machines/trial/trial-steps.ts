@@ -79,10 +79,15 @@ export function isWaveDue(context: TrialContext, event: ToTrial): boolean {
   );
 }
 
-/** The publisher also refuses a request that the machine has withdrawn, and that is no news. */
+/**
+ * Two refusals need no operator: of a request that the machine has withdrawn, and of a step that another change has overtaken.
+ * The machine requests that step again, for the newer payload.
+ */
 export function refuses({ trial }: TrialContext, event: ToTrial, step: OwnStep): boolean {
   if (event.type !== 'publish.refused' || trial === null) return false;
-  return event.requestId === requestIdOf(trial, step) && event.refusal.details?.withdrawn !== true;
+  const { withdrawn, current_seq, lost_seq } = event.refusal.details ?? {};
+  const isOvertaken = current_seq !== undefined && lost_seq === undefined;
+  return event.requestId === requestIdOf(trial, step) && withdrawn !== true && !isOvertaken;
 }
 
 export function notePayload(_context: TrialContext, { seq, trial }: TrialChanged): TrialStep {

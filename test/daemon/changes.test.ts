@@ -100,6 +100,25 @@ describe('the --wait of a change', () => {
   });
 });
 
+// i[verify ctl.apply-turns]
+describe('a file with the values of a passed trial', () => {
+  it('is judged by its other changes too, and takes the trial through its own waves before it promotes', async () => {
+    const [leader, site] = (await groveOf('site')) as Three;
+    for (const node of [leader, site]) await install(node, 'web', 'release');
+    await until(leader, 'site', { apps: { followed: 1 } });
+    await leader.run('grove', 'invite', 'a'.repeat(64), 'absent');
+    await leader.run('set', 'release', 'new', '--try-on', 'site', '--bake', '0', '--wait');
+    const file = fileOn(leader, 'set: {release: new}\nmembers: {absent: {set: {own: x}}}');
+    expect(await leader.attempt('grove', 'apply', file, '--timeout', '0.5')).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('not followed everywhere: absent'),
+    });
+    expect(
+      await leader.json('grove', 'apply', file, '--try-on', '1', '--then', '100%', '--promote', '--wait'),
+    ).toMatchObject({ trial_status: { state: 'promoted', waves: [{}, { name: '100%', members_count: 2 }] } });
+  });
+});
+
 // i[verify settings.undo]
 describe('undo', () => {
   it('takes back one version with its secrets and groups, and leaves what changed later', async () => {
@@ -122,6 +141,24 @@ describe('undo', () => {
       set: { two: { kind: 'text', value: 'later' } },
     });
     expect(await leader.attempt('undo', seq)).toMatchObject({ exitCode: 1 });
+  });
+
+  it('does not take a value for gone when its group was renamed', async () => {
+    const leader = await twoGroups();
+    await leader.run('grove', 'group', 'rename', 'south', 'lower');
+    expect(await leader.attempt('undo', '5')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('ntp on south changed again'),
+    });
+  });
+
+  it('passes over the versions in which the leader takes a trial onward', async () => {
+    const [leader] = (await groveOf()) as Three;
+    await install(leader, 'web', 'release');
+    await leader.run('set', 'release', 'one', '--try-on', 'office', '--bake', '1s');
+    const { seq } = await leader.json('set', 'motd', 'mistaken');
+    await leader.run('grove', 'trial', '--wait');
+    expect((await leader.json('undo')).undone).toBe(seq);
   });
 
   it('refuses a revocation, and names the newest change of settings', async () => {

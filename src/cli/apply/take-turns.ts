@@ -1,21 +1,11 @@
 /** Lets jobs that apply files at the same time take turns: a job plans again when another came first, and waits for its trial. */
 import type { CommandContext } from '../context.ts';
 import { CtlError } from '../exit.ts';
-import type { PublishOptions } from '../publish-options.ts';
+import { type PublishOptions, waveIn } from '../publish-options.ts';
 import { awaitTrial } from '../trial-watch.ts';
 
 /** Other changes and trials that may come first. */
 const turnsMax = 16;
-
-/** The options with what is left of `--timeout`, which bounds all waits of a command together. */
-export function countingDown<Options extends PublishOptions>(options: Options): () => Options {
-  const began = performance.now();
-  const { timeout } = options;
-  return () =>
-    timeout === undefined
-      ? options
-      : { ...options, timeout: Math.max(0, timeout - (performance.now() - began) / 1_000) };
-}
 
 // i[impl ctl.apply-turns]
 /** `attempt` reads the version in force, plans the file against it, and sends the request. */
@@ -46,19 +36,31 @@ async function awaitTurn(
     throw refusal;
   context.output.note(`waiting for the end of trial ${id}`);
   const isOfFile = has_tried_values === true;
-  if (isOfFile) await promoteWhenPassed(context, id, options());
+  if (isOfFile) await promoteWhenPassed(context, id, options);
   const { trial, failure } = await awaitTrial(context, id, options().timeout);
   // Trying the file's values again after their abort would undo a colleague's revert.
   if (trial.state !== 'promoted' && (isOfFile || trial.state !== 'aborted')) throw failure ?? refusal;
 }
 
-/** `--promote --wait` also holds for a trial of the file's values that somebody began without `--promote`. */
+/**
+ * `--promote --wait` also holds for a trial of the file's values that the leader does not promote by itself. The command's waves come
+ * first: somebody may have begun the trial without them, or a new leader may have inherited it without its plan.
+ */
 export async function promoteWhenPassed(
   context: CommandContext,
   id: number,
-  { promote, wait, timeout }: PublishOptions,
+  options: () => PublishOptions,
 ): Promise<void> {
+  const { request } = context;
+  const { promote, wait, then: waves = [] } = options();
   if (promote !== true || wait !== true) return;
-  const { trial, failure } = await awaitTrial(context, id, timeout);
-  if (failure === null && trial.state === 'passed') await context.request('/grove/trial/promote', { id });
+  const passes = async () => {
+    const { trial, failure } = await awaitTrial(context, id, options().timeout);
+    return failure === null && trial.state === 'passed';
+  };
+  for (const wave of waves) {
+    if (!(await passes())) return;
+    await request('/grove/trial/widen', { id, wave: await waveIn(request, [wave]) });
+  }
+  if (await passes()) await request('/grove/trial/promote', { id });
 }

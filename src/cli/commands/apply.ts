@@ -21,7 +21,7 @@ import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/old
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
-import { countingDown, inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
+import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import { unpublishedDifferences } from '../apply/unpublished-differences.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -30,7 +30,7 @@ import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnin
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { followerWarnings } from './params.ts';
-import { finishPublish, unfollowedWarnings } from './rollout.ts';
+import { countingDown, finishPublish, unfollowedWarnings } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
@@ -135,7 +135,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     );
     showWarnings(output, warnings);
     if (payload.trial !== undefined && answer.trial === payload.trial.id)
-      await promoteWhenPassed(context, answer.trial, optionsNow());
+      await promoteWhenPassed(context, answer.trial, optionsNow);
     return finishPublish(
       context,
       result as Json,

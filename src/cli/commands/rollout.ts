@@ -23,6 +23,8 @@ export interface WaitOptions {
   readonly timeout?: number;
   /** The values that the command sets. They are judged when the command had nothing to publish. */
   readonly values?: AwaitedChange['values'];
+  /** The command asks for the promotion of its trial, so a pass alone is no success. */
+  readonly promote?: true;
 }
 
 const timeoutDefaultSeconds = 60;
@@ -44,11 +46,21 @@ export function addWaitOptions(command: Command): Command {
     .addOption(
       new Option(
         '--timeout <time>',
-        `with --wait: at most this long, such as 90 or 15m (default: ${timeoutDefaultSeconds} seconds, plus the time that apps and a trial need)`,
+        `with --wait: at most this long, such as 90 or 15m (default: ${timeoutDefaultSeconds} seconds, plus the time that apps need; none for a trial)`,
       )
         .argParser(secondsUpTo(timeoutDaysMax))
         .implies({ wait: true }),
     );
+}
+
+/** The options with what is left of `--timeout`, which bounds all waits of a command together. */
+export function countingDown<Options extends WaitOptions>(options: Options): () => Options {
+  const began = performance.now();
+  const { timeout } = options;
+  return () =>
+    timeout === undefined
+      ? options
+      : { ...options, timeout: Math.max(0, timeout - (performance.now() - began) / 1_000) };
 }
 
 type RolloutMember = RolloutAnswer['members'][number];
@@ -282,7 +294,7 @@ function notHere({ is_member, members }: RolloutAnswer): CtlError {
 // i[impl ctl.wait]
 /**
  * Prints the answer to a publish, and its notes. With `--wait` it first waits for the rollout, or for `trial`, which by
- * default is the trial that the publish began.
+ * default is the trial that the publish began. A file can have a trial's values and publish others too: then both are awaited.
  */
 export async function finishPublish(
   context: CommandContext,
@@ -294,21 +306,33 @@ export async function finishPublish(
 ): Promise<void> {
   const { output } = context;
   showNotes(output, (answer as PublishedAnswer).notes ?? []);
-  if (trial !== null && options.wait === true) {
-    return finishTrial(context, trial, options, (status, rollout, ofRollout) =>
-      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [...warnings, ...ofRollout]),
+  const optionsNow = countingDown(options);
+  const change = changeOf(answer as PublishedAnswer, options);
+  const awaitsVersion = options.wait === true && (trial === null || isBesideTrial(answer as PublishedAnswer));
+  const ended = awaitsVersion ? await awaitRollout(context, seq, options, null, change) : null;
+  const ofWait = waitWarnings(ended, 'this version');
+  if (trial !== null && options.wait === true && ended?.isThrough !== false) {
+    showWarnings(output, ofWait);
+    return finishTrial(context, trial, optionsNow(), (status, rollout, ofRollout) =>
+      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [
+        ...warnings,
+        ...ofWait,
+        ...ofRollout,
+      ]),
     );
   }
   if (trial !== null)
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`);
-  const change = changeOf(answer as PublishedAnswer, options);
-  const ended = options.wait === true ? await awaitRollout(context, seq, options, null, change) : null;
-  const ofWait = waitWarnings(ended, 'this version');
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showSentences(output, ended.answer);
   showWarnings(output, ofWait);
   failUnlessThrough(ended);
+}
+
+/** The version has changes, and is no step of a trial. */
+function isBesideTrial({ changes = [] }: PublishedAnswer): boolean {
+  return changes.length > 0 && !changes.some(({ change }) => change.startsWith('trial-'));
 }
 
 function changeOf({ seq, changes = [] }: PublishedAnswer, { values }: WaitOptions): AwaitedChange | null {
@@ -343,18 +367,18 @@ export async function finishTrial(
   resultOf: (status: Json, rollout: { readonly rollout?: Json }, warnings: readonly string[]) => Json,
 ): Promise<void> {
   const { output } = context;
-  const began = performance.now();
+  const optionsNow = countingDown(options);
   const { status, trial, failure } = await awaitTrial(context, id, options.timeout);
   showTrial(output, trial);
-  const left =
-    options.timeout === undefined ? {} : { timeout: options.timeout - (performance.now() - began) / 1_000 };
   const ended =
-    trial.state === 'promoted'
-      ? await awaitRollout(context, trial.ended_seq ?? 0, { ...options, ...left }, id)
-      : null;
+    trial.state === 'promoted' ? await awaitRollout(context, trial.ended_seq ?? 0, optionsNow(), id) : null;
   const warnings = waitWarnings(ended, 'the promotion');
   output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }, warnings));
   if (failure !== null) throw failure;
+  if (options.promote === true && trial.state === 'passed') {
+    const message = `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl grove trial promote\``;
+    throw new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details: { trial: id } });
+  }
   if (ended !== null) showSentences(output, ended.answer);
   showWarnings(output, warnings);
   failUnlessThrough(ended);

@@ -2,6 +2,7 @@
 import {
   anotherTrial,
   answerWithinMs,
+  changedPlaces,
   describePlace,
   describePlaces,
   type FailedValue,
@@ -111,11 +112,15 @@ export function planTrial(
     );
   if (untested.length === 0) return settled({ ...change, tryOn: { ...plan, members } }, notes);
   const lacking = `reachable member${typeof first === 'number' ? '' : ' of the trial'} has an app that gets the change of ${describePlaces(after, untested)}`;
-  if (force)
-    return settled({ ...change, tryOn: { ...plan, members, promotes: false } }, [
+  if (force) {
+    // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
+    const changed = changedPlaces(held, after);
+    const testers = members.some((fp) => changed.of(fp).length > 0) ? members : [];
+    return settled({ ...change, tryOn: { ...plan, members: testers, promotes: false } }, [
       ...notes,
       `No ${lacking}, so the trial is not promoted by itself.`,
     ]);
+  }
   const remedy =
     typeof first === 'number'
       ? 'wait until one is back (see `grove rollout`)'

@@ -55,10 +55,9 @@ export async function takeStep(
     step === 'widen'
       ? widening === null
       : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
-  if (isTaken) {
-    const held = call.control.version();
-    return held.ok ? { ok: true, value: { seq: held.value.seq, changes: [], trial: id } } : held;
-  }
+  const held = call.control.version();
+  if (!held.ok) return held;
+  if (isTaken) return { ok: true, value: { seq: held.value.seq, changes: [], trial: id } };
   const change: TrialChange = {
     kind: 'trial',
     id,
@@ -66,7 +65,10 @@ export async function takeStep(
     ...(widening === null ? {} : { widening }),
     ...(bakeSeconds === undefined ? {} : { bakeSeconds }),
   };
-  const published = await publishChange(call, change, options);
+  // If the same planned wave began while this step waited, the step would strike the next one off the plan.
+  const isPlanned = (widening?.plannedCount ?? 0) > 0;
+  const expect_seq = options.expect_seq ?? (isPlanned ? held.value.seq : undefined);
+  const published = await publishChange(call, change, { ...options, expect_seq });
   if (!published.ok) return published;
   const ended = step === 'abort' ? await readTrial(call) : null;
   const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;

@@ -5,7 +5,7 @@
  * versions instead: the one before, the one to undo, and the one in force. A value goes back only if that version changed it and it is
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
-import { describePlace, placeKey, placeOf } from '../../protocol/index.ts';
+import { byPlace, describePlace, placeKey, placeOf } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -62,11 +62,7 @@ async function meantVersion(
 ): Promise<Verdict<number, Refusal>> {
   if (failed_on === undefined) {
     if (seq !== undefined) return { ok: true, value: seq };
-    // The leader hands out keys in versions of its own, which no operator means.
-    const newest = (await entriesOf(control, recentMax)).find(
-      ({ actor, changes, leader }) =>
-        changes.length > 0 || leader !== undefined || (actor !== null && actor.kind !== 'node'),
-    );
+    const newest = (await entriesOf(control, recentMax)).find((entry) => !isRoutine(entry));
     return { ok: true, value: newest?.seq ?? held.seq };
   }
   if (seq !== undefined)
@@ -77,6 +73,12 @@ async function meantVersion(
   return failed === null
     ? refuse('not_found', 'no stored change is known to fail on this member')
     : { ok: true, value: failed };
+}
+
+/** The leader hands out keys and takes a trial onward in versions of its own. They can come between a mistake and its `undo`. */
+function isRoutine({ actor, changes, leader }: HistoryEntry): boolean {
+  if (leader !== undefined || (actor !== null && actor.kind !== 'node')) return false;
+  return changes.every(({ change }) => change === 'trial-asked' || change === 'trial-widened');
 }
 
 async function undo(call: Caller, held: Payload, seq: number, options: UndoRequest): Outcome {
@@ -143,9 +145,12 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
   const changedAgain = new Set(differencesOf(control, since).map(({ place }) => placeKey(place)));
   const open = differencesOf(control, whole).filter(({ place }) => changed.has(placeKey(place)));
   const taken = open.filter(({ place }) => !changedAgain.has(placeKey(place)));
-  const left = open
-    .filter((difference) => !taken.includes(difference))
-    .map(({ place }) => describePlace(held, place));
+  const left = [
+    ...byPlace([
+      ...open.filter((difference) => !taken.includes(difference)).map(({ place }) => place),
+      ...renamedPlaces(after, held).filter((place) => changed.has(placeKey(place))),
+    ]).values(),
+  ].map((place) => describePlace(held, place));
 
   const secretValues: string[] = [];
   for (const { place, was } of taken) {
@@ -180,6 +185,15 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     ok: true,
     value: { ...published.value, notes: [...(published.value.notes ?? []), `Not taken back: ${later}.`] },
   };
+}
+
+/** Places of `after` whose group is gone, while a new group has their param. They look taken back, and may still be in force. */
+function renamedPlaces(after: Payload, held: Payload): readonly Place[] {
+  const has = ({ groups = [] }: Payload, { on }: Place) => groups.some(({ name }) => name === on);
+  const onlyIn = (one: Payload, other: Payload) =>
+    (one.values ?? []).filter((value) => has(one, value) && !has(other, value));
+  const moved = new Set(onlyIn(held, after).map(({ name }) => name));
+  return onlyIn(after, held).filter(({ name }) => moved.has(name));
 }
 
 /** A group that the version made goes only if it has got no other member and no other value since. */

@@ -32,8 +32,10 @@ interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
   /** Null while the clock is stopped. */
   readonly runsSinceMs: number | null;
   readonly silentSinceMs: number | null;
-  /** The member has been well with the tried values. An earlier restart may be how its app takes them, and is no setback. */
+  /** The member has been well with the tried values. */
   readonly hasRun: boolean;
+  /** One restart before the member is well may be how its app takes the values, and is no setback. */
+  readonly mayRestart: boolean;
 }
 
 /** The leader's record of a wave, from its beginning or resumption on. */
@@ -73,6 +75,8 @@ export function advanceBake(
       runsSinceMs: isWell ? (time.runsSinceMs ?? nowMs) : null,
       silentSinceMs: isSilent ? (ofWave?.clocks.get(fingerprint)?.silentSinceMs ?? nowMs) : null,
       hasRun: isWell || before?.hasRun === true,
+      mayRestart:
+        !isWell && (before === undefined || (before.mayRestart && !isRestart(before.process, process))),
     };
   };
   return {
@@ -90,11 +94,18 @@ function setbacksOf(
   before: MemberClock | undefined,
 ): readonly Setback[] {
   if (tries === '' || process === null || before === undefined || before.process === null) return [];
-  const hasRestarted = process.boot !== before.process.boot;
+  const hasRestarted = isRestart(before.process, process);
   const failedChecks = process.failedChecks - (hasRestarted ? 0 : before.process.failedChecks);
   const times = (count: number, cause: Setback['cause']) =>
     Array.from({ length: Math.min(setbacksMax, Math.max(0, count)) }, () => ({ fingerprint, cause }));
-  return [...times(Number(hasRestarted && before.hasRun), 'restart'), ...times(failedChecks, 'failed-check')];
+  return [
+    ...times(Number(hasRestarted && !before.mayRestart), 'restart'),
+    ...times(failedChecks, 'failed-check'),
+  ];
+}
+
+function isRestart(before: Sighting['process'], now: Sighting['process']): boolean {
+  return before !== null && now !== null && before.boot !== now.boot;
 }
 
 /** The clocks in short. Time alone changes only `phase`, so the machine needs no event for each second. */

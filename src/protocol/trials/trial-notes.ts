@@ -6,6 +6,7 @@
  */
 import { byPlace, placeKey, placeOf } from '../levels/places.ts';
 import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
+import { triedPlaces } from './changed-places.ts';
 
 export interface TrialNotes {
   readonly plan: KeptPlan | null;
@@ -72,12 +73,22 @@ export function nextTrialNotes(
   }
   const others = (values: readonly DigestedValue[]) =>
     notes.failed.filter((failed) => !values.some((value) => isSameFailure(value, failed)));
-  if (change.step === 'promote') return { ...notes, failed: others(digestedValues(trial, digestOf)) };
+  const triedAt = (places: readonly Place[]) => {
+    const keys = byPlace(places);
+    return digestedValues(trial, digestOf).filter((value) => keys.has(placeKey(value)));
+  };
+  // A promoted value that no member of the trial had, such as one for an empty group, stays suspect.
+  if (change.step === 'promote')
+    return {
+      ...notes,
+      failed: others(triedAt([...new Set(trial.members.flatMap(triedPlaces(before, trial).of))])),
+    };
   if (change.failed === undefined) return null;
-  const places = byPlace(change.failed);
-  const failed = digestedValues(trial, digestOf)
-    .filter((value) => places.has(placeKey(value)))
-    .map((value) => ({ ...value, trial: trial.id, reason: change.message ?? '' }));
+  const failed = triedAt(change.failed).map((value) => ({
+    ...value,
+    trial: trial.id,
+    reason: change.message ?? '',
+  }));
   return { ...notes, failed: [...others(failed), ...failed].slice(-failedValuesMax) };
 }
 

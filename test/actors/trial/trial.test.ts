@@ -562,6 +562,15 @@ describe('the evidence for a change', () => {
     expect(await status()).toMatchObject({ state: 'passed', promotes: false });
   });
 
+  it('can be added by a wave to a trial that was forced on members which get no change', async () => {
+    await apply({ set: [release('1.7', 'south')], ...job, try_on: ['north'], force: true });
+    grove.advance(5_000);
+    expect((await status()).state).toBe('paused');
+    await settings().widenTrial({ wave: ['south'] }, actor);
+    grove.advance(bakeMs + 10_000);
+    expect(await status()).toMatchObject({ state: 'passed', promotes: false });
+  });
+
   it('is lost when its member leaves the group', async () => {
     await apply({ set: both, ...job });
     await settings().removeFromGroup({ group: 'north', members: ['node-3'] }, actor);
@@ -611,6 +620,22 @@ describe('the bake time', () => {
     expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed' });
   });
 
+  it('never begins for a member that keeps restarting before it confirms, which fails the trial', async () => {
+    await install(shop({ name: 'till', rest_ms: 10 * bakeMs }), [one]);
+    await tryRelease('1.6');
+    grove.advance(10_000);
+    for (let restarts = 0; restarts < 4; restarts += 1) {
+      expect((await status()).state).toBe('confirming');
+      await one.crash();
+      one = started(one);
+      grove.advance(10_000);
+    }
+    expect(await status()).toMatchObject({
+      state: 'aborted',
+      reason: expect.stringContaining('node-2 restarted'),
+    });
+  });
+
   // g[verify trial.methods]
   it('gives a pass that lasts while the members do, and without a pass a promotion needs force', async () => {
     await tryRelease('1.6', false);
@@ -645,6 +670,12 @@ describe('a trial in waves', () => {
     ]);
     grove.advance(bakeMs);
     expect(leader.param('release')).toBe('1.6');
+  });
+
+  it('loses no planned wave when two operators widen it at once', async () => {
+    await Promise.all([settings().widenTrial({}, actor), settings().widenTrial({}, actor)]);
+    const names = (await status()).waves?.map(({ name }) => name) ?? [];
+    expect(names).toEqual([...new Set(names)]);
   });
 
   it('is widened by hand, and aborted for all when the new wave fails', async () => {
@@ -734,6 +765,11 @@ it.each([false, true])(
     await leader.stop();
     leader = started(leader);
     grove.advance(35_000);
+    // The promotion of a value that reaches nobody proves nothing.
+    await apply({ groups: [{ name: 'empty', members: [] }] });
+    await apply({ set: [key('the bad one', 'empty')], ...job });
+    grove.advance(10_000);
+    expect((await status()).state).toBe('promoted');
     const bad = { set: [key('the bad one')] };
     expect(await apply(bad)).toMatchObject(needsForce(`failed in trial ${id}: node-2`));
     expect(await apply({ set: [key('the good one')] })).toMatchObject({ ok: true });
@@ -743,6 +779,15 @@ it.each([false, true])(
     expect(await apply(bad)).toMatchObject({ ok: true });
   },
 );
+
+it('a tried secret reaches the members of a later wave', async () => {
+  const key = (value: string) => ({ name: 'key', value, secret: true });
+  await apply({ set: [key('the earlier one')] });
+  await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
+  await apply({ set: [key('the tried one')], ...job, waves: [1] });
+  grove.advance(2 * bakeMs + 20_000);
+  expect(told()).toEqual(['started', 'widened', 'passed', 'promoted']);
+});
 
 // g[verify report.lost-after]
 it('a leader that was replaced is not lost after a version of its successor, however late its links end', async () => {

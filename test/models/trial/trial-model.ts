@@ -84,9 +84,14 @@ function judgements({ trial }: TrialMemory): readonly Possible<TrialMachine>[] {
 
 function refusals({ trial }: TrialMemory): readonly Possible<TrialMachine>[] {
   if (trial === null) return [];
+  const ways = {
+    refused: {},
+    withdrawn: { details: { withdrawn: true } },
+    overtaken: { details: { current_seq: 9 } },
+  };
   return ['ask', 'widen', 'promote', 'abort'].flatMap((step) =>
-    [{}, { details: { withdrawn: true } }].map((more) => ({
-      label: `${step} is ${'details' in more ? 'withdrawn' : 'refused'}`,
+    Object.entries(ways).map(([way, more]) => ({
+      label: `${step} is ${way}`,
       event: {
         type: 'publish.refused' as const,
         requestId: `trial.${trial.id}.${step}`,
