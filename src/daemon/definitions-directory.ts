@@ -129,7 +129,7 @@ export class DefinitionsDirectory {
       return this.#refuse(path, messageOf(error));
     }
     const parsed = parseDefinitionFile(anchorTemplates(text, dirname(path)));
-    if (!parsed.ok) return this.#refuse(path, describeProblems(parsed.problems, null).replaceAll('\n', '; '));
+    if (!parsed.ok) return this.#refuse(path, describeProblems(parsed.problems, null, '; '));
     const { definition, warnings } = parsed;
     for (const doubt of warnings) this.#log.warn({ path }, describeProblems([doubt], path));
     const before = described.get(definition.name);

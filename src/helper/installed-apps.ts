@@ -71,6 +71,6 @@ export class InstalledAppsReader {
       known?.text === text ? known.file : parseDefinitionFile(anchorTemplates(text, this.directory));
     this.#parsed.set(path, { text, file });
     if (file.ok) return file.definition.user === undefined ? null : file.definition;
-    return namesUser.test(text) ? describeProblems(file.problems, null).replaceAll('\n', '; ') : null;
+    return namesUser.test(text) ? describeProblems(file.problems, null, '; ') : null;
   }
 }

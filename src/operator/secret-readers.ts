@@ -15,7 +15,7 @@ import {
   someOf,
   withLevels,
 } from '../protocol/index.ts';
-import type { Change, Payload, Secret } from '../protocol/types.ts';
+import type { Change, Payload, Refusal, Secret } from '../protocol/types.ts';
 import type { Changed, SecretAdvice } from './contract/results.ts';
 import type { NodeControl } from './control.ts';
 
@@ -38,7 +38,7 @@ export function watchReaders(control: NodeControl, change: Change): () => Omit<C
     ];
     return {
       ...describeReaderChanges(before, after),
-      ...(advice.length === 0 ? {} : { secret_advice: advice }),
+      ...(advice.length === 0 ? {} : ({ secret_advice: advice } satisfies Partial<Changed>)),
     };
   };
 }
@@ -49,15 +49,24 @@ function payloadInForce(control: NodeControl): Payload | null {
 }
 
 // g[impl secret.new-readers]
-/** The members that became readers with `after`, and those that ceased to be. Each field is absent when it is empty. */
+/**
+ * The members that became readers with `after`, and those that ceased to be. Each field is absent when it is empty. Readers that
+ * the `refusal` of a dry run names get no note.
+ */
 export function describeReaderChanges(
   before: Payload,
   after: Payload,
   isDryRun = false,
+  refusal: Refusal | null = null,
 ): Pick<Changed, 'notes' | 'new_readers'> {
   const gained = gainedReaders(before, after);
+  const { secrets, members } = refusal?.details ?? {};
+  const named = new Set([secrets, members].flat());
+  const unnamed = gained.filter(
+    ({ secret, fingerprints }) => ![secret.name, ...fingerprints].every((name) => named.has(name)),
+  );
   const notes = [
-    ...describeReaders(after, gained, isDryRun ? 'could then read' : 'can now read').map(
+    ...describeReaders(after, unnamed, isDryRun ? 'could then read' : 'can now read').map(
       (text) => `${text}.`,
     ),
     ...formerReaderNotes(before, after),

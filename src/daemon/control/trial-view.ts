@@ -22,7 +22,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { receivedMsOf } from './history-cache.ts';
 import { readHistory } from './read-history.ts';
-import { describeTrial, listText, type TrialCourse, trialSubject } from './trial-words.ts';
+import { describeTrial, listText, type TrialCourse, trialSubject, withFullStop } from './trial-words.ts';
 
 type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
 
@@ -93,7 +93,9 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   if (trial === undefined) {
     const abort = context?.lastAbort;
     if (abort?.seq !== payload.seq) return [];
-    const text = `Version ${abort.seq} aborted the trial of version ${abort.id}: ${abort.reason.replace(/\.$/, '')}.`;
+    const text = withFullStop(
+      `Version ${abort.seq} aborted the trial of version ${abort.id}: ${abort.reason}`,
+    );
     return [{ text, mood: abort.hasFailed ? 'bad' : 'good', ...about }];
   }
   const course = runningCourse(parts);

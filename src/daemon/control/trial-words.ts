@@ -66,7 +66,12 @@ export function describeTrial(
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],
   };
   const [text, next] = words[state];
-  return { text: `${subject} ${text.replace(/\.$/, '')}.`, ...nextSteps(next) };
+  return { text: withFullStop(`${subject} ${text}`), ...nextSteps(next) };
+}
+
+/** The text may end with an operator's message, which may have its own full stop. */
+export function withFullStop(text: string): string {
+  return text.endsWith('.') ? text : `${text}.`;
 }
 
 /** "release on clinic-1 and clinic-2". */

@@ -166,14 +166,14 @@ function describe(
   older: readonly NamedMember[],
   { showsReaders = false, dry_run = false, force = false }: PublishOptions,
 ): Pick<Published, 'changes' | 'unfollowed' | 'notes' | 'new_readers'> {
-  const readers = describeReaderChanges(before, after, dry_run);
   const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
+  const readers = describeReaderChanges(before, after, dry_run, refusal);
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
     ...regroupedNotes(control, before, after, changes),
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
-    ...(readers.notes ?? []).filter((note) => refusal?.message.includes(note) !== true),
+    ...(readers.notes ?? []),
     ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
   const told = { changes, ...unfollowedNames(control, before, changes) };

@@ -10,11 +10,15 @@ export interface FileProblem {
 }
 
 /** `apps.yaml:3:9: file has …`, one line for each. */
-export function describeProblems(problems: readonly FileProblem[], name: string | null): string {
+export function describeProblems(
+  problems: readonly FileProblem[],
+  name: string | null,
+  separator = '\n',
+): string {
   return problems
     .map(({ line, column, field, problem }) => {
       const at = column === undefined ? `${line}` : `${line}:${column}`;
       return `${name === null ? 'line ' : `${name}:`}${at}: ${field} ${problem}`;
     })
-    .join('\n');
+    .join(separator);
 }

@@ -9,9 +9,12 @@ type Fields = { readonly [field: string]: Json };
 export function definitionText(shown: ShownApp): string {
   const params = shown.params.map((param) => {
     const defaults = (['required', 'description', 'secret'] as const).filter((field) => !param[field]);
-    return without(param, [...paramStateFields, ...defaults]);
+    return without(param, [
+      ...(paramStateFields satisfies readonly (keyof ShownApp['params'][number])[]),
+      ...defaults,
+    ]);
   });
-  return `${linesOf({ ...without(shown, appStateFields), params }).join('\n')}\n`;
+  return `${linesOf({ ...without(shown, appStateFields satisfies readonly (keyof ShownApp)[]), params }).join('\n')}\n`;
 }
 
 function without(fields: object, names: readonly string[]): Fields {

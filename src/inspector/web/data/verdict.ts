@@ -85,10 +85,19 @@ export function leaderVerdict({ counts, trial }: GroveStanding): Verdict {
   return { word: trial.state === 'passed' ? 'trial passed' : 'trial runs', tone: 'busy' };
 }
 
+/** The header names no version that "it" could refer to. */
+const headerWords: { readonly [stand in Stand]?: string } = {
+  lost: 'lost after a change',
+  undid: 'undid a change',
+  applying: 'applying a change',
+};
+
 function membersVerdict(counts: StandCounts): Verdict {
   const worst = worstStand(counts);
   if (worst === 'follows') return { word: 'up to date', tone: 'good' };
-  const word = countWords(worst, counts[worst] ?? 0).replace(/ it$/, ' a change');
+  const count = counts[worst] ?? 0;
+  const own = headerWords[worst];
+  const word = own === undefined ? countWords(worst, count) : `${count.toLocaleString('en')} ${own}`;
   return { word, tone: standTones[worst] };
 }
 
