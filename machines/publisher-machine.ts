@@ -1,7 +1,13 @@
 /**
- * The leader's publisher: it drafts, checks, signs and stores one change at a time, and only then lets it be sent.
- * After a start it waits until members have reported their payloads, and later whenever a member reports a newer
- * one. A leader restored from an old backup would otherwise sign a number twice.
+ * The leader's publisher turns changes into signed payloads.
+ *
+ * Members order a leader's payloads by their numbers, so a number that is signed twice gives members different settings under one
+ * version. A leader cannot tell from its own disk that it was restored from an old backup: only the members know of later payloads.
+ * So after a start the publisher holds all changes until members have said which payload they have, and again whenever one claims a
+ * newer payload. The wait has a time-out, and an operator can skip it, because the members may be off or may lie.
+ *
+ * What must always hold: changes are published one at a time, each on top of the last; a payload is on the disk before a byte of it is
+ * sent; and a refused change uses no number and no signature.
  */
 import { assign, enqueueActions, sendTo, setup } from 'xstate';
 import { isLater, isListed, type Offer, publishHearingsMin, publishQueueMax } from '../src/protocol/index.ts';

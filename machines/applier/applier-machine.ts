@@ -1,6 +1,14 @@
 /**
- * The membership applier: it judges received payloads one at a time, lets the tree forward valid ones, stores them
- * and reports the changes. Verifying and storing are actions that answer with an event within the same step.
+ * The applier decides which received payload comes into force.
+ *
+ * Payloads arrive over several links at once, in any order, and from peers that may lie. Whether one is taken depends on the payload
+ * in force, and the disk may refuse it just then. So received payloads wait as candidates in one bounded queue, and are judged one at
+ * a time. Old and known ones are dropped before their signature costs any time. Each of the others is stored, refused, kept as evidence
+ * that the leader signed one number twice, or parked: kept for later, because its date or its number is too far ahead.
+ *
+ * What must always hold: only a verified payload is forwarded or stored; `payload.applied` is sent only after the commit; and while the
+ * disk takes no write, the previous payload stays in force and the write is tried again. Verifying and storing are actions that answer
+ * with an event at once, so a payload passes this chart in one turn of the event loop.
  */
 import { type AnyActorRef, assign, cancel, enqueueActions, raise, sendTo, setup } from 'xstate';
 import {
