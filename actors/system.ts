@@ -300,7 +300,6 @@ function supervisorInput(
     ...storedGrove({ ports: options.ports, shelf, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
-    revocationVoices: store.notes().revocationVoices ?? [],
     wasInterrupted: store.wasInterrupted,
     // The clock may have been set back since a refusal was stored.
     refused: store.refused(at).map(({ hash, until }) => ({

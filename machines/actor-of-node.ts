@@ -38,6 +38,15 @@ export function watchOfTrial(system: System): AnyActorRef | undefined {
   return system.get(trialName)?.getSnapshot().children.trialWatch;
 }
 
+/** The running children of the child `id`, if that child has failed. XState stops the children of a stopped actor, but not these. */
+export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef[] {
+  const child = parent.getSnapshot().children?.[id]?.getSnapshot();
+  if (child?.status !== 'error') return [];
+  return Object.values<AnyActorRef>(child.children ?? {}).filter(
+    (orphan) => orphan.getSnapshot().status === 'active',
+  );
+}
+
 /**
  * XState knows the sender of an event only when a statechart sends it with `sendTo`. It calls inspectors first thing in
  * `send`, so only the last sender has to be remembered.

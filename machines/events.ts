@@ -322,6 +322,7 @@ export type GroveResume = {
   readonly companions: readonly string[];
   readonly book: readonly SavedRow[];
   readonly reports: RelayState['known'];
+  readonly revocationVoices?: readonly string[];
 };
 /** Close every link and stop. */
 export type Shutdown = { readonly type: 'shutdown' };

@@ -24,6 +24,7 @@ interface Queue<Context> {
 }
 
 interface EffectScope<Context> {
+  readonly self: AnyActorRef;
   /** The context with the changes of the step. */
   after(): Context;
   /** Sends the event to the node's actor of that name. An actor that does not run gets nothing. */
@@ -66,6 +67,7 @@ export function interpreter<
       context: Context;
       event: Event;
       enqueue: Enqueue;
+      self: AnyActorRef;
       system: AnyActorRef['system'];
     }) => void,
   ): Action;
@@ -76,13 +78,14 @@ export function interpreter<
   ) {
     /** An action that takes one step, on any event. */
     const take = (decide: (context: Context, event: Event) => Step<Context, Effect>): Action =>
-      base.enqueueActions(({ context, event, enqueue, system }) => {
+      base.enqueueActions(({ context, event, enqueue, self, system }) => {
         const step = decide(context, event);
         const { changes, effects } = complete?.(context, step) ?? step;
         const isChanged = hasChanges(changes);
         if (isChanged) enqueue.assign(changes);
         let after = isChanged ? undefined : context;
         const scope: EffectScope<Context> = {
+          self,
           after: () => (after ??= { ...context, ...changes }),
           tell: (name, told) => {
             const receiver: AnyActorRef | undefined = system.get(name);

@@ -50,7 +50,9 @@ type RegistryNeeds = Needs<
 const wokenAtOnceMax = 8;
 
 export function registryActor(parts: RegistryNeeds) {
+  let newest: unknown = null;
   return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self }) => {
+    newest = self;
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;
     let timer: unknown = null;
@@ -117,6 +119,8 @@ export function registryActor(parts: RegistryNeeds) {
     return () => {
       clock.clearTimeout(timer);
       clock.clearTimeout(wakeTimer);
+      // The registry of a failed actuator may stop after its replacement has taken the watches over.
+      if (newest !== self) return;
       parts.files.end();
       parts.health.end();
     };

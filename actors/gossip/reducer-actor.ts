@@ -19,7 +19,7 @@ export interface ReducerScope {
 export interface Reducer<State, Event, Input, Output> {
   /** The inspector shows the actor under this name. */
   readonly id: string;
-  begin(input: Input): ReducerStep<State, Output>;
+  begin(input: Input, system?: ReducerScope['system']): ReducerStep<State, Output>;
   step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
   /** Posts the shared part of the state on the notice board. */
   share?(state: State, scope: ReducerScope): void;
@@ -59,7 +59,7 @@ export function reducerActor<State, Event extends EventObject, Input, Output>(
   return {
     id: reducer.id,
     getInitialSnapshot: ({ self, system, defer }, input) =>
-      after(reducer.begin(input), { self, system, timers: new Timers(self) }, defer),
+      after(reducer.begin(input, system), { self, system, timers: new Timers(self) }, defer),
     start: ({ timers }, { self }) => {
       self.subscribe({ complete: () => timers.clearAll(), error: () => timers.clearAll() });
     },

@@ -37,8 +37,11 @@ export const reportsActor = reducerActor<
   Output
 >({
   id: reportsName,
-  begin: ({ ownFingerprint: fingerprint, known, standing }) => {
-    const state = initialRelay({ fingerprint, known });
+  begin: ({ ownFingerprint: fingerprint, known: stored, standing }, system) => {
+    // The input has the reports of the node's start. A replacement goes on with those of the actor that failed.
+    const posted = system && noticesOf(system).reports;
+    const { known, lost } = posted?.standing ? posted : { known: stored, lost: [] };
+    const state = { ...initialRelay({ fingerprint, known }), lost };
     // A member sends its first report right after the start.
     return standing === null
       ? { state, outputs: [] }

@@ -27,6 +27,7 @@ export function storedGrove({
     standing,
     revoked: isRevoked,
     companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
+    revocationVoices: store.notes().revocationVoices ?? [],
     book: store.peers().flatMap(knownRow),
     reports: storedReports(ports, reporter),
   };

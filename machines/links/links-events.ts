@@ -1,6 +1,6 @@
 /** The events between the links actor, the supervisor and the subscribers. */
 import type { GroveEvent } from '../grove-events.ts';
-import type { LinkStep, NodeFacts } from './links-context.ts';
+import type { LinkMemory, LinkStep, NodeFacts } from './links-context.ts';
 
 /** The actors that keep something for each link, and the endpoint, which enforces the trust gate. */
 export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLoop', 'publisher'] as const;
@@ -10,7 +10,8 @@ export type Subscriber = (typeof subscribers)[number];
 /** The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of members. */
 export type NodeChanged = {
   readonly type: 'node.changed';
-  readonly node: NodeFacts;
+  /** With the stored voices when the node returns to a grove, because the links actor forgot them when the node left. */
+  readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationVoices'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };
 /** This actor has just started: tell it of the open links. */

@@ -142,7 +142,11 @@ export type SupervisorEffect =
   | { readonly do: 'links'; readonly event: SupervisorToLinks }
   | { readonly do: 'reports'; readonly event: ToReports }
   /** Sends the links actor `node.changed`, with the context after the step. */
-  | { readonly do: 'tell-links'; readonly membersRemoved?: readonly string[] }
+  | {
+      readonly do: 'tell-links';
+      readonly membersRemoved?: readonly string[];
+      readonly stored?: Pick<LinkMemory, 'revocationVoices'>;
+    }
   | { readonly do: 'post' }
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'trial'; readonly event: SupervisorToTrial }

@@ -38,7 +38,7 @@ export function startServices(context: SupervisorContext): SupervisorStep {
 // g[impl membership.instead]
 /** Goes on with the grove that the store has kept. The children that forgot it begin anew, as after a start. */
 export function resumeGrove(context: SupervisorContext, event: GroveResume): SupervisorStep {
-  const { actor, standing, revoked, companions, book, reports } = event;
+  const { actor, standing, revoked, companions, book, reports, revocationVoices = [] } = event;
   if (standing === null) return { changes: {}, effects: [] };
   const restarts = (['applier', 'tree', 'reports', 'dialLoop'] as const).flatMap(
     (name): SupervisorEffect[] => [
@@ -49,8 +49,13 @@ export function resumeGrove(context: SupervisorContext, event: GroveResume): Sup
   const { groveId: grove_id, leaderFingerprint: leader_fp, version } = standing;
   const joined = { type: 'grove.joined' as const, grove_id, leader_fp, seq: version.seq, actor };
   return {
-    changes: { standing, revoked, companions, book, input: { ...context.input, reports } },
-    effects: [...restarts, ...refusals(context), { do: 'tell-links' }, { do: 'emit', event: joined }],
+    changes: { standing, revoked, companions, book, revocationVoices, input: { ...context.input, reports } },
+    effects: [
+      ...restarts,
+      ...refusals(context),
+      { do: 'tell-links', stored: { revocationVoices } },
+      { do: 'emit', event: joined },
+    ],
   };
 }
 

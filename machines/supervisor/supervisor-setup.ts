@@ -1,7 +1,7 @@
 /** The words of the supervisor's chart: its children and guards, and what the effects of its steps mean. */
 import { type InputFrom, setup } from 'xstate';
 import type { RequestActor } from '../../src/protocol/types.ts';
-import { linksName, peerName, replacedName, reportsName } from '../actor-of-node.ts';
+import { linksName, orphansOf, peerName, replacedName, reportsName } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { supervisorDelays } from '../delays.ts';
@@ -137,11 +137,17 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
         systemId: name,
         input: inputs[name]?.(after()) ?? {},
       }),
-    stop: (enqueue, { id }) => enqueue.stopChild(id),
+    // g[impl membership.supervision]
+    stop: (enqueue, { id }, { self }) => {
+      // Peer actors end with their links, which the next links actor closes with an error so that the peers dial again.
+      const orphans = id === linksName ? [] : orphansOf(self, id);
+      for (const orphan of orphans) enqueue.sendTo(orphan, { type: 'xstate.stop' });
+      enqueue.stopChild(id);
+    },
     'forgive-later': (enqueue) => enqueue.raise({ type: 'restart.forgiven' }, { delay: 'restartForgiven' }),
-    'tell-links': (enqueue, { membersRemoved }, { after }) => {
+    'tell-links': (enqueue, { membersRemoved, stored }, { after }) => {
       const { standing, revoked, companions, join, publishes } = after();
-      const node = { standing, revoked, companions, join, publishes };
+      const node = { standing, revoked, companions, join, publishes, ...stored };
       enqueue.sendTo(linksName, { type: 'node.changed', node, membersRemoved } satisfies NodeChanged);
     },
     post: (enqueue, _effect, { after }) => {

@@ -56,6 +56,23 @@ describe('join --instead', () => {
     });
   });
 
+  it('does not make a node forget the word of its removal, which a new invite then ends', async () => {
+    const directory = grove.directory();
+    const nodes = await grove.formed(2, (number) => (number === 2 ? { directory } : {}));
+    const [leader, member] = nodes as [TestNode, TestNode];
+    await member.stop();
+    await leader.change({ kind: 'revoke', fp: member.fingerprint });
+    const again = grove.node(2, { directory });
+    grove.advance(10_000);
+    grove.network.cut(leader.transport, again.transport);
+    expect(await until(grove, instead(again, leader))).toMatchObject({ ok: false });
+    expect(again.state).toEqual({ member: { following: 'suspectedRevoked' } });
+    grove.network.mend(leader.transport, again.transport);
+    await leader.change({ kind: 'invite', member: again.member });
+    grove.advance(700_000);
+    expect([again.seq, again.store.notes().revocationVoices]).toEqual([leader.seq, []]);
+  });
+
   it('leaves a leader its whole grove when the join fails, and the members follow it on', async () => {
     const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
     const other = grove.node(3);

@@ -1,5 +1,6 @@
 /** Actors that fail: each is replaced and the node goes on, until it happens too often. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { AnyActorRef } from 'xstate';
 import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
@@ -89,11 +90,14 @@ describe('an actor that fails is replaced', () => {
       grove.advance(60_000);
       const links = Object.keys(node.context.links);
       expect(links).toHaveLength(index === 1 ? 2 : 1);
+      const { children = {} } = node.system.supervisor.system.get(name).getSnapshot();
       failActor(node, name);
       expect(await leader.set('greeting', name)).toMatchObject({ ok: true });
       grove.advance(15_000);
       const states = verdictsOf(leader.system, leader.clock)?.members.map(({ verdict }) => verdict.state);
       expect(states, name).toEqual(['up-to-date', 'up-to-date', 'up-to-date']);
+      const statuses = Object.values<AnyActorRef>(children).map((child) => child.getSnapshot().status);
+      expect(statuses, name).not.toContain('active');
       expect(node.system.enrolments.peers(), name).toHaveLength(links.length);
       expect(node.system.linkCount(), name).toBe(links.length);
       // A new dial loop begins its first round before it hears of the links, and the newer of two links stays.
@@ -103,6 +107,33 @@ describe('an actor that fails is replaced', () => {
     // The peer actors of the failed links actor end after their parent, and XState warns of nothing else.
     for (const [warning] of warn.mock.calls)
       expect(warning).toMatch(/done\.actor\.peer.*stopped actor "links/);
+  });
+
+  // g[verify membership.supervision]
+  it("the leader still knows each member's state after its reports actor has failed", async () => {
+    const [leader, , off] = (await grove.formed(3)) as [TestNode, TestNode, TestNode];
+    grove.advance(60_000);
+    await off.stop();
+    grove.advance(120_000);
+    const states = () => verdictsOf(leader.system, leader.clock)?.members.map(({ verdict }) => verdict.state);
+    failActor(leader, 'reports');
+    expect(states()?.toSorted()).toEqual(['off', 'up-to-date', 'up-to-date']);
+  });
+
+  // g[verify membership.supervision]
+  it('a join is answered when the links actor fails while the inviter is greeted', async () => {
+    const [leader, member] = [grove.node(1), grove.node(2)];
+    await leader.found();
+    await leader.change({ kind: 'invite', member: member.member });
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    member.transport.onSend = () => {
+      member.transport.onSend = () => {};
+      member.clock.setTimeout(() => failActor(member, 'links'), 0);
+    };
+    expect(await member.join(leader)).toMatchObject({ ok: false });
+    expect([member.state, member.system.linkCount()]).toEqual(['outside', 0]);
+    expect(await member.join(leader)).toMatchObject({ ok: true });
   });
 
   // g[verify membership.supervision]
