@@ -9,9 +9,8 @@ import {
   parseNamedAddress,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../protocol/types.ts';
-import type { PeerStatus } from './control.ts';
+import type { NodeControl, PeerStatus } from './control.ts';
 import { refuse } from './errors.ts';
-import type { MethodNode } from './method.ts';
 
 const ownAddressesMax = 8;
 /** Members before the node's private addresses. More would push those out of the invite. */
@@ -23,7 +22,7 @@ const earlyMembersMax = 3;
  * addresses, other linked members, and reached members without a link. Members behind NAT and the `invited` one are left out.
  */
 export function buildInvite(
-  node: Pick<MethodNode, 'control' | 'dialableAddresses'>,
+  node: { readonly control: NodeControl; dialableAddresses(): readonly string[] },
   invited?: string,
 ): Verdict<Invite, Refusal> {
   const status = node.control.status();
