@@ -19,7 +19,7 @@ export interface DialCallbacks {
   failed(failure: DialFailure): void;
 }
 
-type Handshake = Pick<WireTarget, 'alpn' | 'unreachable'>;
+type Handshake = Pick<WireTarget, 'alpn' | 'isUnpinned' | 'unreachable'>;
 
 /** Begins a handshake over TCP through the proxy. */
 export type ProxyDial = (to: HostPort, handshake: Handshake) => Wire;
@@ -215,6 +215,7 @@ class Dial {
     const attempt: Attempt = { carrier, failure: null };
     const wire = carrier.connect({
       alpn: this.#target.alpn,
+      isUnpinned: this.#target.fingerprint === null,
       unreachable: (code, detail) => {
         attempt.failure ??=
           detail === undefined

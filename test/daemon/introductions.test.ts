@@ -52,7 +52,7 @@ describe.each([true, false])('with quic %s', (quic) => {
     await office.close();
 
     const site = await start(joiner.dataDir);
-    const seen = { line: '', streams: 0, closed: 0 };
+    const seen = { line: '', streams: 0, closed: 0, address: '' };
     hub.register({
       alpn: introductionAlpn,
       trust: () => null,
@@ -60,7 +60,9 @@ describe.each([true, false])('with quic %s', (quic) => {
       streamsPerConnectionMax: 1,
       accept: (connection) => {
         connection.onStream(() => (seen.streams += 1));
-        connection.onClosed(() => (seen.closed += 1));
+        connection.onClosed(() =>
+          Object.assign(seen, { closed: seen.closed + 1, address: connection.address }),
+        );
         connection.openStream('unidirectional')?.write(utf8Bytes(`${seen.line}\n`));
       },
     });
@@ -81,6 +83,8 @@ describe.each([true, false])('with quic %s', (quic) => {
       ),
     );
     expect(seen.streams).toBe(0);
+    // Over TCP, other dials begin with the port at which the node listens.
+    if (!quic) expect(seen.address).toBe('127.0.0.1:0');
   });
 
   // g[verify dial.introduction]

@@ -53,7 +53,7 @@ export class TcpCarrier implements Carrier {
   }
 
   // t[impl dial.socket]
-  connect({ alpn, address, source, unreachable }: WireTarget): TlsWire {
+  connect({ alpn, address, source, isUnpinned, unreachable }: WireTarget): TlsWire {
     const isAnywhere = source.address.kind === 'unspecified';
     const raw = createConnection({
       host: address.ip,
@@ -61,7 +61,7 @@ export class TcpCarrier implements Carrier {
       noDelay: true,
       ...(isAnywhere ? {} : { localAddress: source.address.ip }),
     });
-    const ownPort = this.#listens ? source.address.port : 0;
+    const ownPort = this.#listens && isUnpinned !== true ? source.address.port : 0;
     const ends = { host: address.ip, port: address.port, ownPort };
     return this.#wire({ socket: this.#secure(raw, alpn), raw, direction: 'outbound', ...ends, unreachable });
   }
