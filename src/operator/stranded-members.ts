@@ -85,7 +85,7 @@ export function strandedWithout(
   const dialable = new Set(hubs);
   const dependants = new Set(
     fleet.peers
-      .filter((peer) => !dialable.has(peer) && !reachesLeader(peer, fleet))
+      .filter((peer) => !dialable.has(peer) && !reachesLeader(peer, fleet, hub))
       .map((peer) => peer.fingerprint),
   );
   return fleet.members.filter((member) => {
@@ -100,8 +100,12 @@ export function strandedWithout(
 /** The members that can be dialled. Where some have a public address, a private one serves its own site only. */
 function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
   const dialable = peers.filter((peer) => dialledAt(peer).length > 0);
-  const inPublic = dialable.filter((peer) => !dialledAt(peer).every(isPrivateAddress));
+  const inPublic = dialable.filter(isInPublic);
   return inPublic.length > 0 ? inPublic : dialable;
+}
+
+function isInPublic(peer: KnownPeer): boolean {
+  return !dialledAt(peer).every(isPrivateAddress);
 }
 
 function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
@@ -125,10 +129,14 @@ function keepsAnswering(
 }
 
 function reachesLeader(
-  { connected, last_connected_at, behind_nat }: KnownPeer,
+  { connected, last_connected_at, behind_nat, addresses: [address = ''] }: KnownPeer,
   { wasDialled }: FleetEvidence,
+  hub: KnownPeer,
 ): boolean {
-  return connected || (last_connected_at !== null && (wasDialled || behind_nat !== true));
+  if (connected) return true;
+  // A machine that was set up in the leader's own network may have been shipped to its site since.
+  if (isInPublic(hub) && isPrivateAddress(address)) return false;
+  return last_connected_at !== null && (wasDialled || behind_nat !== true);
 }
 
 function knowsHub(

@@ -42,6 +42,16 @@ it.each<[string, boolean, Case]>([
   ['there is no other hub', true, {}],
   ['it has never joined', false, { site: { state: 'invited', seq: null } }],
   ['it is linked with the leader', false, { site: { connected: true } }],
+  [
+    'it was set up beside the leader, and shipped',
+    true,
+    { site: { ...at('192.168.1.3:7891'), connected: false } },
+  ],
+  [
+    'it has reached the leader from afar',
+    false,
+    { site: { addresses: [elsewhere], last_connected_at: before } },
+  ],
   ['it can be dialled itself', false, { site: { reached_at: elsewhere } }],
   ['a second hub runs', false, { second }],
   ['the second hub is off', true, { second: { ...second, state: 'off' } }],
