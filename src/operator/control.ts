@@ -185,6 +185,8 @@ export interface MemberStanding extends NextSteps {
   readonly lost?: boolean;
   /** The version after which it was lost, also an earlier one; null if it was not. */
   readonly lost_after?: number | null;
+  /** That version if it is the likely cause of the loss, and else null. */
+  readonly cause_seq?: number | null;
   /** Why apps of the member do not follow, each with a sentence. */
   readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
   /** The version and the features of its program; null for an older program and without a report. */

@@ -1,6 +1,7 @@
 /** What the leader says of sites behind NAT when their hub is off or has restarted. */
 import { expect, it, onTestFinished } from 'vitest';
 import { verdictsOf } from '../../actors/index.ts';
+import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { assert, isLikelyCause } from '../../src/protocol/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { World } from '../../src/simulation/world/world.ts';
@@ -26,6 +27,79 @@ function seen(world: World, node: number): string {
   const isBlamed = isLikelyCause(evidence, verdict, verdicts.wanted);
   return [verdict.state, verdict.cause, isBlamed && 'blamed'].filter(Boolean).join(' ');
 }
+
+/** What the leader's operator is told of a node. */
+function told(world: World, node: number) {
+  const { process, store, fingerprint: ownFingerprint } = world.leader;
+  assert(process !== null, 'the leader runs');
+  const { system, clock } = process;
+  const parts = { system, store, clock, ownFingerprint, startedMs: 0, loopbackOnly: false };
+  const { members } = rolloutOf(parts, 'UTC');
+  return members.find(({ fingerprint }) => fingerprint === world.node(node).fingerprint);
+}
+
+// g[verify report.cut-off] g[verify report.words]
+it('says "not heard since" the last report of a site whose hub is off, until there is word of it', () => {
+  const world = started([1]);
+  const heardAt = told(world, 4)?.heard_at;
+  world.run(3 * minute);
+  world.node(1).crash();
+  world.publish('innocent');
+  world.run(2 * minute);
+  expect(told(world, 4)).toMatchObject({
+    text: `not heard since ${heardAt?.slice(11, 16)}`,
+    cause_seq: null,
+  });
+  world.node(1).start();
+  world.run(minute);
+  expect(told(world, 4)?.text).toBe('up to date');
+});
+
+// g[verify report.cut-off] g[verify report.lost-after]
+it('does not count a site as lost after a version that came while it was cut off, however often its hub restarts', () => {
+  const world = started([1]);
+  world.node(4).crash();
+  for (const state of ['silent', 'off']) {
+    world.node(1).crash();
+    world.run(minute);
+    world.publish(`before the site is ${state}`);
+    world.run(5_000);
+    world.node(1).start();
+    world.run(45_000);
+    expect(told(world, 4)?.state).toBe(state);
+    world.run(minute);
+    expect(told(world, 4)).toMatchObject({ state: 'off', lost_after: null });
+  }
+});
+
+// g[verify report.lost]
+it('does not take a report that waited at the hub while the leader was away as a sign of life', () => {
+  const world = started([1]);
+  world.leader.crash();
+  world.node(4).crash();
+  world.run(minute);
+  world.node(4).start();
+  world.run(minute);
+  world.node(4).crash();
+  world.run(3 * minute);
+  world.leader.start();
+  world.run(2 * minute);
+  expect([seen(world, 3), seen(world, 4)]).toEqual(['up-to-date', 'off']);
+});
+
+// g[verify report.lost-links]
+it('notices the loss of a site that dies as soon as it is heard again after a restart of its hub', () => {
+  const world = started([1]);
+  world.network.cut((from, to) => [from, to].includes(4));
+  world.node(1).crash();
+  world.node(1).start();
+  world.run(minute);
+  world.network.mendAll();
+  expect(world.runUntil(() => seen(world, 4) === 'up-to-date', minute)).toBe(true);
+  world.node(4).crash();
+  world.run(2 * minute);
+  expect(seen(world, 4)).toBe('off');
+});
 
 // g[verify report.cut-off] g[verify report.witness]
 it('does not vouch for a site that died while its hub restarted, and hears the others again', () => {

@@ -185,6 +185,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const isDated = sinceMs !== null && (state === 'off' || state === 'silent' || state === 'behind');
   const current = heard?.report.hash === newest.hash ? troubles : [];
   const groups = scene.groups.get(fingerprint);
+  const lost = lostOf(scene, member);
   const words = describeMember({
     state,
     fingerprint,
@@ -193,7 +194,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     troubles: current,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: isDated ? scene.say(sinceMs) : null,
-    lost: lostOf(scene, member),
+    lost,
     isHere,
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
@@ -206,6 +207,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     state,
     lost: lostAfter?.seq === newest.seq,
     lost_after: lostAfter?.seq ?? null,
+    cause_seq: lost?.isSoon === true ? lost.seq : null,
     since: sinceMs === null ? null : scene.dateOf(sinceMs),
     seq: held.length === 0 ? null : seq,
     heard_at: heard === null ? null : scene.dateOf(heard.heardMs),
@@ -251,6 +253,7 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
     state: 'unknown',
     lost: false,
     lost_after: null,
+    cause_seq: null,
     text:
       offMs !== null ? `no link since ${scene.say(offMs)}` : holds ? `has version ${seq}` : 'not known here',
     reason: 'only the leader hears from every member',

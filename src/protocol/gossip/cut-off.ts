@@ -8,7 +8,7 @@
  * witness has a witness in turn, up to a member that is linked with the leader. A member is cut off while one process in this
  * chain is gone. Only a new report that names a running witness ends that, and an old report that arrives late does not.
  */
-import type { MemberEvidence, Wanted } from './member-standing.ts';
+import type { CutOff, MemberEvidence, Wanted } from './member-standing.ts';
 import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
 import type { KnownReport, RelayState } from './report-relay.ts';
 
@@ -30,38 +30,48 @@ type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
 export function findCutOffs(
   { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: LeaderKnowledge,
   presences: ReadonlyMap<string, Presence>,
-): (fingerprint: string) => number | null {
+): (fingerprint: string) => CutOff | null {
   const byPrefix = new Map([...presences.keys()].map((fp) => [witnessPrefixOf(fp), fp]));
-  const found = new Map<string, number | null>();
+  const found = new Map<string, CutOff | null>();
 
-  function cutOffMs(fingerprint: string): number | null {
+  function cutOffOf(fingerprint: string): CutOff | null {
     const heard = known.get(fingerprint);
     if (heard === undefined || presences.get(fingerprint)?.link !== null) return null;
     if (!found.has(fingerprint)) {
       // Reports of different ages can name each other's authors. This entry ends the walk around such a circle.
       found.set(fingerprint, null);
       const witness = detailsOf(heard.report).witness ?? heard.bringer;
-      if (witness !== undefined) found.set(fingerprint, goneMs(witness, heard));
+      if (witness !== undefined) found.set(fingerprint, cutOffBy(witness, heard));
     }
     return found.get(fingerprint) ?? null;
   }
 
   /** Since when the witness of this report is revoked, restarted, off or cut off itself. */
-  function goneMs({ prefix, boot }: Witness, { report, heardMs }: KnownReport): number | null {
+  function cutOffBy({ prefix, boot }: Witness, { report, heardMs }: KnownReport): CutOff | null {
     const fingerprint = byPrefix.get(prefix) ?? '';
     const presence = presences.get(fingerprint);
     if (presence === undefined)
-      return wanted.versions.find(({ seq }) => seq > report.seq)?.publishedMs ?? heardMs;
+      return since(wanted.versions.find(({ seq }) => seq > report.seq)?.publishedMs ?? heardMs);
     const { link, loss, isAwaited } = presence;
     const witness = known.get(fingerprint);
     const reportedBoot = witness === undefined ? null : detailsOf(witness.report).boot;
     if ((link?.boot ?? reportedBoot ?? boot) !== boot) {
       const isUnreported = reportedBoot === boot && fingerprint !== ownFingerprint;
-      return isUnreported ? nowMs : Math.max(heardMs, witness?.restartedMs ?? startedMs);
+      if (isUnreported) return since(nowMs);
+      const ended = witness?.ended?.findLast((process) => process.boot === boot);
+      return {
+        knownMs: Math.max(heardMs, ended?.goneMs ?? heardMs),
+        awaitedMs: Math.max(heardMs, ended?.replacedMs ?? startedMs),
+      };
     }
     if (link !== null) return null;
-    return isAwaited ? startedMs : (loss?.sinceMs ?? cutOffMs(fingerprint));
+    if (isAwaited) return since(startedMs);
+    return loss === null ? cutOffOf(fingerprint) : since(loss.sinceMs);
   }
 
-  return cutOffMs;
+  return cutOffOf;
+}
+
+function since(knownMs: number): CutOff {
+  return { knownMs, awaitedMs: knownMs };
 }

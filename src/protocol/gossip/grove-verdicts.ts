@@ -67,13 +67,13 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
     return { fp, label, presence };
   });
   // Only the leader has the reports of all witnesses.
-  const cutOffMs =
+  const cutOffOf =
     payload.leader_fp === ownFingerprint
       ? findCutOffs(grove, new Map(presences.map(({ fp, presence }) => [fp, presence])))
       : () => null;
   const members = presences.map(({ fp, label, presence }, index): JudgedMember => {
     const evidence: MemberEvidence = {
-      cutOffMs: cutOffMs(fp),
+      cutOff: cutOffOf(fp),
       hasConflict: conflicts.has(fp),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...presence,

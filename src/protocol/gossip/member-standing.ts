@@ -70,6 +70,14 @@ export interface MemberVerdict {
 
 type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 
+/** Nobody would report the loss of a member (`cut-off.ts`). */
+export interface CutOff {
+  /** Since when the leader knows that. */
+  readonly knownMs: number;
+  /** Since when it expects the member to find a new way: the same time, or when the member's hub came back. */
+  readonly awaitedMs: number;
+}
+
 /** Everything that a node knows of one member. */
 export interface MemberEvidence {
   /** The newest report, its arrival, and since when the member's reports have had this content. */
@@ -81,8 +89,7 @@ export interface MemberEvidence {
     readonly sendsReports: boolean;
   } | null;
   readonly loss: Loss | null;
-  /** Since when the leader knows that nobody would report this member's loss (`cut-off.ts`). */
-  readonly cutOffMs?: number | null;
+  readonly cutOff?: CutOff | null;
   /** This node started or took over a moment ago, and has not heard the member yet. */
   readonly isAwaited: boolean;
   /** Of an awaited member: when it was linked or heard last. */
@@ -122,10 +129,10 @@ export const reportFreshMs = 65 * 60_000;
 
 // g[impl report.standing]
 export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
-  const { heard, link, loss, cutOffMs = null } = member;
+  const { heard, link, loss, cutOff = null } = member;
   const { newest } = wanted;
-  if (cutOffMs !== null && !member.isAwaited && (loss === null || loss.isPresumed === true))
-    return judgeCutOff(member, cutOffMs, wanted, nowMs);
+  if (cutOff !== null && !member.isAwaited && (loss === null || loss.isPresumed === true))
+    return judgeCutOff(member, cutOff, wanted, nowMs);
   if (link === null && loss !== null) return judgeOff(member, loss, wanted, nowMs);
   if (member.hasConflict) return verdict('failing', null, 'identity-conflict');
   if (link === null && member.isAwaited) return verdict('silent', member.seenMs ?? null, 'awaited');
@@ -199,10 +206,12 @@ function judgeLacking({ heard, link }: MemberEvidence, wanted: Wanted, nowMs: nu
 
 // g[impl report.cut-off]
 /** The member has a minute to find another way to a leader that has links. After that, waits treat it like a member that is off. */
-function judgeCutOff(member: MemberEvidence, cutOffMs: number, wanted: Wanted, nowMs: number): MemberVerdict {
-  const sinceMs = member.heard?.heardMs ?? cutOffMs;
-  const knownMs = Math.min(cutOffMs, sinceMs + reportFreshMs);
-  if (member.loss === null && nowMs < knownMs + linkedWithinMs) return verdict('silent', sinceMs, 'cut-off');
+function judgeCutOff(member: MemberEvidence, cutOff: CutOff, wanted: Wanted, nowMs: number): MemberVerdict {
+  const sinceMs = member.heard?.heardMs ?? cutOff.knownMs;
+  const knownMs = Math.min(cutOff.knownMs, sinceMs + reportFreshMs);
+  const awaitedMs = Math.min(cutOff.awaitedMs, sinceMs + reportFreshMs);
+  if (member.loss === null && nowMs < awaitedMs + linkedWithinMs)
+    return verdict('silent', sinceMs, 'cut-off');
   return { ...judgeOff(member, { sinceMs, knownMs, hasLeft: false }, wanted, nowMs), cause: 'cut-off' };
 }
 
@@ -212,11 +221,11 @@ const likelyCauseMs = 15 * 60_000;
 // g[impl report.likely-cause]
 /** Whether the version after which a member was lost is the likely cause of that loss. */
 export function isLikelyCause(
-  { heard, cutOffMs = null }: MemberEvidence,
+  { heard, cutOff = null }: MemberEvidence,
   { lostAfter, sinceMs }: MemberVerdict,
   { versions }: Wanted,
 ): boolean {
-  if (lostAfter === null || cutOffMs !== null) return false;
+  if (lostAfter === null || cutOff !== null) return false;
   const { seq, publishedMs } = lostAfter;
   const previousMs = versions.findLast((version) => version.seq < seq)?.publishedMs ?? publishedMs;
   // A program without reports was heard for as long as its link lasted.

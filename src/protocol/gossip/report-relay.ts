@@ -11,7 +11,8 @@
  *
  * What must always hold:
  * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
- * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it.
+ * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it. The
+ *   node's own report may make way for one that is due.
  * - A node keeps one report of each member, the one with the highest count. That bounds every list here.
  * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
  *
@@ -45,14 +46,24 @@ export interface KnownReport {
   readonly isRelayed?: boolean;
   /** On the leader: the neighbour that brought a relayed report. It stands in for the witness that older programs do not name. */
   readonly bringer?: Witness;
-  /** When the first report of the author's present process came, if an earlier process had reported. */
-  readonly restartedMs?: number | undefined;
+  /** On the leader: the author's last processes before the present one, the latest last. */
+  readonly ended?: readonly EndedProcess[];
   /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
   /** On the leader: losses in earlier reports of this author, for which the newest has no room, or which a restart forgot. */
   readonly earlierLost?: readonly LostLink[];
 }
+
+/** A process of a member that has started again. Reports of others may still name it as their witness. */
+interface EndedProcess {
+  readonly boot: string;
+  /** Since when the leader knows it to be gone, and when the next process first reported. */
+  readonly goneMs: number;
+  readonly replacedMs: number;
+}
+
+const endedProcessesMax = 4;
 
 /** A genuine report. `heardMs`: set for an old report that a member hands on to a new leader. */
 export interface VerifiedReport {
@@ -67,6 +78,8 @@ export interface RelayLink {
   readonly readsReports: boolean;
   /** The peer's process, as a report names it. */
   readonly witness?: Witness;
+  /** Since when the peer had been lost when this link came up. */
+  readonly lostMs?: number;
   /** The count of the leader's report that the peer had last, and its rank then. */
   readonly leaderCount: number;
   readonly rank: number;
@@ -112,6 +125,8 @@ export interface RelayState {
   readonly lost: readonly LostLink[];
   /** The witness that our own report names (see `cut-off.ts`). It is the neighbour towards the leader, if there was one. */
   readonly witness?: Witness | undefined;
+  /** There was no such neighbour. Another one is the witness, until this node finds a way to the leader. */
+  readonly lackedWay?: boolean;
   /** Nothing can be written to the disk. */
   readonly isDegraded: boolean;
   /** Authors whose reports are to be handed on. */
@@ -458,12 +473,18 @@ class Turn {
       return;
     }
     this.state.owes = null;
-    // g[impl report.witness]
-    this.state.witness = this.#up()?.witness;
+    this.#chooseWitness(this.state.standing);
     this.outputs.push({ do: 'make-report', isForced: owes === 'publish' });
     this.state.restMs =
       owes === 'publish' ? this.#shortRest : Math.min(relayTimes.restMax, this.state.restMs * 2);
     this.#wait('report', this.state.restMs);
+  }
+
+  // g[impl report.witness]
+  #chooseWitness(standing: RelayStanding): void {
+    const up = this.#up();
+    this.state.lackedWay = up === undefined;
+    this.state.witness = this.#leads ? undefined : (up ?? nearestOf(this.#informed(standing)))?.witness;
   }
 
   #publishOwn(report: Report | null, now: number): void {
@@ -502,11 +523,13 @@ class Turn {
   // Links.
 
   #greet({ linkId, fingerprint, readsReports, boot }: Extract<RelayEvent, { type: 'link.greeted' }>): void {
+    const loss = this.state.lost.find(({ fp }) => fp === fingerprint);
     const link: RelayLink = {
       linkId,
       fingerprint,
       readsReports,
       ...(boot !== undefined && { witness: { prefix: witnessPrefixOf(fingerprint), boot } }),
+      ...(loss !== undefined && { lostMs: loss.sinceMs }),
       leaderCount: 0,
       rank: 0,
       batches: 0,
@@ -514,13 +537,24 @@ class Turn {
       isSilent: false,
     };
     this.state.links = [...this.state.links, link];
-    if (this.state.lost.some(({ fp }) => fp === fingerprint)) {
-      this.state.lost = this.state.lost.filter(({ fp }) => fp !== fingerprint);
-      this.#owe('change');
-    }
+    if (loss !== undefined) this.#endLoss(fingerprint);
     if (fingerprint === this.state.standing?.leaderFingerprint) this.#tellLossesAgain();
     if (readsReports) this.#tellLeaderOver(link);
     if (this.state.outbox.length > 0) this.#handOnSoon();
+  }
+
+  // g[impl report.lost-links]
+  /**
+   * A site whose only link is back still holds the report that names its hub as lost. If that were the site's last word, the hub's
+   * report of its death would read as a broken link between two running members. So a new report takes its place.
+   */
+  #endLoss(peer: string): void {
+    const { fingerprint, standing, links, lost, outbox } = this.state;
+    this.state.lost = lost.filter(({ fp }) => fp !== peer);
+    const hasWaited = links.length === 1 && outbox.includes(fingerprint);
+    const isOutdated = hasWaited && peer !== standing?.leaderFingerprint;
+    if (isOutdated) this.state.outbox = outbox.filter((author) => author !== fingerprint);
+    this.#owe(isOutdated ? 'publish' : 'change');
   }
 
   // g[impl report.lost-links]
@@ -651,15 +685,18 @@ class Turn {
   #note(
     reports: readonly VerifiedReport[],
     now: number,
-    from: Pick<RelayLink, 'fingerprint' | 'witness'> | undefined,
+    from: Pick<RelayLink, 'fingerprint' | 'witness' | 'lostMs'> | undefined,
   ): void {
     if (reports.length === 0) return;
     const noted = reports.map(({ fingerprint, report, heardMs = now }): [string, KnownReport] => {
       const before = this.state.known.get(fingerprint);
       const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : heardMs;
       const isRestarted = before !== undefined && detailsOf(before.report).boot !== detailsOf(report).boot;
-      const restartedMs = isRestarted ? heardMs : before?.restartedMs;
       const isRelayed = from?.fingerprint !== fingerprint;
+      const ended =
+        this.#leads && isRestarted
+          ? withEndOf(before, heardMs, isRelayed ? undefined : from.lostMs)
+          : before?.ended;
       const earlierLost =
         this.#leads && before !== undefined
           ? earlierLosses(before, report, this.state.known, isRestarted)
@@ -670,17 +707,23 @@ class Turn {
         sinceMs,
         isRelayed,
         ...(this.#leads && isRelayed && from?.witness !== undefined && { bringer: from.witness }),
-        ...(restartedMs !== undefined && { restartedMs }),
+        ...(ended !== undefined && { ended }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };
       // This node's own report of an earlier process may come back as a reminder.
       return [fingerprint, fingerprint === this.state.fingerprint ? known : withBoot(known, before)];
     });
-    this.state.known = this.state.known.with(noted);
+    this.#keep(noted);
+    if (this.#leads) this.#keep(noted.flatMap((row) => datedByWitness(row, this.state.known)));
+  }
+
+  #keep(rows: readonly [string, KnownReport][]): void {
+    if (rows.length === 0) return;
+    this.state.known = this.state.known.with(rows);
     if (this.state.unsaved.length === 0) this.#wait('save', relayTimes.save);
     this.state.unsaved = withMore(
       this.state.unsaved,
-      reports.map(({ fingerprint }) => fingerprint),
+      rows.map(([fingerprint]) => fingerprint),
     );
   }
 
@@ -796,7 +839,7 @@ class Turn {
       // They wait for a link over which the leader can be reached.
       if (up === undefined) return;
       this.#handTo(up);
-      if (this.state.witness === undefined && up.witness !== undefined) this.#owe('change');
+      if (this.state.lackedWay === true && up.witness !== undefined) this.#owe('change');
     }
     if (this.state.outbox.length > 0) this.#handOnSoon();
     else this.#confirm();
@@ -980,6 +1023,32 @@ function isNearer(
 function saysTheSame(one: Report, other: Report): boolean {
   const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
   return one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
+}
+
+/** Adds the process that made the report `last`. `lostMs`: when the leader's own link with it broke. */
+function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): readonly EndedProcess[] {
+  const goneMs = lostMs < last.heardMs ? replacedMs : lostMs;
+  const process = { boot: detailsOf(last.report).boot ?? '', goneMs, replacedMs };
+  return [...(last.ended ?? []), process].slice(-endedProcessesMax);
+}
+
+// g[impl report.lost]
+/**
+ * A report can wait at a hub for as long as the leader is away, so its arrival is no sign of life. When the witness that it names
+ * reports the author as lost, the report is older than that loss. Returns such reports, dated back.
+ */
+function datedByWitness(
+  [witness, heard]: readonly [string, KnownReport],
+  known: RelayState['known'],
+): [string, KnownReport][] {
+  return lostLinksOf(heard).flatMap(({ fp, sinceMs }): [string, KnownReport][] => {
+    const last = known.get(fp);
+    if (last === undefined || last.heardMs <= sinceMs + travelMsMax || last.heardMs > heard.heardMs)
+      return [];
+    const named = detailsOf(last.report).witness;
+    if (named?.prefix !== witnessPrefixOf(witness) || named.boot !== detailsOf(heard.report).boot) return [];
+    return [[fp, { ...last, heardMs: sinceMs, sinceMs: Math.min(last.sinceMs, sinceMs) }]];
+  });
 }
 
 // g[impl report.conflicts]
