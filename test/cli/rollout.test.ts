@@ -241,3 +241,14 @@ it('a promotion must reach another member, also when the leader fails in other a
   settle();
   expect(await run('grove trial --timeout 0')).toMatchObject(unfollowed('not followed everywhere: '));
 });
+
+// g[verify report.likely-cause]
+it('a wait blames no version for a member that was not heard after the version before', async () => {
+  await node.own.set('motd', 'missed');
+  await node.own.set('motd', 'next');
+  await westport.crash();
+  settle();
+  const { error } = JSON.parse((await run('--json grove rollout --timeout 0')).stderr);
+  expect(error.details.lost).toEqual(['Westport']);
+  expect(error.message).not.toContain('likely cause');
+});

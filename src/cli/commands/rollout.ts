@@ -394,8 +394,12 @@ function failUnlessThrough(ended: EndedRollout | null): void {
       details: { seq, members: missing, lost, overtaken },
     });
   }
+  // A leader of version 0.2.0 sends no `cause_seq`, and takes the version for the cause of every such loss.
+  const blamed = labelsOf(
+    ended.answer.members.filter(({ label, cause_seq }) => cause_seq !== null && lost.includes(label)),
+  );
   const ofLost =
-    lost.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(lost)}.`;
+    blamed.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(blamed)}.`;
   const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;
   const details = { seq, members: missing, lost };
   throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
