@@ -33,6 +33,7 @@ import {
   type LinkStep,
   membersToDial,
   nothing,
+  voicesAfter,
 } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 import { endOf } from './subscribers.ts';
@@ -327,7 +328,7 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   return removedAt > (standing?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
 }
 
-/** A new payload lists this node, so earlier reports of its removal were about an older one. */
+/** Forgets the reports of this node's removal that a new payload outdates. */
 export function forgetVoices(
   { revocationVoices, standing, join, publishes }: LinkFacts,
   { node }: NodeChanged,
@@ -336,7 +337,10 @@ export function forgetVoices(
   const isStarting = standing === null && join === null && !publishes;
   if (isStarting || revocationVoices.length === 0 || node.revoked || node.standing === standing)
     return nothing;
-  return { changes: { revocationVoices: [] }, effects: [] };
+  return {
+    changes: { revocationVoices: voicesAfter({ revocationVoices, standing }, node.standing) },
+    effects: [],
+  };
 }
 
 /** The dial loop's word passes through this actor, so that it reaches the publisher after the greeting of the last member. */

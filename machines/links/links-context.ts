@@ -1,5 +1,5 @@
 /** The context of the links actor, and the type of its steps. The context is plain JSON. */
-import { isLater } from '../../src/protocol/index.ts';
+import { isLater, isListed, isSameLine } from '../../src/protocol/index.ts';
 import type { PeerEntry, RequestActor, Version } from '../../src/protocol/types.ts';
 import type { SupervisorToDialLoop } from '../dial/dial-events.ts';
 import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
@@ -153,4 +153,21 @@ export function isCatchingUp(context: LinkFacts): boolean {
 /** The field that marks a greeting after a crash; no field for other greetings. */
 export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<LinkRecord, 'recovering'> {
   return recovering ? { recovering } : {};
+}
+
+// g[impl removal.no-take-over]
+/**
+ * The members whose word of this node's removal still counts under its next payload. A payload of another leader, or of a new line, lists
+ * the node anew. A leader's own next version proves nothing, and drops only the word of members that it removes.
+ */
+export function voicesAfter(
+  { revocationVoices, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,
+  next: Standing | null,
+): readonly string[] {
+  const goesOnLeading =
+    standing?.role === 'leader' &&
+    next?.role === 'leader' &&
+    standing.groveId === next.groveId &&
+    isSameLine(standing.version, next.version);
+  return goesOnLeading ? revocationVoices.filter((voice) => isListed(next.members, voice)) : [];
 }

@@ -20,7 +20,7 @@ import type {
   PublishUnchanged,
   StoreDegraded,
 } from '../events.ts';
-import { isCatchingUp } from '../links/links-context.ts';
+import { isCatchingUp, voicesAfter } from '../links/links-context.ts';
 import {
   nothing,
   type SupervisorContext,
@@ -64,7 +64,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
   // The links actor forgets the voices too, but the next state depends on them now.
   return {
-    changes: { revocationVoices: [], ...taken },
+    changes: { revocationVoices: voicesAfter(context, standing), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
   };
 }
@@ -85,7 +85,13 @@ function companionsOf({ standing, revoked, companions }: SupervisorContext): rea
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { standing, actor } = event;
   return {
-    changes: { standing, revoked: false, companions: [], revocationVoices: [], ...bookAfter(context, event) },
+    changes: {
+      standing,
+      revoked: false,
+      companions: [],
+      revocationVoices: voicesAfter(context, standing),
+      ...bookAfter(context, event),
+    },
     effects: [
       { do: 'tree', event: verifiedOfPublished(context, event) },
       ...spread(context, event),

@@ -76,6 +76,9 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
 
   const told = grove.node(1, { directory: first });
   grove.advance(35_000);
+  const set = [{ name: 'release', kind: 'text', value: '3' }] as const;
+  expect(await told.change({ kind: 'params', set, unset: [] }, force)).toMatchObject({ ok: true });
+  expect(told.context.revocationVoices).toEqual([witness.fingerprint]);
   await told.stop();
   const old = grove.node(1, { directory: first });
   expect(old.context.revocationVoices).toEqual([witness.fingerprint]);

@@ -62,3 +62,18 @@ it('a revoked leader that takes the grove back is a problem on every node that h
   await expectToFollow(next, again);
   for (const node of [next, again]) expect(codesOf(node).join()).not.toContain('removed-key');
 });
+
+// g[verify removal.key-leads]
+it('a recovery on a revoked member is a problem until a second one confirms it', async () => {
+  const [office, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  const key = join(office.dataDir, 'stick');
+  await office.run('grove', 'recovery-key', 'create', key);
+  await expectToFollow(office, site);
+  await office.run('grove', 'revoke', 'site');
+  await expectToFollow(office, site);
+  for (const isProblem of [true, false]) {
+    await site.run('grove', 'take-over', '--recovery-key', key);
+    await expectToFollow(site, office);
+    for (const node of [office, site]) expect(codesOf(node).includes('removed-key-leads')).toBe(isProblem);
+  }
+});

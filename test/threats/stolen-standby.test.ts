@@ -40,7 +40,8 @@ it('before its revocation a stolen standby leads, cannot make a recovery key, an
   await office.run('grove', 'recovery-key', 'create', key);
   expect(readdirSync(office.dataDir).join()).not.toContain('recovery');
   await office.run('grove', 'take-over', '--recovery-key', key);
-  await office.run('grove', 'revoke', 'standby');
+  expect(codesOf(office)).toContain('removed-key-leads');
+  await office.run('grove', 'revoke', 'standby', '--recovery-key', key);
   await thief.attempt('grove', 'take-over', '--although-removed');
   const back = await restarted(off);
   await expectToFollow(office, back);

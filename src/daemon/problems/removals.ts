@@ -45,10 +45,8 @@ function removedKeys(parts: ControlSources): readonly Problem[] {
 function removedLeader({ store }: ControlSources): readonly Problem[] {
   const { removedLeader: alarm } = store.notes();
   if (alarm == null) return [];
-  const { fingerprint, label, removedAtSeq: seq, mayHaveRecoveryKey } = alarm;
-  return [
-    problemOf('removed-key-leads', { name: label ?? shortFingerprint(fingerprint), seq, mayHaveRecoveryKey }),
-  ];
+  const { fingerprint, label, removedAtSeq: seq, ...how } = alarm;
+  return [problemOf('removed-key-leads', { name: label ?? shortFingerprint(fingerprint), seq, ...how })];
 }
 
 // g[impl terms.key-before-grant]

@@ -19,6 +19,8 @@ export interface RemovedLeader {
   readonly removedAtSeq: number;
   /** The grove had no recovery key when this key took it, or this key may have made it. A recovery then proves nothing. */
   readonly mayHaveRecoveryKey: boolean;
+  /** It came by a recovery. That may be the operator's, on a member that a thief had removed, but no node can tell. */
+  readonly hasRecovered: boolean;
 }
 
 // g[impl removal.recovery-key-origin]
@@ -55,10 +57,8 @@ export function removedLeaderAfter(
     // The operator has the key that the first leader made. A recovery on that node is expected only if a standby had taken the grove from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, held));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
-    // The operator has recovered the grove on a member that a thief had removed.
-    if (isRecovery && !mayHaveRecoveryKey) continue;
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
-    return { fingerprint, label, removedAtSeq, mayHaveRecoveryKey };
+    return { fingerprint, label, removedAtSeq, mayHaveRecoveryKey, hasRecovered: isRecovery };
   }
   return null;
 }

@@ -108,13 +108,18 @@ export const problemTable = {
       name,
       seq,
       mayHaveRecoveryKey,
+      hasRecovered,
     }: {
       name: string;
       seq: number;
       mayHaveRecoveryKey: boolean;
+      hasRecovered?: boolean;
     }) => {
+      const foundAgain = run(step('grove found-again', '--force', '--from', String(seq)));
+      if (hasRecovered === true && !mayHaveRecoveryKey)
+        return say`${name} was revoked in version ${seq}, and has taken the grove with the recovery key. If that was you, confirm it: on the leader, ${run(step('grove take-over', '--recovery-key', 'FILE'))} once more. If not, a thief has that key: on a member that you trust, ${foundAgain}`;
       const way = mayHaveRecoveryKey
-        ? say`It may have the recovery key, or make one: on a member that you trust, ${run(step('grove found-again', '--force', '--from', String(seq)))}`
+        ? say`It may have the recovery key, or make one: on a member that you trust, ${foundAgain}`
         : say`On a member that you trust, ${run(step('grove take-over', '--recovery-key', 'FILE', '--from', String(seq)))}`;
       return say`${name} was revoked in version ${seq}, and its key has taken the grove since: the settings may be a thief's. ${way}`;
     },

@@ -190,7 +190,11 @@ function holds(
   event: Extract<SupervisorEvent, { standing: Standing }>,
 ): SupervisorMemory {
   const revoked = 'revokesUs' in event && event.revokesUs;
-  return { ...memory, standing: heldOf(event.standing), revoked, ...(revoked ? {} : { voices: [] }) };
+  const goesOnLeading = memory.life === 'leading' && event.standing.role === 'leader';
+  const voices = memory.voices.filter(
+    (voice) => revoked || (goesOnLeading && event.standing.members.includes(voice)),
+  );
+  return { ...memory, standing: heldOf(event.standing), revoked, voices };
 }
 
 function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean {

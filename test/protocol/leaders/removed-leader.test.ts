@@ -64,12 +64,13 @@ it('a removed leader does not hide behind a hand-over, or behind a recovery key 
   ]);
 });
 
-it('a recovery on a removed member is an alarm if that member made the key as a successor', () => {
+it('a recovery on a removed member is an alarm, which a second one ends unless that member made the key as a successor', () => {
   const taken = handed(start, leader, member);
   const withKey = after(taken, member, makeKey);
   const [origin, held] = [recoveryKeyOrigin(taken, withKey), after(withKey, leader, { kind: 'take-over' })];
-  expect(alarms(member, origin, held, recovered(held, member))).toEqual([true]);
-  expect(alarms(other, origin, held, recovered(held, other))).toEqual([false]);
+  const twice = (by: Signer) => [recovered(held, by), recovered(recovered(held, by), by)];
+  expect(alarms(member, origin, held, ...twice(member))).toEqual([true, true]);
+  expect(alarms(other, origin, held, ...twice(other))).toEqual([true, false]);
 });
 
 it('a removed member that got the grove from the leader is no alarm, also on a node that missed its new invite', () => {
@@ -78,6 +79,8 @@ it('a removed member that got the grove from the leader is no alarm, also on a n
 
 it('a replaced founder that comes back with a copy of the recovery key is an alarm', () => {
   const withKey = after(start, leader, makeKey);
-  for (const held of [handed(withKey, leader, member), recovered(withKey, member)])
+  const granted = after(withKey, leader, { kind: 'standby', add: true, fp: member.fingerprint });
+  const taken = after(granted, member, { kind: 'take-over' });
+  for (const held of [taken, handed(withKey, leader, member), recovered(withKey, member)])
     expect(alarms(leader, recoveryKeyOrigin(start, withKey), held, recovered(held, leader))).toEqual([true]);
 });
