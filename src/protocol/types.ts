@@ -398,8 +398,8 @@ export interface SecretEdit extends Place {
 /** Changes of groups and values that make one version. */
 export interface SettingsEdit {
   /**
-   * The edit is the difference to a state that may be outdated, so it does not ask for new readers of secrets: not by the groups of a
-   * `file`, and by no part of an earlier version from the `history`. Absent: the operator named each part.
+   * The edit is the difference to a state that may be outdated, a `file` or an earlier version from the `history`, so it asks for no new
+   * readers of secrets. Absent: the operator named each part.
    */
   readonly derivedFrom?: 'file' | 'history';
   readonly groups?: readonly GroupEdit[];

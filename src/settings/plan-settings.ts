@@ -122,6 +122,8 @@ class Planner {
     this.#addLevel(file, undefined, '');
     this.#addGroups(groups);
     this.#addMembers(members);
+    // A list of groups, also an empty one, tells the leader that the readers come from a file. Released nodes would refuse a new field.
+    if (this.#secrets.size > 0) this.#request.groups ??= [];
     const isEmpty = this.#request.set.length + groups.length === 0;
     if (this.#options.prune && !isEmpty) this.#addPruning();
     const hasPlain = [...this.#values.values()].some((value) => !isSealed(value));

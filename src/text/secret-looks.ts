@@ -18,7 +18,7 @@ const plainValues =
 
 /** A line of a configuration file, such as `DB_PASSWORD=…`. */
 const assignments =
-  /^[ \t]{0,32}(?:export )?["']?([\w.-]{1,64})["']?[ \t]{0,32}[:=][ \t]{0,9}["']?([^\s"'][^\n"']{3,99})/gm;
+  /^[ \t]{0,32}(?:export |- |ENV |Environment=)?["']?([\w.-]{1,64})["']?[ \t]{0,32}[:=][ \t]{0,9}["']?([^\s"'][^\n"']{3,99})/gm;
 
 /** What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its length. */
 const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { secretsByKey } from '../../src/protocol/index.ts';
 import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import { ctl } from '../cli/ctl.ts';
-import { groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
+import { groveOf, type OperatedNode, openedBy, operatedNode, payloadOf } from './secret-nodes.ts';
 
 const seeds = Array.from({ length: Number(process.env.READER_SEEDS ?? 1) }, (_, index) => index + 1);
 const rounds = 4;
@@ -90,6 +90,7 @@ class Operator {
       () => this.#oldFile(),
       () => this.#oldFile(),
       () => plain('rename', member(), this.#fresh()),
+      () => plain('rename', member(), `site-${1 + random.below(4)}`),
       () => maybeForced('rename', member(), this.#member().label, '--replace'),
       () => plain('revoke', this.#held.members.length > 4 ? member() : 'nobody'),
       () => admitting('standby', 'add', member()),
@@ -156,12 +157,6 @@ class Operator {
     return this.#pick(this.#files.slice(-8));
   }
 
-  /** `--replace` says that the new machine is the old one from now on, also in the files. */
-  replaceInFiles(label: string, fp: string): void {
-    for (const [index, file] of this.#files.entries())
-      if (file.stdin?.includes(`"${label}"`)) this.#files[index] = { ...file, names: { 'site-key': [fp] } };
-  }
-
   async #newMachine(group: string): Promise<Command> {
     if (this.machines.length >= machinesMax) return { words: ['grove', 'status'] };
     if (this.#random.chance(0.7)) {
@@ -226,8 +221,6 @@ it.each(seeds)(
       const printed = await operator.run(command);
       const { words, names = {}, admits = false } = command;
       typed.push(`${words.join(' ')} ${command.stdin ?? ''}${printed === null ? ' (refused)' : ''}`);
-      if (printed !== null && words.includes('--replace'))
-        operator.replaceInFiles(words[3] ?? '', words[2] ?? '');
       const { leader_fp, standby = [], trial, groups = [] } = payloadOf(leader);
       const isWanted = ({ fp, name, place, text }: Opening) => {
         const ofName = before.filter((old) => old.name === name);
@@ -253,3 +246,46 @@ it.each(seeds)(
   },
   180_000,
 );
+
+async function groveWithFiles() {
+  const [office, one, two] = (await groveOf('one', 'two')) as [OperatedNode, OperatedNode, OperatedNode];
+  for (const { fingerprint } of [one, two])
+    await expect.poll(() => office.control.isHeardSoon(fingerprint, { byReport: true })).toBe(true);
+  const apply = (file: object, ...flags: string[]) =>
+    ctl(['--data-dir', office.dataDir, 'grove', 'apply', '-', ...flags], {
+      stdin: JSON.stringify(file),
+      env: { KEY: 'from-file' },
+    });
+  await office.run('set', 'vpn-key', 'first', '--kind', 'password', '--for', 'one');
+  return { office, two, apply };
+}
+
+const fileWith = (readers = {}) => ({ set: { 'vpn-key': { kind: 'password', env: 'KEY', ...readers } } });
+
+// g[verify secret.unasked-readers]
+it('a file renews a secret, and gives it a new reader only with --force', async () => {
+  const { office, two, apply } = await groveWithFiles();
+  expect(await apply(fileWith({ for: ['one'] }))).toMatchObject({ exitCode: 0 });
+  const forAll = fileWith({ for_all: true });
+  for (const file of [fileWith({ for: ['one', 'two'] }), { members: { two: fileWith() } }, forAll])
+    expect(await apply(file)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/two.*--force/) });
+  expect(openedBy(two, office)).toEqual([]);
+  await apply(forAll, '--force');
+  expect(openedBy(two, office)).toEqual(['from-file']);
+});
+
+// g[verify secret.new-readers]
+it('the readers that a trial names get its value by a wave, and not the value of a file that aborts it', async () => {
+  const { office, two, apply } = await groveWithFiles();
+  const app = { app: 'vpn', params: [{ name: 'key', kind: 'password' }], follow: { key: 'vpn-key' } };
+  const added = await ctl(['--data-dir', two.dataDir, 'apps', 'apply', '-'], { stdin: JSON.stringify(app) });
+  expect(added.exitCode, added.stderr).toBe(0);
+  await office.run('set', 'vpn-key', 'tried', '--for-all', '--try-on', 'one', '--force');
+  expect((await apply(fileWith({ for: ['two'] }))).stderr).toContain('two could then read vpn-key');
+  expect(openedBy(two, office)).toEqual([]);
+  // A wave takes a member once the leader has heard of its app.
+  await expect.poll(() => office.run('grove', 'trial', 'widen', 'two')).not.toContain('nothing published');
+  expect(openedBy(two, office)).toEqual(['tried']);
+  await office.run('grove', 'trial', 'promote', '--force');
+  expect(openedBy(two, office)).toEqual(['tried']);
+});

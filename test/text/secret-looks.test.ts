@@ -16,6 +16,8 @@ describe('a param', () => {
       `a secret, by its name ${name}`,
     ]),
     ['shop-env', 'PORT=80\nDB_PASSWORD=hunter2\n', 'a password'],
+    ['compose', 'environment:\n  - DB_PASSWORD=hunter2\n', 'a password'],
+    ['unit', '[Service]\nEnvironment="PGPASSWORD=hunter2"\n', 'a password'],
     ['tls', '-----BEGIN EC PRIVATE KEY-----\nMHc', 'a private key'],
     ['ssh', '-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', 'a private key'],
     ['config', 'user: app\npassword: correct-horse\n', 'a password'],

@@ -65,7 +65,7 @@ function refuseNewer({ request, secrets }: SettingsPlan, options: RequestOptions
     (place) => typeof place !== 'string' && 'on' in place,
   );
   const needs = [
-    ...(request.groups !== undefined || hasLevels ? ['groups or values for single members'] : []),
+    ...((request.groups ?? []).length > 0 || hasLevels ? ['groups or values for single members'] : []),
     ...(secrets.length > 0 ? [`secrets in a file (${secrets.join(', ')})`] : []),
     ...(options.prune === true ? ['--prune'] : []),
     ...(options.try_on === undefined ? [] : ['--try-on']),

@@ -124,7 +124,7 @@ function planEdit(
   {
     set = [],
     unset = [],
-    groups = [],
+    groups,
     prune = false,
     dry_run,
     force = false,
@@ -132,7 +132,7 @@ function planEdit(
 ): Verdict<PlannedEdit, Refusal> {
   const names = new Names(held);
   const lists = new Map<string, readonly string[]>();
-  for (const group of groups) {
+  for (const group of groups ?? []) {
     const name = names.spellGroup(group.name);
     if (lists.has(name))
       return refuse('invalid_request', `groups: ${name} is given twice`, { field: 'groups' });
@@ -157,11 +157,11 @@ function planEdit(
     ...values.value.edit,
     unset: removed,
     groups: editGroups(held, lists),
-    ...(lists.size === 0 ? {} : { derivedFrom: 'file' as const }),
+    ...(groups === undefined ? {} : { derivedFrom: 'file' as const }),
   };
   const edit = prune ? withPruned(held, listed, lists) : listed;
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
-  if (dropsAny && set.length + groups.length === 0)
+  if (dropsAny && set.length + lists.size === 0)
     return refuse(
       'invalid_request',
       'prune: no value and no group is given, so everything would be removed',

@@ -13,7 +13,7 @@ import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
 import { byPlace, placeKey } from '../levels/places.ts';
 import { memberFingerprints } from '../payload/member-list.ts';
-import type { Change, Payload, Refusal, SealedValue, SettingsEdit } from '../types.ts';
+import type { Change, Payload, Refusal, SealedValue, SettingsEdit, Trial } from '../types.ts';
 import { leaderAndStandbys } from './exposure.ts';
 import { readersOf, secretsOf } from './secrets.ts';
 
@@ -40,7 +40,7 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
   // A member that takes over with the recovery key gets no key by that.
   const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
   return allSecrets(after).flatMap((secret) => {
-    const compared = earlierValues(earlier, secret);
+    const compared = earlierValues(earlier, secret, before.trial);
     if (compared.length === 0) return [];
     const lists = compared.map((old) => meantReaders(before, old));
     const meant = meantReaders(after, secret);
@@ -84,13 +84,13 @@ export function refuseUnaskedReaders(
   const unasked = gainedReaders(before, after).filter((gained) => !isAskedFor(gained, edit, before, after));
   if (unasked.length === 0) return null;
   // Jobs pass --force to skip the leader's wait after a start, so it must not also stand for a forgotten --on.
-  const opened = edit.derivedFrom === 'history' ? undefined : unasked.find(({ opensToAll }) => opensToAll);
+  const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
   if (opened === undefined && isForced) return null;
   const who = describeReaders(after, unasked, 'could then read');
   const remedy =
     opened === undefined
       ? 'Use --force if that is meant'
-      : `So far ${opened.secret.name} is only for some members: name the readers with --on or --for, or confirm with --for-all (in a file: for_all)`;
+      : `So far ${opened.secret.name} is only for some members: name the readers with --on or --for, or confirm with --for-all (in a file: for_all, and --force)`;
   return {
     code: 'requirements_invalid',
     message: [...who, remedy].join('. '),
@@ -104,15 +104,19 @@ export function refuseUnaskedReaders(
 
 function isAskedFor(
   { secret, fingerprints }: GainedReaders,
-  { derivedFrom, groups = [], secrets = [] }: SettingsEdit,
+  edit: SettingsEdit,
   before: Payload,
   after: Payload,
 ): boolean {
-  if (derivedFrom === 'history') return false;
+  if (edit.derivedFrom !== undefined) return false;
   const group = after.groups?.find(({ name }) => name === secret.on);
   const listed = setOf(before.groups?.find(({ name }) => name === secret.on)?.members ?? []);
   if (group !== undefined && fingerprints.some((fp) => !listed.has(fp)))
-    return derivedFrom === undefined && groups.length > 0;
+    return (edit.groups ?? []).length > 0;
+  return namesReaders(edit, secret);
+}
+
+function namesReaders({ secrets = [] }: SettingsEdit, secret: SealedValue): boolean {
   const given = byPlace(secrets).get(placeKey(secret));
   return given !== undefined && (given.on !== undefined || given.for !== undefined);
 }
@@ -173,12 +177,18 @@ function allSecrets(payload: Payload): readonly SealedValue[] {
   return [...secretsOf(payload), ...levelSecrets(payload)];
 }
 
-/** A value that moved, as to a member's replacement, keeps its sealed text. */
+/**
+ * A value that moved, as to a member's replacement, keeps its sealed text. The readers that a trial names hold for its own values, which
+ * keep its number, and not for a value that aborts the trial or is set beside it.
+ */
 function earlierValues(
   earlier: readonly SealedValue[],
-  { name, on, value }: SealedValue,
+  { name, on, value, seq }: SealedValue,
+  trial: Trial | undefined,
 ): readonly SealedValue[] {
-  const ofName = earlier.filter((old) => old.name === name);
+  const all = earlier.filter((old) => old.name === name);
+  const counted = trial === undefined ? all : all.filter((old) => old.seq !== trial.id || seq === trial.id);
+  const ofName = counted.length > 0 ? counted : all;
   const same = ofName.filter((old) => old.on === on || (value !== '' && old.value === value));
   return same.length > 0 ? same : ofName;
 }
