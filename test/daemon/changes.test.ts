@@ -242,6 +242,9 @@ describe('groups', () => {
     await leader.run('set', 'own', 'x', '--on', 'b');
     const exported = fileOn(leader, await leader.run('grove', 'export'));
     await leader.run('grove', 'invite', 'c'.repeat(64), 'c', '--group', 'north');
+    // The file lacks this group, which its token's first machine makes.
+    await leader.run('grove', 'token', 'create', '--group', 'east');
+    await leader.run('grove', 'invite', 'd'.repeat(64), 'd', '--group', 'east');
     await leader.run('grove', 'revoke', 'b');
     const warning = expect.stringContaining('b, which was revoked');
     expect(await leader.json('grove', 'apply', exported, '--prune')).toMatchObject({

@@ -16,7 +16,7 @@ import type { Caller } from '../change.ts';
 import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { publishBesideTrial } from './beside-trial.ts';
-import { editGroups } from './groups.ts';
+import { editGroups, groupsOfTokens } from './groups.ts';
 import { Names } from './names.ts';
 import { type PlannedEdit, publishSettings, type SettingsOptions } from './publish.ts';
 import { refuseTried } from './trial.ts';
@@ -39,7 +39,7 @@ export async function applySettings(
     const set = [{ name: unmarked.name, kind: unmarked.kind, value: '' }];
     return publishSettings(call, held.value, { edit: { set }, secretValues: [] }, request);
   }
-  const planned = planEdit(held.value, request);
+  const planned = planEdit(held.value, request, groupsOfTokens(call));
   if (!planned.ok) return planned;
   // What to remove was found by comparing with this version, and may be something else on top of another one.
   const isCompared = request.prune === true || (request.groups ?? []).length > 0;
@@ -129,6 +129,7 @@ function planEdit(
     dry_run,
     force = false,
   }: Omit<SettingsRequest, 'set'> & { readonly set?: readonly GivenValue[] | undefined },
+  keptGroups: readonly string[] = [],
 ): Verdict<PlannedEdit, Refusal> {
   const names = new Names(held);
   const lists = new Map<string, readonly string[]>();
@@ -159,7 +160,13 @@ function planEdit(
     groups: editGroups(held, lists),
     ...(groups === undefined ? {} : { derivedFrom: 'file' as const }),
   };
-  const edit = prune ? withPruned(held, listed, lists) : listed;
+  const edit = prune
+    ? withPruned(
+        held,
+        listed,
+        new Set([...lists.keys(), ...keptGroups.map((name) => names.spellGroup(name))]),
+      )
+    : listed;
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
   if (dropsAny && set.length + lists.size === 0)
     return refuse(
@@ -265,7 +272,7 @@ function presentValues(held: Payload) {
 
 // i[impl settings.prune]
 /** Also removes the plain values that the edit does not name, and the unlisted groups on which no value stays. */
-function withPruned(held: Payload, edit: SettingsEdit, listed: ReadonlyMap<string, unknown>): SettingsEdit {
+function withPruned(held: Payload, edit: SettingsEdit, listed: ReadonlySet<string>): SettingsEdit {
   const { set = [], secrets = [], unset = [] } = edit;
   const unsetKeys = new Set(unset.map(placeKey));
   const named = new Set([...set, ...secrets].map(placeKey));
