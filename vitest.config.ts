@@ -16,7 +16,7 @@ const measuredTests = 'test/browser/load.test.ts';
 const pictures =
   isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
 
-/** These play with real processes, as a whole, what cheaper tests prove in parts. Only a long run has them. */
+/** These tests repeat with real processes what cheaper tests prove in parts, so only a long run includes them. */
 const repetitions = isLongRun
   ? []
   : [

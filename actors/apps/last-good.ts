@@ -54,8 +54,9 @@ export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
 
 // g[impl change.undo-retried]
 /**
- * What the next try of an undo runs. A definition that only names another check, process or unit runs nothing when it is applied,
- * and may stay unconfirmed for months. What the last good one names may be gone by then, so after two failures the two take turns.
+ * The state that the next attempt of an undo runs. A new definition that only names another check, process or unit runs nothing
+ * when it is applied, and may stay unconfirmed for months. By then the check, process or unit of the last good definition may be
+ * gone. So after two failures the attempts alternate between the new definition and the last good one.
  */
 export function undoTargetOf(needs: GoodNeeds, row: AppRow): LastGood | null {
   const { phase, definition } = row;
@@ -97,7 +98,7 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
   );
 }
 
-/** The copy to store while the app takes the definition `next`, or a tried value. Null: there is nothing to go back to. */
+/** The copy to store while the app takes the definition `next`, or a tried value. Null when the app has no last good state. */
 export function copyLastGood(
   needs: GoodNeeds,
   row: AppRow,

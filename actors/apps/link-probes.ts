@@ -47,7 +47,10 @@ export class LinkProbes {
     this.#links = links;
   }
 
-  /** Before a change: which new connections can be made. `inherited` is that of an unconfirmed change, and must still pass. */
+  /**
+   * Finds which new connections can be made before a change. `inherited` is the target of an earlier, unconfirmed change, and
+   * must still pass.
+   */
   findTarget(
     asker: AnyActorRef,
     inherited: LinkTarget | null,

@@ -22,8 +22,9 @@ export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: Begun
 /**
  * Whether the newest waiting version only takes back values that the app has, as `undo` and `revert` do.
  *
- * No payload names an undo, so a member knows it by the values. A switch that is turned on and off looks the same, and must not
- * restart a whole fleet at once. So only a change counts that is taken back while it spreads, or within as long again.
+ * A payload does not say that it is an undo, so the member compares values. A flag that an operator turns on and later off looks
+ * like an undo, but must not restart a whole fleet at once. So a change counts as taken back only within twice the app's
+ * `spread`.
  */
 export function takesChangeBack(
   { ports }: HistoryNeeds,

@@ -28,7 +28,10 @@ export interface RollCallSources {
   readonly nowMs: number;
 }
 
-/** The roll call that begins with this node's first payload as the leader. A leader that handed over has left nothing out. */
+/**
+ * The roll call that begins with this node's first payload as the leader. A hand-over needs no roll call, because the new leader
+ * has the old leader's last version.
+ */
 export function rollCallOfTakeover(before: Payload, first: Payload): RollCall | null {
   if (before.now === true && before.standby?.[0]?.leader_fp === first.leader_fp) return null;
   const awaited = first.members.filter(({ fp }) => fp !== first.leader_fp && fp !== before.leader_fp);

@@ -58,7 +58,7 @@ export class HealthWatch {
   #count = 0;
   /** The trial that the apps know of. */
   #trialId: number | undefined;
-  /** The failed checks of all apps in the newest trial. A check that passes takes none of them back. */
+  /** The failed checks of all apps in the newest trial. A passed check does not reset the count. */
   #failed = { trial: 0, count: 0 };
 
   constructor(parts: HealthParts) {
@@ -102,7 +102,7 @@ export class HealthWatch {
     return isAnswered ? { is: 'followed' } : { is: 'waiting', trouble: { app, code: 'health-awaited' } };
   }
 
-  /** For the leader, which begins the bake time again at each failure, also at one that it hears of late. */
+  /** The number of failed checks in this trial. A count lets the leader restart the bake time also for a failure that it hears of late. */
   failuresIn(trial: number): number {
     return this.#failed.trial === trial ? this.#failed.count : 0;
   }

@@ -36,7 +36,7 @@ export function askNewest(context: DialContext): DialStep {
   return ask(context, openWaysIn(context));
 }
 
-/** Asks at the first of `wanted`, as far as there is room. */
+/** Asks the addresses of `wanted` for an introduction, in order, until `introductionsMax` questions are open. */
 function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
   const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
   const chosen = wanted.filter(({ isBeingAsked }) => !isBeingAsked).slice(0, room);

@@ -190,7 +190,7 @@ function modeOf({ mode, owner }: Made, otherwise: number): number {
   return mode ?? (owner.gid === undefined ? otherwise : otherwise | groupReads);
 }
 
-/** Words to follow the file's name; null when the file is as it should be. */
+/** How the file differs from the rendered one, as words to follow its name in a message; null when they match. */
 function differenceOf(held: HeldFile, made: Made): string | null {
   if (!held.bytes.equals(made.bytes)) return 'has another content';
   const mode = modeOf(made, held.mode);

@@ -107,7 +107,7 @@ function hasEnded({ state, promotes }: TrialAnswer): boolean {
   return ['promoted', 'aborted', 'paused'].includes(state) || (state === 'passed' && !promotes);
 }
 
-/** A trial that a newer one has followed. Null from a node of version 0.2.0, which answers for the newest only. */
+/** Asks for a trial that is no longer the newest. Null from a node of version 0.2.0, which answers for the newest only. */
 async function askEarlier({ request }: CommandContext, id: number): Promise<TrialAnswer | null> {
   try {
     return (await request('/grove/trial', { id })).trial;

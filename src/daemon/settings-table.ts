@@ -27,7 +27,7 @@ export interface Setting {
   readonly schema: z.ZodType;
   /** The value of the field when no source has the setting. Without one, the field is absent then, and also for `false`. */
   readonly default?: Json;
-  /** What an absent field means, where a source could also say so. */
+  /** The value to show for a setting that is not set and has no `default`. */
   readonly whenAbsent?: Json;
   /** The address that `true` stands for. */
   readonly whenTrue?: string;

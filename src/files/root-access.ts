@@ -61,7 +61,7 @@ export function inDataDirectory<Result>(
   }
   if (!isRootsNode && asUser(owner, () => entryAt(`${resolve(directory)}/.`)) !== undefined)
     return asUser(owner, work);
-  // Either the node is root's, or a directory on the way is closed to the owner, who then cannot come in between.
+  // Either root owns the node, or its owner cannot enter a parent directory and so cannot swap a path for a link.
   for (const name of names) safePath(join(directory, name));
   return work();
 }
@@ -125,7 +125,7 @@ export function refuseUnsafeLinks(directory: string, depth = 1): void {
     if (!entry.isFile()) refuseUnsafeLinks(join(directory, entry.name), depth + 1);
 }
 
-/** Undefined where nothing can be seen. The use of such a path then fails with the system's own error. */
+/** Undefined when `lstat` fails. The use of such a path then fails with the system's own error. */
 function entryAt(path: string): Stats | undefined {
   try {
     return lstatSync(path);

@@ -25,6 +25,6 @@ export interface NotesStore {
   notes(): GroveNotes;
   /** Replaces the given notes durably, and leaves the others. */
   keepNotes(notes: GroveNotes): void;
-  /** The labels that members had before they were removed or renamed. A grove that replaces this one keeps them. */
+  /** The labels that members had before they were removed or renamed. The node keeps these labels when it changes groves. */
   formerLabels(): readonly string[];
 }

@@ -12,8 +12,8 @@ export interface SecretChoices {
 
 // i[impl settings.seal-looks]
 /**
- * For a name that is no secret yet. `isPublished`: the grove has this very text as a plain value. Sealing would hide nothing then, and
- * would stop the apps that follow the param.
+ * Whether a param that is not a secret yet becomes one. `isPublished`: the grove already has this text as a plain value. Sealing
+ * would then hide nothing, and would stop the apps that follow the param.
  */
 export function becomesSecret(
   {

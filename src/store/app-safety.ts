@@ -80,7 +80,7 @@ export function safetyTable({
     return needsPrepare({ definition, prepared }) ? (definition.prepare?.timeout_ms ?? 0) : 0;
   }
 
-  /** `queuedMs`: the turns of other apps, and each `prepare`, that it may have to wait for. */
+  /** `queuedMs`: how long the app may have to wait for the runs of other apps and for each `prepare`. */
   function toRow(
     { app, phase_json, hold_json, isPending }: SafetyColumns,
     times: Times,
@@ -155,7 +155,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
 }
 
 const acceptSql = 'UPDATE apps SET has_good_values = 1, last_good_json = NULL WHERE name = ?';
-/** The phase of an app that is not stopped any more, and that of one which is stopped for the reason `@why`. */
+/** SQL for an app's phase after it is resumed, and after it is stopped for the reason `@why`. */
 export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
 export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
 

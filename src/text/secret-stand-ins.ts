@@ -63,7 +63,7 @@ export function standInProblem(text: string): string | null {
   return problemAmong([...wrappings, ...references], text);
 }
 
-/** The same for the forms that are a mistake in any value and in a whole file. */
+/** Like `standInProblem`, but only for the forms that are a mistake in any value and in a whole file. */
 export function wrappingProblem(text: string): string | null {
   return problemAmong(wrappings, text);
 }

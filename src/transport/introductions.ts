@@ -18,7 +18,7 @@ export const introductionAlpn = 'bes.introduce/1';
 
 /** Each connection holds one version in its send buffer. Members that find no room ask again. */
 const connectionsMax = 32;
-/** The line has to keep the least rate over each such span. */
+/** The interval over which an arriving introduction must keep the minimum transfer rate. */
 const lookMs = 15_000;
 const newline = Uint8Array.of(0x0a);
 

@@ -38,7 +38,7 @@ interface Drafted extends FileDraft {
 
 /** The seal of a new file that was taken away again: its absence is no drift. */
 const takenAway = 'taken away';
-/** What a file is made from that somebody else wrote and the node has put back. */
+/** The `madeFrom` of a file that somebody else wrote and an undo restored. The mark keeps the node from taking the file for its own. */
 const putBackForOthers = 'put back';
 
 // g[impl apps.prepare]
@@ -199,7 +199,7 @@ function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure |
 export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequest): Ending {
   if (step === 'accept') {
     const open = readJournal(run);
-    // Newer values that gave the same files have not been written down.
+    // Newer values that gave the same files are not in the journal yet.
     return closeJournal(run, open?.placed === undefined ? open?.good : { ...open.placed, values });
   }
   const command = definition.confirm?.command ?? null;

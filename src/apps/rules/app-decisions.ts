@@ -1,8 +1,8 @@
 /**
  * Every decision about an app: what runs next, and which phase follows from how it ended.
  *
- * An app has the definition and values that it should have, and its last good state: the definition, values and files
- * with which it last worked. Nobody may be near the machine, so the app must always end in one of the two by itself.
+ * An app has a wanted state (its newest definition and values) and a last good state: the definition, values and files
+ * with which it last worked. The machine may be unattended, so the app must reach one of these states by itself.
  * A change of an app with `confirm` therefore runs, is on probation while its probes are watched, and either becomes the
  * last good state or is undone. Three rules keep that safe when a second thing goes wrong. An undo is tried again until
  * it succeeds. A run that only puts the last good state in force again, after an edit by hand, a restore or an abort, is a
@@ -175,7 +175,10 @@ function isKnown(phase: AppPhase, subject: ChangeSubject): boolean {
 }
 
 // g[impl change.rest] g[impl change.spread]
-/** The spread keeps a fleet that works from restarting all at once. An app that does not work yet, or may not, gains nothing by it. */
+/**
+ * The spread keeps a fleet that works from restarting all at once. An app that is new or may be broken skips the spread, because
+ * waiting would only keep it out of service.
+ */
 function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
   const { ask, plan, isLastGood, isNewMachine, isTakenBack } = occasion;
   if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
@@ -242,7 +245,7 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
   const { failure, isTouched, isCancelled, hasNewFiles = false } = ending;
   const { phase } = app;
   const isJudged = app.definition.confirm !== undefined && ending.run === 'change';
-  // A repair does not wait for the link, so what has failed there is a change that did not get as far as `beforeChange`.
+  // A repair does not wait for the link, so a failure at the step `link` belongs to a change that did not reach `beforeChange`.
   const isRepair =
     phase.is === 'repairing' && isAbout(phase.change, app) && failure?.step !== 'link' && !hasNewFiles;
   if (failure === null) {
@@ -363,7 +366,7 @@ export function afterNodeStart(app: AppFacts, done: AppRunKind | null): PhaseCha
 }
 
 // g[impl actuation.held] g[impl change.undo-retried]
-/** The node has ended again and again during the same run. The way to the last good state is never given up. */
+/** The node died repeatedly during one run, so the app is stopped. An undo or a repair goes on, because it restores the last good state. */
 export function afterDeadlyRun({ phase }: AppFacts, why: string): PhaseChange {
   const failure = { step: null, message: why, exitCode: null };
   return { phase: isGoingBack(phase) || phase.is === 'repairing' ? phase : stopped(phase, why), failure };
@@ -429,7 +432,7 @@ const withdrawal: AppFailure = {
 
 const cancellation = { step: null, message: cancelledDetail, exitCode: null };
 
-/** Why the app goes or went back to its last good state. That stays its problem when a later failure is over. */
+/** Why the app goes or went back to its last good state. This cause is the app's problem again once a later failure has ended. */
 function causeIn(phase: AppPhase): AppFailure | null {
   if ('resumes' in phase) return causeIn(phase.resumes);
   return 'cause' in phase ? phase.cause : null;

@@ -6,7 +6,7 @@ export type AppPhase =
   | { readonly is: 'settled' }
   /** The steps of a change run. `isInherited`: an earlier change may be in force without a verdict. */
   | { readonly is: 'changing'; readonly change: JudgedChange; readonly isInherited: boolean }
-  /** The last good state is the wanted one and is put in force again, as often as it takes. */
+  /** The wanted state equals the last good state and is applied again. A failed run is retried, never undone. */
   | { readonly is: 'repairing'; readonly change: JudgedChange }
   | { readonly is: 'probation'; readonly change: JudgedChange; readonly isRepair: boolean }
   /** Values of a trial work so far. The last good state is still the one from before the trial. */
@@ -45,7 +45,7 @@ export interface AppHold {
 
 /** What decisions about an app are made from. */
 export interface AppFacts {
-  /** The wanted one. */
+  /** The wanted definition, which may differ from the last good one. */
   readonly definition: AppDefinition;
   /** Counts changes of the definition; 1 when it was created. */
   readonly revision: number;
@@ -88,9 +88,9 @@ export interface PhaseChange
   extends Partial<Pick<AppFacts, 'hold' | 'lastGood' | 'triedParams' | 'prepared' | 'attempts'>> {
   readonly phase: AppPhase;
   readonly failure?: (Omit<AppFailure, 'step'> & { readonly step: AppStepName | null }) | null;
-  /** The values that count as told from now on. */
+  /** Which values the store records as given to the app. */
   readonly runsWith?: 'wanted' | 'last-good';
-  /** The definition and the told values are the last good ones from now on. */
+  /** The definition and the values that the app was given become its last good state. */
   readonly isLastGood?: true;
 }
 

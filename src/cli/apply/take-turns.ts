@@ -4,7 +4,7 @@ import { CtlError } from '../exit.ts';
 import { type PublishOptions, waveIn } from '../publish-options.ts';
 import { awaitTrial } from '../trial-watch.ts';
 
-/** Other changes and trials that may come first. */
+/** The most attempts of one `apply`. Each concurrent change or trial that comes first costs an attempt. */
 const turnsMax = 16;
 
 // i[impl ctl.apply-turns]

@@ -19,7 +19,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { readHistory } from './read-history.ts';
 
-/** All the versions that a node keeps, and how many of them are read at a time. */
+/** The number of versions that a node keeps, and how many of them are read at a time. */
 const versionsMax = 200;
 const versionsAtOnce = 10;
 /** A wait asks for the same few versions four times a second, and reading one of a large grove takes ten milliseconds. */

@@ -11,7 +11,7 @@ export function optionOf(row: SettingRow): Option {
   return form === 'number' ? option.argParser((text) => fromText(row, text)) : option;
 }
 
-/** `options` are commander's. An option `--no-…` that was not given is true there, and says nothing. */
+/** `options` are commander's. Commander reports an absent `--no-…` option as true, so that value counts as not set. */
 export function fromOptions(row: SettingRow, options: object): unknown {
   const option = optionOf(row);
   const value: unknown = Reflect.get(options, option.attributeName());
@@ -32,7 +32,7 @@ export function fromFile(row: SettingRow, value: unknown): unknown {
   return row.form === 'list' && !Array.isArray(value) ? [value] : value;
 }
 
-/** By the names of the settings, without those for which `read` has nothing. */
+/** The values that `read` finds, by the name of the setting. Settings without a value are left out. */
 export function gather(rows: readonly SettingRow[], read: (row: SettingRow) => unknown): object {
   return Object.fromEntries(
     rows.map((row) => [row.name, read(row)]).filter(([, value]) => value !== undefined),

@@ -13,7 +13,7 @@ export interface Arrangement {
   };
   /** The centres of the marks `initial:PATH` and `any:PATH`. */
   readonly marks: { readonly [id: string]: readonly [x: number, y: number] };
-  /** By `FROM → TO`, as `x,y` of each corner. The words stand in the middle of the stretch with a `|`, or else of the first. */
+  /** By `FROM → TO`, as `x,y` of each corner. The label is centred on the segment marked with `|`, or else on the first segment. */
   readonly arrows: { readonly [ends: string]: string };
 }
 

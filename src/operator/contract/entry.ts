@@ -26,7 +26,7 @@ export interface ResultTypes<Result, Answer> {
 
 /**
  * Declares a method's result. `Later` names the required fields, at any depth, that an earlier release does not give. The handler
- * has to give them, and the command line has to do without them.
+ * must return these fields. The command line must work without them, because it may talk to an older node.
  */
 export function result<Result, Later extends FieldIn<Result> = never>(): ResultTypes<
   Result,

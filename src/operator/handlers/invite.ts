@@ -60,7 +60,7 @@ const inviteMethod = implement(
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
     const replaced = holdersOf(call, invited, replace);
-    // Without `at`, nothing says that the new machine is not where the old one was.
+    // Without `at`, the new machine may have the old one's address, so no member is known to lose its hub.
     const stranding =
       at === undefined ? null : refuseStranding(call.control, replaced[0], { ...options, successorAt: at });
     if (stranding !== null) return stranding;

@@ -75,7 +75,10 @@ async function meantVersion(
     : { ok: true, value: failed };
 }
 
-/** The leader hands out keys and takes a trial onward in versions of its own. They can come between a mistake and its `undo`. */
+/**
+ * The leader hands out keys and takes a trial onward in versions of its own. Such a routine version can come between an
+ * operator's mistake and the `undo`.
+ */
 function isRoutine({ actor, changes, leader }: HistoryEntry): boolean {
   if (leader !== undefined || (actor !== null && actor.kind !== 'node')) return false;
   return changes.every(({ change }) => change === 'trial-asked' || change === 'trial-widened');
@@ -187,7 +190,10 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
   };
 }
 
-/** Places of `after` whose group is gone, while a new group has their param. They look taken back, and may still be in force. */
+/**
+ * Places of `after` whose group is gone, while a new group has their param. The group may only have been renamed, so these values
+ * may still be in force.
+ */
 function renamedPlaces(after: Payload, held: Payload): readonly Place[] {
   const has = ({ groups = [] }: Payload, { on }: Place) => groups.some(({ name }) => name === on);
   const onlyIn = (one: Payload, other: Payload) =>
@@ -196,7 +202,7 @@ function renamedPlaces(after: Payload, held: Payload): readonly Place[] {
   return onlyIn(after, held).filter(({ name }) => moved.has(name));
 }
 
-/** A group that the version made goes only if it has got no other member and no other value since. */
+/** A group that the undone version created is deleted only if no later version gave the group a member or a value. */
 function undoGroups(
   { before, after, held }: ThreeVersions,
   successors: ReadonlyMap<string, string>,

@@ -22,7 +22,7 @@ export interface WayIn {
   readonly asked: number;
   /** Some node answered the last time. */
   readonly hasAnswered: boolean;
-  /** Sweeps since it was asked. Negative after a long answer, which has to be paid off first. */
+  /** Sweeps since this address was asked. A long answer makes the count negative, which delays the next question. */
   readonly sweeps: number;
 }
 
@@ -33,11 +33,14 @@ interface WaysView extends ReachView {
 }
 
 export const waysInMax = 16;
-/** Addresses that are asked at once. So many of the newest are also asked more often than the others. */
+/** The most addresses that are asked at once. Also the number of newest addresses that are asked more often than the rest. */
 export const introductionsMax = 4;
-/** An answer puts the next question off by one sweep for so many bytes, which bounds the traffic that a stranger can cause. */
+/**
+ * Each time this many bytes come from an address, the next question to it waits one more sweep. That bounds the traffic that a
+ * stranger can cause.
+ */
 export const introductionBytesPerSweep = 16_384;
-/** A new way in is asked in every sweep so many times, for about two minutes. */
+/** A new way in is asked in every sweep until it was asked this often, which takes about two minutes. */
 const eagerTimes = 10;
 /** Sweeps between two questions: about a minute, five minutes, and two hours. */
 const paces = { brisk: 3, slow: 12, rare: 320 };
@@ -50,7 +53,7 @@ export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly 
     .map(({ address }) => address);
 }
 
-/** Of the rows of unlisted nodes those that have a way in, in the order in which they are asked. */
+/** The rows of unlisted nodes that have a way in, in the order in which they are asked. */
 export function unlistedRows(rows: Book): Book {
   const useful = Object.keys(rows).filter((fingerprint) => waysInOf(rows[fingerprint]).length > 0);
   return Object.fromEntries(

@@ -23,8 +23,8 @@ export interface AwaitedChange {
   readonly before: Payload;
   readonly after: Payload;
   /**
-   * A command found these values as it wanted them in `payload`, and published nothing. It is judged by the last change of one of
-   * them, so that repeating a command does not turn its failure into a success.
+   * A command found these values as it wanted them in `payload`, and published nothing. The wait then judges the last version
+   * that changed one of these values, so that repeating a failed command does not make it succeed.
    */
   readonly repeated?: { readonly payload: Payload; readonly places: readonly Place[] };
 }

@@ -7,7 +7,7 @@
  * So `judgeMember` asks in a fixed order. Can the member be heard at all? Is its report from the process that runs now? Does the
  * report name the newest payload? Do its apps follow? The first "no" gives the state.
  *
- * What must always hold: a member is up to date only by its own word about this very payload, and only while the leader would hear
+ * What must always hold: a member is up to date only if its own report names this very payload, and only while the leader would hear
  * of its loss. Everything that shows a member's state shows this result. Times are milliseconds by the monotonic clock of the judging node.
  */
 
@@ -72,9 +72,9 @@ type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 
 /** Nobody would report the loss of a member (`cut-off.ts`). */
 export interface CutOff {
-  /** Since when the leader knows that. */
+  /** When the leader learned that the member is cut off. */
   readonly knownMs: number;
-  /** Since when it expects the member to find a new way: the same time, or when the member's hub came back. */
+  /** Since when the leader expects the member to find a new path: `knownMs`, or when the member's hub came back. */
   readonly awaitedMs: number;
 }
 

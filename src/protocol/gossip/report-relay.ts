@@ -58,7 +58,7 @@ export interface KnownReport {
 /** A process of a member that has started again. Reports of others may still name it as their witness. */
 interface EndedProcess {
   readonly boot: string;
-  /** Since when the leader knows it to be gone, and when the next process first reported. */
+  /** When the leader learned that this process had ended, and when the next process first reported. */
   readonly goneMs: number;
   readonly replacedMs: number;
 }
@@ -125,7 +125,7 @@ export interface RelayState {
   readonly lost: readonly LostLink[];
   /** The witness that our own report names (see `cut-off.ts`). It is the neighbour towards the leader, if there was one. */
   readonly witness?: Witness | undefined;
-  /** There was no such neighbour. Another one is the witness, until this node finds a way to the leader. */
+  /** No neighbour led towards the leader. Another neighbour is the witness, until this node finds a way to the leader. */
   readonly lackedWay?: boolean;
   /** Nothing can be written to the disk. */
   readonly isDegraded: boolean;

@@ -1,7 +1,7 @@
 /**
  * Proves who leads a grove.
  *
- * A member may be off for months while the leader changes several times, and when it returns it may reach only one peer. There is no vote
+ * A member may be off for months while the leader changes several times, and when it returns it may reach only one peer. There is no quorum
  * that it could ask. So every payload carries its own proof: a chain of terms. A term is one leader's time in office, and holds a grant,
  * the signature with which the leader before allowed this key to follow. The first term is the founder's, or is signed by the recovery key,
  * which thereby begins a new chain and ends every older one. A leader numbers its grants with an issue, and withdraws them all by raising

@@ -48,7 +48,7 @@ export function describePlace({ members }: Pick<Payload, 'members'>, { name, on 
 
 const placesNamedMax = 5;
 
-/** The first few places for people, and the number of the others. */
+/** Names the first few places for a message, and counts the rest. */
 export function describePlaces(payload: Pick<Payload, 'members'>, places: readonly Place[]): string {
   const named = places.slice(0, placesNamedMax).map((place) => describePlace(payload, place));
   return named.join(', ') + (places.length > named.length ? ` and ${places.length - named.length} more` : '');

@@ -102,7 +102,10 @@ export function digestedValues(
   ];
 }
 
-/** A release that failed for one group is suspect on every level. A removal says something about its own place only. */
+/**
+ * A release that failed for one group is suspect on every level. A failed removal of a value counts only at the place where it
+ * was tried.
+ */
 export function isSameFailure(one: DigestedValue, other: DigestedValue): boolean {
   return (
     one.name === other.name && one.digest === other.digest && (one.digest !== null || one.on === other.on)

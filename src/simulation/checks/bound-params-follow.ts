@@ -58,7 +58,7 @@ function wantedText(
 
 function firstUntold(node: SimulatedNode): string | null {
   const { apps } = node.store;
-  // An app that refuses a value goes on with its earlier ones. A service has a check of its own.
+  // An app that refuses a value goes on with its earlier ones. `service-runs-what-worked` checks the service app.
   const isWilling = (app: string) =>
     app !== serviceApp && !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
   const waits = apps.mappings().find(({ app, pendingSeq }) => pendingSeq !== null && isWilling(app));

@@ -60,7 +60,7 @@ export function valuesBehind(world: World): readonly Finding[] {
     const payload = node.hasApps && node.process !== null ? payloadOnDisk(node) : null;
     if (payload === null || !lists(payload, node) || node.onDisk?.hash !== world.leader.onDisk?.hash)
       return [];
-    // A service has a check of its own.
+    // `service-runs-what-worked` checks the service app.
     const follows = node.store.apps.mappings().filter(({ app }) => app !== serviceApp);
     // An app that refuses one of its values goes on with all its earlier ones.
     const refusing = follows.filter(({ groveParam }) => isWrongValue(textByTheRules(node, groveParam) ?? ''));

@@ -1,7 +1,7 @@
 /**
  * Notices a path that carries short datagrams and drops long ones.
  *
- * A tunnel or a router can begin to do that after the handshake. Keep-alives are short and still pass, so the connection stays
+ * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still pass, so the connection stays
  * open, while no payload arrives. QUIC cannot adapt, because its datagrams already have the least size that it allows.
  *
  * Retransmissions alone do not show the cause: a line that is down loses them too. So when a retransmission goes unanswered, the
@@ -74,7 +74,7 @@ export class LongDatagrams {
     this.areDropped = answeredProbes >= answeredProbesMin && nowMs - sinceMs >= idleTimeoutMs / 3;
   }
 
-  /** Everything that could be sent has left. `isDelivered` says whether the peer has acknowledged it all. */
+  /** Called when the connection has no more datagrams to send now. `isDelivered`: the peer has acknowledged all sent data. */
   flushed(isDelivered: () => boolean): void {
     this.#owesProbe = false;
     if (!this.#isUnacknowledged || this.#timeouts > 0 || !isDelivered()) return;
