@@ -3,7 +3,7 @@
  * changed params wakes the apps with waiting mappings. Slow apps do not delay others.
  */
 import { setup } from 'xstate';
-import { toSupervisor } from '../actor-of-node.ts';
+import { orphansOf, toSupervisor } from '../actor-of-node.ts';
 import { appDelays } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type {
@@ -132,9 +132,10 @@ export const actuatorMachine = base
         for (const request of left) enqueue.sendTo(toSupervisor, settledAsUnknown(request));
       }),
       // g[impl actuation.isolated]
-      restartLater: base.enqueueActions(({ context, event, enqueue }) => {
+      restartLater: base.enqueueActions(({ context, event, enqueue, self }) => {
         if (!('actorId' in event)) return;
         const app = event.actorId.slice(appActorId('').length);
+        for (const orphan of orphansOf(self, event.actorId)) enqueue.sendTo(orphan, { type: 'xstate.stop' });
         enqueue.stopChild(event.actorId);
         enqueue.assign({
           apps: context.apps.filter((known) => known !== app),

@@ -1,5 +1,6 @@
 /** Apps after a restart of the node or of a failed actor, and the cost of a payload with many apps. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { AnyActorRef } from 'xstate';
 import type { AppStore, GroveStore } from '../../../src/ports/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, map, paramOf, paramValue, runsOf, told } from './app-fixture.ts';
@@ -174,6 +175,23 @@ describe('the actuator', () => {
     expect(member.store.apps.operations('web', 1)).toMatchObject([{ state: 'succeeded' }]);
     expect(member.failures).toEqual([]);
     expect(member.told('grove.peer-disconnected')).toEqual([]);
+  });
+
+  // g[verify actuation.isolated]
+  it('stops the children of an app whose machine failed, and runs its change again', async () => {
+    const { leader, member } = await pair();
+    member.hooks.manner = () => ({ ms: 50_000 });
+    await leader.set('hail', 'second');
+    grove.advance(1_000);
+    const app = member.system.supervisor.system.get('paramActuator').getSnapshot().children['app.web'];
+    const children = Object.values<AnyActorRef>(app.getSnapshot().children);
+    const statuses = () => children.map((child) => child.getSnapshot().status);
+    expect(statuses()).toContain('active');
+    app.send(Object.defineProperty({}, 'type', { get: mistaken }));
+    expect(statuses()).not.toContain('active');
+    member.hooks.manner = () => ({});
+    grove.advance(20_000);
+    expect(member.store.apps.operations('web', 1)).toMatchObject([{ state: 'succeeded' }]);
   });
 
   // g[verify actuation.full-disk]
