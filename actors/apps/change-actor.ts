@@ -25,7 +25,7 @@ import {
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, NewOperation } from '../../src/ports/index.ts';
-import { formatTimestamp } from '../../src/protocol/index.ts';
+import { formatTimestamp, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -299,10 +299,10 @@ function changeOf(
     // g[impl apps.run]
     case 'run':
       if (installed) return { ok: true, value: { kind: 'run' } };
-      return refuse(
+      return refuseWithSteps(
         'requirements_invalid',
-        `${app} is not installed: run \`apps install ${app}\` first`,
-        app,
+        say`${app} is not installed: ${run(step('apps install', app))} first`,
+        { app },
       );
     case 'set':
       return { ok: true, value: { kind: 'set', name: ask.name, value: ask.value } };
@@ -329,10 +329,6 @@ function changeOf(
   }
 }
 
-function refuse(code: Refusal['code'], message: string, app: string): Verdict<never, Refusal> {
-  return { ok: false, reason: { code, message, details: { app } } };
-}
-
 // g[impl apps.install]
 function installProblem(
   row: AppRow,
@@ -343,8 +339,8 @@ function installProblem(
   if (installed)
     return { code: 'already_installed', message: `${app} is installed already`, details: { app } };
   if (needsPrepare(row)) {
-    const message = `the prepare command of ${app} has not succeeded yet: see \`apps show ${app}\``;
-    return { code: 'requirements_invalid', message, details: { app } };
+    const wording = say`the prepare command of ${app} has not succeeded yet: ${run(step('apps show', app), 'see')}`;
+    return refuseWithSteps('requirements_invalid', wording, { app }).reason;
   }
   const after = { ...values };
   for (const { name, value } of plan.values) after[name] = { value, toldValue: null, generation: 0 };

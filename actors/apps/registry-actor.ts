@@ -22,7 +22,7 @@ import {
   settledPhase,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
-import { formatTimestamp, printable } from '../../src/protocol/index.ts';
+import { formatTimestamp, printable, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -248,11 +248,13 @@ function create(
   const { store, clock } = parts.ports;
   const app = definition.name;
   if (store.apps.app(app) !== null) {
-    return refused({
-      code: 'already_installed',
-      message: `there is an app ${app} already: change it with \`apps apply\`, or take another name`,
-      details: { app },
-    });
+    return refused(
+      refuseWithSteps(
+        'already_installed',
+        say`there is an app ${app} already: change it with ${step('apps apply')}, or take another name`,
+        { app },
+      ).reason,
+    );
   }
   if (store.apps.appsCount() >= appsMax) {
     const message = `this node has ${appsMax} apps: remove one first`;

@@ -14,7 +14,10 @@ import {
   isLater,
   newSecrets,
   refuseUnaskedReaders,
+  refuseWithSteps,
+  say,
   signPayload,
+  step,
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Change, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
@@ -140,11 +143,10 @@ function guardSecrets(
   return { ok: true, value: judged === 'over' ? { rollCall: null } : {} };
 }
 
-const grantIsGone: Refusal = {
-  code: 'requirements_invalid',
-  message:
-    'the grant of this node was taken back: only `grove take-over --recovery-key FILE` can end the term of the present leader',
-};
+const grantIsGone: Refusal = refuseWithSteps(
+  'requirements_invalid',
+  say`the grant of this node was taken back: only ${step('grove take-over', '--recovery-key', 'FILE')} can end the term of the present leader`,
+).reason;
 
 const takesGroveBack: Refusal = {
   code: 'requirements_invalid',

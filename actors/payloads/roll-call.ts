@@ -11,7 +11,10 @@ import {
   leaderAndStandbys,
   meantReaders,
   newSecrets,
+  refuseWithSteps,
+  say,
   someOf,
+  step,
 } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal } from '../../src/protocol/types.ts';
 
@@ -86,9 +89,9 @@ export function judgeByRollCall(
   const mayTell = ({ fp }: Member) => readers.some((reader) => reader !== fp && reader in rollCall.counts);
   const awaited = secrets.some((secret) => isForAll(drafted, secret)) ? unheard : unheard.filter(mayTell);
   if (awaited.length === 0) return 'goes-on';
-  return {
-    code: 'operation_in_progress',
-    message: `new secrets wait for ${someOf(awaited.map(({ label }) => label))}: a member that was not heard since the ${rollCall.after} may know of a removal that this leader lacks. Try again later, or use --force once \`grove members\` and \`grove group list\` show nobody that was removed`,
-    details: { unheard: awaited.map(({ fp }) => fp), needs_force: true },
-  };
+  return refuseWithSteps(
+    'operation_in_progress',
+    say`new secrets wait for ${someOf(awaited.map(({ label }) => label))}: a member that was not heard since the ${rollCall.after} may know of a removal that this leader lacks. Try again later, or use --force once ${step('grove members')} and \`grove group list\` show nobody that was removed`,
+    { unheard: awaited.map(({ fp }) => fp), needs_force: true },
+  ).reason;
 }

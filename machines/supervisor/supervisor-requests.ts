@@ -1,4 +1,6 @@
 /** The supervisor and its operators: founding, leaving, requests about apps, and every request that a state refuses. */
+
+import { refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AppHappened, AppRequest, AppSettled } from '../apps/app-events.ts';
 import type {
@@ -157,21 +159,23 @@ const refusals = {
     code: 'not_found',
     message: 'this node is in no grove: run `grove init` or `grove join` first',
   }),
-  member: ({ standing }: SupervisorContext): Refusal => ({
-    code: 'already_installed',
-    message: 'this node is in a grove already: run `grove leave` first, or join with `--instead`',
-    details: { grove_id: standing?.groveId ?? '' },
-  }),
+  member: ({ standing }: SupervisorContext): Refusal =>
+    refuseWithSteps(
+      'already_installed',
+      say`this node is in a grove already: ${run(step('grove leave'))} first, or join with \`--instead\``,
+      { grove_id: standing?.groveId ?? '' },
+    ).reason,
   follower: ({ standing }: SupervisorContext): Refusal => ({
     code: 'requirements_invalid',
     message: 'not the leader: only the leader can change the grove',
     details: { leader_fp: standing?.leaderFingerprint ?? '' },
   }),
   // Has no `leader_fp`, because a revoked node's operator cannot make the change on the leader either.
-  revoked: (): Refusal => ({
-    code: 'requirements_invalid',
-    message: 'this node was revoked: run `grove leave`, then join with a new invite',
-  }),
+  revoked: (): Refusal =>
+    refuseWithSteps(
+      'requirements_invalid',
+      say`this node was revoked: ${run(step('grove leave'))}, then join with a new invite`,
+    ).reason,
   leader: (): Refusal => ({
     code: 'requirements_invalid',
     message: 'this node leads its grove: without it nothing can be published. Use --force if that is meant',

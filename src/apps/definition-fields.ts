@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { isFollowable, isName, isWellFormed, nameRule, paramKinds, utf8Length } from '../protocol/index.ts';
+import { showingValue } from '../text/index.ts';
 import type { AppConfirm, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   changeWaitMsMax,
@@ -63,7 +64,7 @@ const truthIn = (given: unknown) => {
 
 export const flag = z.preprocess(truthIn, z.boolean('must be true or false'));
 
-export const nameField = text.refine(isName, `must be ${nameRule}`);
+export const nameField = text.refine(isName, showingValue(`must be ${nameRule}`));
 
 export const kindField = z.preprocess(
   lowerCase,
@@ -83,7 +84,7 @@ const homeProblem =
 
 const path = text
   .refine((value) => !beginsAtHome(value), { error: homeProblem, abort: true })
-  .refine((value) => value.startsWith('/'), 'must be a full path, beginning with /')
+  .refine((value) => value.startsWith('/'), showingValue('must be a full path, beginning with /'))
   .refine((value) => utf8Length(value) <= pathBytesMax, `is longer than ${pathBytesMax} bytes`);
 
 const timeout = z
@@ -110,13 +111,23 @@ const words = z
     `is longer than ${commandBytesMax} bytes`,
   );
 
+const commandRule = 'must be a list of words, or have command, timeout_ms and working_directory';
+const confirmRule = 'must be true, or have command, link, for and within';
+
+/** A list of words is short for a map with that `command`. A single value, such as a shell line, is refused and shown. */
+function asCommandMap(given: unknown, context: z.RefinementCtx, rule: string): unknown {
+  if (given !== undefined && typeof given !== 'object')
+    context.addIssue({ code: 'custom', ...showingValue(rule) });
+  return Array.isArray(given) ? { command: given } : given;
+}
+
 // i[impl app.no-shell]
 /** `["program", "argument"]`, or the same with its time limit and directory. */
 export const commandField = z.preprocess(
-  (given) => (Array.isArray(given) ? { command: given } : given),
+  (given, context) => asCommandMap(given, context, commandRule),
   z.strictObject(
     { command: words, timeout_ms: timeout, working_directory: path.nullable().default(null) },
-    shapeError('must be a list of words, or have command, timeout_ms and working_directory'),
+    shapeError(commandRule),
   ),
 );
 
@@ -137,7 +148,10 @@ export const renderField = z
       template_file: path.nullable().default(null),
       target: path.refine((value) => !/(^|\/)\.{0,2}$/.test(value), 'must name a file'),
       mode: text
-        .regex(/^0{0,2}[0-7]{3}$/, 'must be octal digits in quotes, such as "0640"')
+        .refine(
+          (value) => /^0{0,2}[0-7]{3}$/.test(value),
+          showingValue('must be octal digits in quotes, such as "0640"'),
+        )
         .transform((digits) => `0${digits.slice(-3)}`)
         .nullable()
         .default(null),
@@ -187,7 +201,7 @@ export const restartField = z.strictObject(
 export const followField = z
   .record(
     text,
-    text.refine(isFollowable, `must be ${nameRule}`),
+    text.refine(isFollowable, showingValue(`must be ${nameRule}`)),
     shapeError('must name a grove param for each param that follows one'),
   )
   .nullish()
@@ -223,10 +237,10 @@ export const durationField = z.preprocess(
 // i[impl app.definition-safety]
 /** `true`, `false`, a command alone, or the map. Undefined: changes are not judged. */
 export const confirmField = z.preprocess(
-  (given) => {
+  (given, context) => {
     const truth = truthIn(given);
     if (typeof truth === 'boolean') return truth ? {} : undefined;
-    return Array.isArray(given) ? { command: given } : given;
+    return asCommandMap(given, context, confirmRule);
   },
   z
     .strictObject(
@@ -236,11 +250,11 @@ export const confirmField = z.preprocess(
         for: durationField.default(0),
         within: durationField.optional(),
       },
-      shapeError('must be true, or have command, link, for and within'),
+      shapeError(confirmRule),
     )
     .refine((given) => given.within === undefined || given.within > given.for, {
       path: ['within'],
-      error: 'must be longer than for, or no change could be confirmed',
+      ...showingValue('must be longer than for, or no change could be confirmed'),
     })
     .transform(
       ({ command, link, for: for_ms, within }): AppConfirm => ({

@@ -1,6 +1,7 @@
 /** The file of `apps create --from`: YAML or JSON, and for every mistake the line and the field it is in. */
 import type * as z from 'zod';
 import type { Json } from '../protocol/types.ts';
+import { showsValue } from '../text/index.ts';
 import { type FileProblem, YamlFile, YamlValues } from '../text/yaml/index.ts';
 import { appDefinitionSchema } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
@@ -28,7 +29,7 @@ export function parseDefinitionFile(source: string): DefinitionFile {
 }
 
 function report(values: YamlValues, issue: z.core.$ZodIssue): void {
-  if (issue.code !== 'unrecognized_keys') values.report(issue.path, issue.message);
+  if (issue.code !== 'unrecognized_keys') values.report(issue.path, issue.message, showsValue(issue));
   else for (const unknown of issue.keys) values.report([...issue.path, unknown], issue.message);
 }
 

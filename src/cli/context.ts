@@ -3,6 +3,7 @@ import type { AnswerOf, Environment, MethodName, OperatorClient, RequestOf } fro
 import type { Json } from '../protocol/types.ts';
 import type { ChangesUnderWay } from './changes-under-way.ts';
 import { CtlError, exitCodes } from './exit.ts';
+import { completedDetails } from './older-refusals.ts';
 import type { Output, TextSink } from './output.ts';
 
 /** The process around the command line, passed in so that programs and tests can run it too. */
@@ -64,7 +65,7 @@ export async function requestOrFail(
   if (answer.ok) return answer.value;
   const { code, message, details } = answer.reason;
   // i[impl ctl.older-node]
-  const isUnknown = code === 'unknown_method' || message.includes(': no such field in ');
+  const isUnknown = code === 'unknown_method' || completedDetails(message, details).is_unknown === true;
   throw new CtlError(exitCodes.refused, code, isUnknown ? `${message}. ${upgradeAdvice}` : message, {
     details,
   });

@@ -13,6 +13,7 @@ import {
   versionLineBytesMax,
 } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { showingValue } from '../text/index.ts';
 import { listenMax, parseProxy, proxyRule } from '../transport/index.ts';
 import { logFormats, logLevels } from './log.ts';
 import { type InspectorSettings, inspectDefault, metricsDefault } from './node-inspector.ts';
@@ -44,7 +45,10 @@ const hostsMax = 16;
 
 const listenSchema = z
   .string('must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891')
-  .refine((text) => parseAddress(text, 0) !== null, 'must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891')
+  .refine(
+    (text) => parseAddress(text, 0) !== null,
+    showingValue('must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891'),
+  )
   .refine(
     (text) => !isOneOf(text, ['multicast', 'broadcast']),
     'is nobody’s address: nothing can answer from it',
@@ -54,7 +58,9 @@ const advertiseSchema = z
   .string('must be ADDR:PORT or NAME:PORT with the port others dial')
   .superRefine((text, context) => {
     const problem = peerAddressProblem(text);
-    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
+    const isUrl = text.includes('/');
+    if (problem !== null)
+      context.addIssue({ code: 'custom', ...(isUrl ? showingValue(problem) : { message: problem }) });
   });
 
 /** The address syntax was checked before. */
@@ -73,7 +79,7 @@ function wholeNumber(min: number, max: number, rule: string) {
 
 function server(whenTrue: string) {
   const rule = `must be true, false, or IP:PORT such as ${whenTrue}`;
-  const address = z.string(rule).refine((text) => parseAddress(text, 0) !== null, rule);
+  const address = z.string(rule).refine((text) => parseAddress(text, 0) !== null, showingValue(rule));
   return { form: 'switch', schema: z.union([z.boolean(), address], rule), whenTrue } as const;
 }
 
@@ -105,7 +111,7 @@ export const settingsTable = {
     flag: '--proxy <url>',
     help: 'dial over TCP through the proxy http://[USER:PASSWORD@]HOST:PORT',
     form: 'text',
-    schema: z.string(proxyRule).refine((text) => parseProxy(text) !== null, proxyRule),
+    schema: z.string(proxyRule).refine((text) => parseProxy(text) !== null, showingValue(proxyRule)),
     redact: withoutCredentials,
   },
   log_level: {
@@ -148,7 +154,7 @@ export const settingsTable = {
     flag: '--apps-dir <dir>',
     help: 'definitions of apps, applied at the start',
     form: 'path',
-    schema: z.string().refine(isPath, 'must be a full path, beginning with / or ~/'),
+    schema: z.string().refine(isPath, showingValue('must be a full path, beginning with / or ~/')),
     changesAtOnce: true,
   },
   join: {
@@ -183,9 +189,9 @@ export const settingsTable = {
       .array(
         z
           .string()
-          .regex(
-            /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i,
-            'must be a host name, without a scheme or a port',
+          .refine(
+            (value) => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i.test(value),
+            showingValue('must be a host name, without a scheme or a port'),
           ),
       )
       .max(hostsMax),

@@ -24,6 +24,9 @@ export class OperatorError extends Error {
   }
 }
 
+/** A node answered at the address, but does not offer the protocol that was asked for. */
+export class NotOfferedError extends OperatorError {}
+
 const detailCharactersMax = 256;
 
 export function dialError(address: string, failure: DialFailure): OperatorError {
@@ -32,7 +35,10 @@ export function dialError(address: string, failure: DialFailure): OperatorError 
     return new OperatorError('wrong_fingerprint', `${address} is not the node that was expected: ${detail}`);
   }
   if (failure.code === closeCodes.unauthorised) return unauthorised(address);
-  return new OperatorError('unreachable', `no answer from ${address}: ${detail}`);
+  const message = `no answer from ${address}: ${detail}`;
+  return failure.isNotOffered
+    ? new NotOfferedError('unreachable', message)
+    : new OperatorError('unreachable', message);
 }
 
 export function closedError(address: string, end: LinkClosed): OperatorError {

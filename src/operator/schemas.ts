@@ -8,6 +8,7 @@ import {
   normalisePeerAddress,
   peerAddressProblem,
   printable,
+  refuseField,
 } from '../protocol/index.ts';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import {
@@ -55,7 +56,7 @@ export function findNamed<Known extends Named>(
   if (found.ok) return found;
   const problem = printable(found.problem, problemCharactersMax);
   return found.isUnclear
-    ? refuse('invalid_request', `fingerprint: ${problem}`, { field: 'fingerprint' })
+    ? refuseField('fingerprint', problem)
     : refuse('not_found', `${problem}: see ${seeAlso}`);
 }
 
@@ -120,7 +121,7 @@ export function refuseShape(error: z.ZodError, within: string): Refused {
   const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
   const path = [...issue.path.map(String), ...(unknown === undefined ? [] : [unknown])];
   const field = path.length === 0 ? within : path.join('.');
-  const message =
-    unknown === undefined ? `${field}: ${issue.message}` : `${field}: no such field in ${within}`;
-  return refuse('invalid_request', message, { field });
+  return unknown === undefined
+    ? refuseField(field, issue.message)
+    : refuseField(field, `no such field in ${within}`, { is_unknown: true });
 }

@@ -66,6 +66,8 @@ export interface DialFailure {
   /** The application close code the peer gave, when it gave one. */
   readonly code: number | null;
   readonly detail: string;
+  /** Present when a peer ended the handshake because it does not offer the protocol that was asked for. */
+  readonly isNotOffered?: true;
 }
 
 export interface DialHandler {

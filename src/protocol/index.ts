@@ -66,6 +66,7 @@ export {
   problemTable,
   type TextForm,
 } from './problems/problem-table.ts';
+export { refuseField, refuseWithSteps } from './problems/refusals.ts';
 export {
   type Action,
   asOneStep,

@@ -16,3 +16,4 @@ export { isTimeZone, momentText, spanText } from './moments.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';
+export { showingValue, showsValue } from './wrong-value.ts';

@@ -8,6 +8,7 @@ const reasonBytesMax = 512;
 
 const tlsAlertStart = 0x100;
 const tlsAlertEnd = 0x1ff;
+const notOfferedAlert = 120;
 /** The transport's own refusal of a connection (RFC 9000, section 20.1). */
 const connectionRefused = 0x2;
 
@@ -21,7 +22,7 @@ const tlsAlerts: { readonly [alert: number]: string } = {
   42: 'the certificate is malformed',
   43: 'the certificate is of an unsupported kind: only Ed25519 keys are accepted',
   116: 'no certificate was presented: both sides must show one with an Ed25519 key',
-  120: protocolNotOffered,
+  [notOfferedAlert]: protocolNotOffered,
 };
 
 const transportErrors: { readonly [code: number]: string } = {
@@ -76,7 +77,14 @@ export function dialFailureOf(end: LinkClosed): DialFailure {
     };
   }
   if (end.code === null) return { kind: 'timeout', code: null, detail: end.reason };
+  if (end.code === tlsAlertStart + notOfferedAlert)
+    return { kind: 'tls', code: null, detail: end.reason, isNotOffered: true };
   if (end.code >= tlsAlertStart && end.code <= tlsAlertEnd)
     return { kind: 'tls', code: null, detail: end.reason };
   return { kind: end.code === connectionRefused ? 'refused' : 'closed', code: null, detail: end.reason };
+}
+
+/** For a failure that sums up several attempts: the protocol is not offered if any of them found that. */
+export function notOfferedIn(failures: readonly DialFailure[]): Pick<DialFailure, 'isNotOffered'> {
+  return failures.some(({ isNotOffered }) => isNotOffered) ? { isNotOffered: true } : {};
 }

@@ -6,7 +6,7 @@
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
 import type { Carrier, WireTarget } from './carrier.ts';
-import { dialFailureOf, longPacketsReason } from './close-reasons.ts';
+import { dialFailureOf, longPacketsReason, notOfferedIn } from './close-reasons.ts';
 import type { CarriedConnection } from './connection.ts';
 import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
@@ -255,7 +255,11 @@ class Dial {
     const [first, second] = [...this.#failures].sort((one) => (one.carrier.name === 'quic' ? -1 : 1));
     if (first === undefined) return { kind: 'timeout', code: null, detail: 'nobody answered in time' };
     if (second === undefined || second.failure.detail === first.failure.detail) return first.failure;
-    return { ...first.failure, detail: `${first.failure.detail}; over TCP: ${second.failure.detail}` };
+    return {
+      ...first.failure,
+      ...notOfferedIn([second.failure]),
+      detail: `${first.failure.detail}; over TCP: ${second.failure.detail}`,
+    };
   }
 
   // t[impl dial.pinned]

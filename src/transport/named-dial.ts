@@ -4,6 +4,7 @@
  */
 import type { DialFailure } from '../ports/transport.ts';
 import { formatAddress, type NamedAddress, parseAddress, parseNamedAddress } from '../protocol/index.ts';
+import { notOfferedIn } from './close-reasons.ts';
 import { lookUpName } from './name-look-up.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, DialTarget, Endpoint } from './types.ts';
@@ -135,7 +136,12 @@ function mostTelling(failures: readonly DialFailure[]): DialFailure {
   const silent = ['unreachable', 'timeout'];
   const answered = failures.find(({ kind }) => !silent.includes(kind)) ?? failures[0];
   const detail = failures.map((failure) => failure.detail).join('; ');
-  return { kind: answered?.kind ?? 'unreachable', code: answered?.code ?? null, detail };
+  return {
+    kind: answered?.kind ?? 'unreachable',
+    code: answered?.code ?? null,
+    ...notOfferedIn(failures),
+    detail,
+  };
 }
 
 function nobodysAddress(name: string, found: readonly string[]): DialFailure {

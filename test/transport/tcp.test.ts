@@ -152,6 +152,7 @@ describe('the TLS handshake over TCP', () => {
       kind: 'tls',
       code: null,
       detail: expect.stringContaining('TLS alert 120'),
+      isNotOffered: true,
     });
     const nameless = rawTls(server, { ALPNProtocols: undefined });
     expect(await nameless.frames.next()).toBe('close 1 no protocol was named (ALPN)');

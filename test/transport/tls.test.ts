@@ -78,6 +78,7 @@ describe('the handshake', () => {
       kind: 'tls',
       code: null,
       detail: expect.stringContaining('TLS alert 120'),
+      isNotOffered: true,
     });
   });
 

@@ -17,7 +17,15 @@
  * The functions are pure. The actors in `actors/apps` gather the facts, store the answer in one transaction, and carry it
  * out. The app's machine keeps only the timers, and the order of one thing at a time.
  */
-import { formatTimestamp, parseTimestamp, printable } from '../../protocol/index.ts';
+import {
+  formatTimestamp,
+  parseTimestamp,
+  printable,
+  refuseWithSteps,
+  run,
+  say,
+  step,
+} from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import {
   type AppFacts,
@@ -93,7 +101,11 @@ export function applyBrake(
   if (ask?.what === 'resume') return { ok: true, value: { hold: null, phase: resumed(phase) } };
   const hold = app.hold === null || isOver(app.hold, nowMs) ? null : app.hold;
   if (hold !== null && ['run', 'retry', 'install'].includes(ask?.what ?? ''))
-    return refuse(name, `${name} is held: run \`apps resume ${name}\` first`);
+    return refuseWithSteps(
+      'requirements_invalid',
+      say`${name} is held: ${run(step('apps resume', name))} first`,
+      { app: name },
+    );
   if (ask?.what !== 'cancel') return { ok: true, value: { hold, phase } };
   if (app.lastError === null || phase.is === 'stopped' || phase.is === 'undone')
     return refuse(name, `nothing runs for ${name}, and nothing waits to be tried again`);

@@ -3,7 +3,15 @@
  * command has to run, and which mapped params cannot take their value.
  */
 
-import { isParamKind, isSecretKind, plainValue } from '../../protocol/index.ts';
+import {
+  isParamKind,
+  isSecretKind,
+  plainValue,
+  refuseWithSteps,
+  run,
+  say,
+  step,
+} from '../../protocol/index.ts';
 import type { ErrorCode, Json, Param, Refusal, Verdict } from '../../protocol/types.ts';
 import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
@@ -231,8 +239,8 @@ function judgeRequest(
   }
   // g[impl mapping.bound]
   if (bound !== undefined) {
-    const message = `${name} of ${appName} follows the grove param ${bound.groveParam}: change it there, or run \`grove unmap ${appName} ${name}\` first`;
-    return refuse('requirements_invalid', message, { name, grove_param: bound.groveParam });
+    const wording = say`${name} of ${appName} follows the grove param ${bound.groveParam}: change it there, or ${run(step('grove unmap', appName, name))} first`;
+    return refuseWithSteps('requirements_invalid', wording, { name, grove_param: bound.groveParam });
   }
   if (request.kind === 'unset') {
     if (param.required && param.default_value === null)

@@ -8,7 +8,15 @@ import { dirname, join } from 'node:path';
 import { storedKeyOrigin } from '../../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../../files/index.ts';
 import type { RecoveryKeyControl } from '../../operator/control.ts';
-import { recoveryFileText, seedInRecoveryFile, signerOfSeed } from '../../protocol/index.ts';
+import {
+  recoveryFileText,
+  refuseWithSteps,
+  run,
+  say,
+  seedInRecoveryFile,
+  signerOfSeed,
+  step,
+} from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
@@ -27,8 +35,8 @@ export function withRecoveryKey(parts: ControlSources, change: Change): Verdict<
     const seed = readSeed(path) ?? createSeed(path);
     return { ok: true, value: { ...change, recoveryKey: signerOfSeed(seed).publicKey } };
   } catch (cause) {
-    const message = `the grove needs a recovery key first, and ${path} cannot be written: ${writeReason(cause)}. Run \`grove recovery-key create FILE\``;
-    return { ok: false, reason: { code: 'internal', message } };
+    const wording = say`the grove needs a recovery key first, and ${path} cannot be written: ${writeReason(cause)}. ${run(step('grove recovery-key create', 'FILE'), 'Run')}`;
+    return refuseWithSteps('internal', wording);
   }
 }
 

@@ -9,6 +9,7 @@ import {
   invitersOf,
   linkOf,
   payloadView,
+  refuseField,
   shortFingerprint,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
@@ -129,8 +130,7 @@ class NamedRequests {
     const requestId = nanoid();
     if (name === undefined) return start(requestId);
     if (this.#underWay.has(name)) {
-      const message = 'request_id: another request of this name is under way';
-      return { ok: false, reason: { code: 'invalid_request', message, details: { field: 'request_id' } } };
+      return refuseField('request_id', 'another request of this name is under way');
     }
     const settled = start(requestId);
     this.#underWay.set(name, { requestId, settled });

@@ -1,6 +1,14 @@
 /** The choice of a trial's members as version 0.2.0 exports it: exactly so many in all. */
 import { verdictsOf } from '../../../actors/index.ts';
-import { changedNames, chooseMembers, likenessIn } from '../../protocol/index.ts';
+import {
+  changedNames,
+  chooseMembers,
+  likenessIn,
+  refuseWithSteps,
+  run,
+  say,
+  step,
+} from '../../protocol/index.ts';
 import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 
@@ -29,10 +37,7 @@ export function chooseTrialMembers(
       : found === 1
         ? 'only 1 reachable member has'
         : `only ${found} reachable members have`;
-  const remedy = found === 0 ? 'see `grove rollout`' : `use --try-on ${found}`;
-  const message = `${who} an app that follows a param which this changes for it: ${remedy}, or name the members`;
-  return {
-    ok: false,
-    reason: { code: 'requirements_invalid', message, details: { field: 'try_on', found } },
-  };
+  const remedy = found === 0 ? run(step('grove rollout'), 'see') : `use --try-on ${found}`;
+  const wording = say`${who} an app that follows a param which this changes for it: ${remedy}, or name the members`;
+  return refuseWithSteps('requirements_invalid', wording, { field: 'try_on', found });
 }

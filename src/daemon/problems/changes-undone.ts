@@ -6,6 +6,7 @@ import {
   type LostChanges,
   parseTimestamp,
   problemOf,
+  refuseField,
   shortFingerprint,
   shortHash,
   type UndoneValue,
@@ -125,8 +126,10 @@ export async function dismissUndone(
   const rows = store.replacedPayloads().filter(({ hash }) => hash.startsWith(name));
   const [row] = rows;
   if (rows.length > 1) {
-    const message = `hash: ${rows.length} versions begin with ${name}: give the whole hash, from \`grove undone\``;
-    return { ok: false, reason: { code: 'invalid_request', message, details: { field: 'hash' } } };
+    return refuseField(
+      'hash',
+      `${rows.length} versions begin with ${name}: give the whole hash, from \`grove undone\``,
+    );
   }
   if (row === undefined) {
     const aside = store.setAsideAt(name)?.version;

@@ -10,7 +10,7 @@ import { expandHome, readTextFile, safePath } from '../../files/index.ts';
 import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
 import { assert, printable } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { withoutEmptyFields } from '../../text/index.ts';
+import { showsValue, withoutEmptyFields } from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
 import {
@@ -174,7 +174,8 @@ function readFile(
   const [issue] = file.problems.length === 0 ? (parsed.error?.issues ?? []) : [];
   if (issue?.code === 'unrecognized_keys')
     values.report([...issue.path, ...issue.keys.slice(0, 1)], noSuchSetting);
-  else if (issue !== undefined) values.report(issue.path, issue.message);
+  else if (issue !== undefined)
+    values.report(issue.path, issue.message, issue.path.length === 0 || showsValue(issue));
   const [problem] = file.problems;
   assert(problem !== undefined, 'a refused file has a problem');
   const rule = issue?.code === 'unrecognized_keys' ? noSuchSetting : issue?.message;
@@ -219,7 +220,7 @@ function checked(settings: object, sourceName: (row: SettingRow) => string | und
   assert(issue !== undefined && row !== undefined, 'only settings of the table were gathered');
   const given: unknown = Reflect.get(settings, row.name);
   const value = Array.isArray(given) ? given[Number(issue.path[1])] : given;
-  const isShown = row.redact === undefined && value !== undefined && /^must be/.test(issue.message);
+  const isShown = row.redact === undefined && value !== undefined && showsValue(issue);
   const written = isShown
     ? ` (it is \`${printable(withoutCredentials(String(value)), shownCharactersMax)}\`)`
     : '';

@@ -18,10 +18,9 @@ import {
   utf8Bytes,
 } from '../../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
-import { protocolNotOffered } from '../../transport/index.ts';
 import type { Endpoint } from '../../transport/types.ts';
 import { connectOver, parseAnswer } from '../client.ts';
-import { OperatorError } from '../operator-error.ts';
+import { NotOfferedError, OperatorError } from '../operator-error.ts';
 import { enrolmentLimits } from './limits.ts';
 import { passingAlpn } from './passing-member.ts';
 import { enrolMethod, enrolmentAlpn } from './server.ts';
@@ -78,7 +77,7 @@ export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled,
       return { ok: false, reason: { kind: code === 'unauthorized' ? 'refused' : 'later', message } };
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      const isNotOffered = error.message.includes(protocolNotOffered);
+      const isNotOffered = error instanceof NotOfferedError;
       if (!isLeader) {
         // A member's word is never final: only the leader ends the asking.
         failures.push(

@@ -1,6 +1,6 @@
 /** `/grove/…`: founding, joining and leaving a grove, and how it stands. */
 
-import { decodeInvite, type Invite, inviteFromParts } from '../../protocol/index.ts';
+import { decodeInvite, type Invite, inviteFromParts, refuseField } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { execute, joined, membership, numbered } from '../change.ts';
@@ -30,7 +30,7 @@ function inviteOf(params: ParamsOf<'/grove/join'>): Verdict<Invite, Refusal> {
   if (invite !== undefined) {
     const other = Object.keys({ address, inviter_fp, leader_fp }).find((field) => field in params);
     if (other !== undefined) {
-      return refuse('invalid_request', `${other}: not together with invite`, { field: other });
+      return refuseField(other, 'not together with invite');
     }
     const decoded = decodeInvite(invite);
     return decoded.ok ? decoded : refuse('invalid_request', decoded.reason.message, { field: 'invite' });
@@ -43,9 +43,7 @@ function inviteOf(params: ParamsOf<'/grove/join'>): Verdict<Invite, Refusal> {
 }
 
 function missing(field: string): Refused {
-  return refuse('invalid_request', `${field}: give an invite, or address, inviter_fp and leader_fp`, {
-    field,
-  });
+  return refuseField(field, 'give an invite, or address, inviter_fp and leader_fp');
 }
 
 // i[impl grove.methods]

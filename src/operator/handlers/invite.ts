@@ -1,6 +1,6 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
 
-import { encodeInvite, printable, usesLevels } from '../../protocol/index.ts';
+import { encodeInvite, printable, refuseField, usesLevels } from '../../protocol/index.ts';
 import type { Member, Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
@@ -51,11 +51,11 @@ const inviteMethod = implement(
     if (problem !== null) {
       const isMember = `no member is called "${printable(name, 64)}", and a new node is named by its whole fingerprint`;
       const why = label === undefined ? isMember : problem;
-      return refuse('invalid_request', `fingerprint: ${why}`, { field: 'fingerprint' });
+      return refuseField('fingerprint', why);
     }
     const newLabel = label ?? (known.ok ? known.value.label : undefined);
     if (newLabel === undefined) {
-      return refuse('invalid_request', 'label: say what members will call the new node', { field: 'label' });
+      return refuseField('label', 'say what members will call the new node');
     }
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };

@@ -1,6 +1,13 @@
 /** `/grove/standby/…` and `/grove/hand-over`: the leader says who leads next. */
 
-import { nextRecovery, readSuccession, usesLevels } from '../../protocol/index.ts';
+import {
+  nextRecovery,
+  readSuccession,
+  refuseWithSteps,
+  say,
+  step,
+  usesLevels,
+} from '../../protocol/index.ts';
 import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
 import { change, numbered } from '../change.ts';
@@ -116,9 +123,9 @@ async function refuseWithoutLevels(
   const older = await control.olderMembers();
   if (older.some((known) => known.fingerprint === fingerprint)) return refuseOlderLeader(member);
   if (isKnown) return null;
-  return refuse(
+  return refuseWithSteps(
     'requirements_invalid',
-    `${label} has not reported yet, so its program may be too old to lead a grove with groups, own values or a trial: wait until \`grove members\` shows it as up to date, or use --force`,
+    say`${label} has not reported yet, so its program may be too old to lead a grove with groups, own values or a trial: wait until ${step('grove members')} shows it as up to date, or use --force`,
     { never_heard: fingerprint, needs_force: true },
   );
 }

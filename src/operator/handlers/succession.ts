@@ -1,6 +1,6 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
 
-import { encodeInvite, isObject, payloadView, unknownParts } from '../../protocol/index.ts';
+import { encodeInvite, isObject, payloadView, refuseField, unknownParts } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
 import { change, membership, numbered } from '../change.ts';
 import type { FoundedAgain, Recovered } from '../contract/results.ts';
@@ -22,7 +22,7 @@ export const successionMethods = [
     '/grove/take-over',
     async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
       if (from !== undefined && recovery === undefined)
-        return refuse('invalid_request', 'from: only together with the recovery key', { field: 'from' });
+        return refuseField('from', 'only together with the recovery key');
       const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
       if (outdated !== null) return outdated;
       const wanted: Change = {

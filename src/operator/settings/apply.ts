@@ -9,6 +9,7 @@ import {
   kindOfValue,
   placeKey,
   placeOf,
+  refuseField,
 } from '../../protocol/index.ts';
 import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { standInProblem } from '../../text/index.ts';
@@ -135,8 +136,7 @@ function planEdit(
   const lists = new Map<string, readonly string[]>();
   for (const group of groups ?? []) {
     const name = names.spellGroup(group.name);
-    if (lists.has(name))
-      return refuse('invalid_request', `groups: ${name} is given twice`, { field: 'groups' });
+    if (lists.has(name)) return refuseField('groups', `${name} is given twice`);
     const members = names.members(group.members);
     if (!members.ok) return members;
     lists.set(name, members.value);
@@ -169,11 +169,7 @@ function planEdit(
     : listed;
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
   if (dropsAny && set.length + lists.size === 0)
-    return refuse(
-      'invalid_request',
-      'prune: no value and no group is given, so everything would be removed',
-      { field: 'prune' },
-    );
+    return refuseField('prune', 'no value and no group is given, so everything would be removed');
   return { ok: true, value: { ...values.value, edit } };
 }
 
@@ -199,15 +195,10 @@ function planValues(
       set.push({ name, kind, value: value.value, ...level.value });
       continue;
     }
-    if (isForAll && readers !== undefined)
-      return refuse('invalid_request', 'for_all: not together with for', { field: 'for_all' });
+    if (isForAll && readers !== undefined) return refuseField('for_all', 'not together with for');
     if (value.on !== undefined && (isForAll || readers !== undefined)) {
       const field = isForAll ? 'for_all' : 'for';
-      return refuse(
-        'invalid_request',
-        `${field}: not together with on, which names the readers of ${name} already`,
-        { field },
-      );
+      return refuseField(field, `not together with on, which names the readers of ${name} already`);
     }
     const named = names.members(readers ?? []);
     if (!named.ok) return named;

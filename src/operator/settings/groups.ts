@@ -1,6 +1,6 @@
 /** Changes who is in a group. */
 
-import { groupsOf } from '../../protocol/index.ts';
+import { groupsOf, refuseField } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -65,7 +65,7 @@ export async function moveBetweenGroups(
   if (!from.ok) return from;
   if (!to.ok) return to;
   if (!moving.ok) return moving;
-  if (from.value === to.value) return refuse('invalid_request', 'to: name another group', { field: 'to' });
+  if (from.value === to.value) return refuseField('to', 'name another group');
   const stranger = moving.value.find(
     (fp) => !groupsOf(held.value, fp).some((name) => name === from.value || name === to.value),
   );

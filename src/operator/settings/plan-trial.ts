@@ -6,6 +6,11 @@ import {
   describePlace,
   describePlaces,
   type FailedValue,
+  refuseField,
+  refuseWithSteps,
+  run,
+  say,
+  step,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
 import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
@@ -50,9 +55,7 @@ export function wantedMembers(held: Payload, options: TryOptions): Verdict<Wante
     const field = (['bake_secs', 'promote', 'waves'] as const).find(
       (name) => (options[name] ?? false) !== false,
     );
-    return field === undefined
-      ? { ok: true, value: null }
-      : refuse('invalid_request', `${field}: only together with try_on`, { field });
+    return field === undefined ? { ok: true, value: null } : refuseField(field, 'only together with try_on');
   }
   const waves: Wave[] = [];
   for (const request of options.waves ?? []) {
@@ -123,11 +126,11 @@ export function planTrial(
   }
   const remedy =
     typeof first === 'number'
-      ? 'wait until one is back (see `grove rollout`)'
+      ? say`wait until one is back (${run(step('grove rollout'), 'see')})`
       : 'name one, or give --try-on a number';
-  return refuse(
+  return refuseWithSteps(
     'requirements_invalid',
-    `no ${lacking}: ${remedy}. With --force the trial begins, and is never promoted by itself`,
+    say`no ${lacking}: ${remedy}. With --force the trial begins, and is never promoted by itself`,
     {
       field: 'try_on',
       found: 0,

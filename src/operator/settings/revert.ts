@@ -1,6 +1,14 @@
 /** Puts the settings of an earlier version back, as a new version. The members stay, and so do the groups unless they are asked for. */
 
-import { allValues, isFingerprint, isSealed, placeKey, placeOf, someOf } from '../../protocol/index.ts';
+import {
+  allValues,
+  isFingerprint,
+  isSealed,
+  placeKey,
+  placeOf,
+  refuseField,
+  someOf,
+} from '../../protocol/index.ts';
 import type {
   GroupEdit,
   Payload,
@@ -47,7 +55,7 @@ export async function revertSettings(
   const { control } = call;
   const { names, hash, seq: number, groups: withGroups = false } = request;
   const seq = hash ?? number;
-  if (seq === undefined) return refuse('invalid_request', 'seq: name the version', { field: 'seq' });
+  if (seq === undefined) return refuseField('seq', 'name the version');
   const earlier = control.version(seq);
   if (!earlier.ok) return earlier;
   const held = control.version();

@@ -5,7 +5,7 @@
  * versions instead: the one before, the one to undo, and the one in force. A value goes back only if that version changed it and it is
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
-import { byPlace, describePlace, placeKey, placeOf } from '../../protocol/index.ts';
+import { byPlace, describePlace, placeKey, placeOf, refuseField } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -65,8 +65,7 @@ async function meantVersion(
     const newest = (await entriesOf(control, recentMax)).find((entry) => !isRoutine(entry));
     return { ok: true, value: newest?.seq ?? held.seq };
   }
-  if (seq !== undefined)
-    return refuse('invalid_request', 'failed_on: not together with seq', { field: 'failed_on' });
+  if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
   const member = new Names(held).member(failed_on);
   if (!member.ok) return member;
   const failed = (await control.changes?.failedOn(member.value)) ?? null;

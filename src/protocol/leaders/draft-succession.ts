@@ -9,6 +9,8 @@ import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
 import { standbysMax, termsMax } from '../limits.ts';
 import { toJson } from '../payload/payload.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { refuseWithSteps } from '../problems/refusals.ts';
+import { say, step } from '../problems/wording.ts';
 import type {
   FirstTerm,
   NextTerm,
@@ -317,9 +319,9 @@ function recoveryProblem(
 ): Refused | null {
   const { recovery_key, grove_id } = current;
   if (recovery_key === undefined)
-    return refuse(
+    return refuseWithSteps(
       'requirements_invalid',
-      'this grove has no recovery key: `grove recovery-key create` makes one',
+      say`this grove has no recovery key: ${step('grove recovery-key create')} makes one`,
     );
   const signed = recoveryBytes({ groveId: grove_id, recovery: number, leaderFingerprint: fingerprint });
   if (!signer.verify(grant, signed, recovery_key)) {
@@ -340,7 +342,7 @@ function labelOf({ members }: Payload, fingerprint: string): string {
   return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
 }
 
-const chainIsFull = refuse(
+const chainIsFull = refuseWithSteps(
   'requirements_invalid',
-  `the grove had ${termsMax} leaders one after the other, the most one chain can hold: begin a new one with \`grove take-over --recovery-key FILE\``,
+  say`the grove had ${termsMax} leaders one after the other, the most one chain can hold: begin a new one with ${step('grove take-over', '--recovery-key', 'FILE')}`,
 );

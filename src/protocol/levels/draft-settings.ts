@@ -13,6 +13,7 @@ import {
 } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import {
   draftSecret,
@@ -249,9 +250,8 @@ function triedProblem(current: Payload, next: Payload): Refused | null {
 }
 
 export function underTrial(name: string, { id }: Trial): Refused {
-  const { text, actions } =
-    say`${name} is under trial: end the trial first with ${step('grove trial promote')} or ${step('grove trial abort')}`;
-  return refuse('operation_in_progress', text, { name, trial: id, actions });
+  const wording = say`${name} is under trial: end the trial first with ${step('grove trial promote')} or ${step('grove trial abort')}`;
+  return refuseWithSteps('operation_in_progress', wording, { name, trial: id });
 }
 
 // g[impl secret.names]

@@ -2,7 +2,8 @@
 import { assert } from '../assert.ts';
 import { bakeSecondsMax } from '../limits.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
-import { say, step } from '../problems/wording.ts';
+import { refuseWithSteps } from '../problems/refusals.ts';
+import { run, say, step } from '../problems/wording.ts';
 import type {
   Payload,
   SecretEdit,
@@ -18,6 +19,8 @@ import { describePlace } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
 import { concernedMembers } from './member-values.ts';
 import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf, withoutTrial } from './places.ts';
+
+const runAbort = run(step('grove trial abort'));
 
 /** A change of settings may abort the running trial and begin another, so that no member goes through the values in between. */
 export function changeSettings(current: Payload, change: SettingsChange, drafting: Drafting): EditVerdict {
@@ -99,9 +102,9 @@ export function stepTrial(
     case 'widen': {
       const members = [...new Set([...trial.members, ...(widening?.members ?? [])])].sort();
       if (members.length === 0 && trial.removed !== undefined)
-        return refuse(
+        return refuseWithSteps(
           'requirements_invalid',
-          'all members of the trial were revoked: run `grove trial abort`, and try the change on others',
+          say`all members of the trial were revoked: ${runAbort}, and try the change on others`,
         );
       const { asked: _asked, removed: _removed, ...kept } = trial;
       const resumed = { ...kept, members, since: drafting.seq, bake_secs: bakeSeconds ?? trial.bake_secs };
@@ -119,9 +122,9 @@ function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerd
     assert(sealer !== undefined, 'a grove with secrets is changed with a key');
     const opened = openValue({ ...current, trial }, secret, sealer.own);
     if (!opened.ok)
-      return refuse(
+      return refuseWithSteps(
         'requirements_invalid',
-        `this leader cannot open ${describePlace(current, secret)}: run \`grove trial abort\`, and set the secret again`,
+        say`this leader cannot open ${describePlace(current, secret)}: ${runAbort}, and set the secret again`,
       );
     secrets.push({
       ...placeOf(secret),
@@ -140,9 +143,8 @@ function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerd
 }
 
 export function anotherTrial({ id }: Trial): Refused {
-  const { text, actions } =
-    say`another trial is running: wait for it with ${step('grove trial', '--wait')}, or end it with ${step('grove trial promote')} or ${step('grove trial abort')}`;
-  return refuse('operation_in_progress', text, { trial: id, actions });
+  const wording = say`another trial is running: wait for it with ${step('grove trial', '--wait')}, or end it with ${step('grove trial promote')} or ${step('grove trial abort')}`;
+  return refuseWithSteps('operation_in_progress', wording, { trial: id });
 }
 
 function notRunning(id: number): Refused {

@@ -3,6 +3,8 @@ import { printable } from '../encoding/printable.ts';
 import { groupsMax, paramsMax } from '../limits.ts';
 import { isFingerprint, labelProblem } from '../payload/names.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { refuseWithSteps } from '../problems/refusals.ts';
+import { run, say, step } from '../problems/wording.ts';
 import type { Group, Payload, Place, Value } from '../types.ts';
 import { editedGroups, joining } from './level-members.ts';
 import { groupsByMember } from './member-values.ts';
@@ -20,8 +22,8 @@ export function levelsProblem(payload: Payload): Refused | null {
   if (problem !== null || payload.trial === undefined) return problem;
   const pending = valuesProblem(payload, afterTrial(values, payload.trial));
   if (pending === null) return null;
-  const message = `the trial could no longer be promoted, so run \`grove trial abort\` first: ${pending.reason.message}`;
-  return { ok: false, reason: { ...pending.reason, message } };
+  const wording = say`the trial could no longer be promoted, so ${run(step('grove trial abort'))} first: ${pending.reason.message}`;
+  return refuseWithSteps(pending.reason.code, wording, pending.reason.details);
 }
 
 /** Why a new member without values of its own cannot join these groups; null when it can. */

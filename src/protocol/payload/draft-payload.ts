@@ -22,6 +22,8 @@ import { levelsProblem, newcomerProblem } from '../levels/level-rules.ts';
 import { levelSecrets, withReaders } from '../levels/level-secrets.ts';
 import { type DraftLevels, usesLevels, withLevels } from '../levels/places.ts';
 import { integerMax, jsonValuesSpare, type PayloadLimits, payloadLimits } from '../limits.ts';
+import { refuseWithSteps } from '../problems/refusals.ts';
+import { run, say, step } from '../problems/wording.ts';
 import { draftSecrets, type SecretSealer } from '../secrets/draft-secrets.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type {
@@ -109,9 +111,9 @@ export function draftPayload(
     return refuse('not_found', 'this node is in no grove: run `grove init` or `grove join` first');
   // g[impl terms.hand-over]
   if (current.now === true && !isSuccessionChange(change) && change.kind !== 'republish') {
-    return refuse(
+    return refuseWithSteps(
       'operation_in_progress',
-      'the grove is just being handed over: change it on its next leader, or run `grove take-over` here to stay the leader',
+      say`the grove is just being handed over: change it on its next leader, or ${run(step('grove take-over'))} here to stay the leader`,
     );
   }
   // g[impl terms.numbers]

@@ -29,9 +29,9 @@ export class YamlValues {
   }
 
   /** Reports a mistake in the value at `path`, or that the value is missing. */
-  report(path: Path, problem: string): void {
+  report(path: Path, problem: string, showsValue = false): void {
     const found = nearest(this.#scalars, path);
-    const isShown = found !== undefined && /^must be/.test(problem) && path.at(-1) !== 'default_value';
+    const isShown = found !== undefined && showsValue && path.at(-1) !== 'default_value';
     const written = isShown && found.length <= shownCharactersMax ? ` (it is \`${found}\`)` : '';
     this.#file.report(nearest(this.#positions, path) ?? 0, shownPath(path), problem + written);
   }

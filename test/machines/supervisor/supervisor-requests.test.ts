@@ -43,6 +43,7 @@ const wasRevoked = [
   'requirements_invalid',
   'this node was revoked: run `grove leave`, then join with a new invite',
 ] as const;
+const offersLeave = { actions: [expect.objectContaining({ command: 'grove leave', on: 'here' })] };
 const leads = [
   'requirements_invalid',
   'this node leads its grove: without it nothing can be published. Use --force if that is meant',
@@ -57,11 +58,11 @@ describe('a request the state does not allow', () => {
   // g[verify membership.requests]
   it.each([
     ['publish', 'outside', outside, publish, inNoGrove, undefined],
-    ['addresses.learn', 'revoked', revoked, learn, wasRevoked, undefined],
+    ['addresses.learn', 'revoked', revoked, learn, wasRevoked, offersLeave],
     ['join', 'founding', founding, join, busy, undefined],
     ['leave', 'leaving', leaving, leave, busy, undefined],
     ['publish', 'following', following, publish, notLeader, { leader_fp }],
-    ['join', 'following', following, elsewhere, inAGrove, { grove_id }],
+    ['join', 'following', following, elsewhere, inAGrove, { grove_id, ...offersLeave }],
     ['leave', 'leading', leading, leave, leads, undefined],
     ['found', 'stopping', stopping, found, stopped, undefined],
     ['publish', 'failed', failed, publish, failure, undefined],
