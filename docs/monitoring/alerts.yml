@@ -41,7 +41,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members lost after the newest version: {{ $value }}"
-          description: "The change may be the cause, or a hub that went at the same time. `seedling-ctl grove rollout` on {{ $labels.instance }} names both."
+          description: "The change may be the cause, or a hub that went at the same time. `seedling-ctl grove rollout` on {{ $labels.instance }} names the members and the likely cause."
 
       - alert: GroveMembersOff
         expr: grove_rollout_members{state="off"} > 0

@@ -163,7 +163,7 @@ describe('a real Prometheus', () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);
     expect(await firing(address)).not.toContainEqual(['GroveTrialPaused', page.host]);
-    await leader.ask('grove', 'invite', 'ab'.repeat(32), 'tester');
+    await leader.ask('grove', 'invite', '7e'.repeat(32), 'tester');
     await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'tester', '--force');
     await leader.ask('grove', 'revoke', 'tester');
     await expect.poll(() => firing(address)).toContainEqual(['GroveTrialPaused', page.host]);
