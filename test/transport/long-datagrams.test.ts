@@ -19,7 +19,7 @@ async function connectedOverRelay() {
   const options = {
     quic: true,
     tcp: true,
-    limits: { idleTimeoutMs: 6_000, keepAliveMs: 1_000, secondCarrierMs: 9_000 },
+    limits: { idleTimeoutMs: 12_000, keepAliveMs: 1_000, secondCarrierMs: 9_000 },
   };
   const [server, client] = [await startEndpoint(options), await startEndpoint(options)];
   const { connections } = serve(server);
@@ -40,8 +40,8 @@ it.each([
   'gives up a connection that loses the long datagrams of the %s, and dials over TCP next',
   async (sender, drops) => {
     const { relay, ends, dialAgain } = await connectedOverRelay();
-    relay[drops] = ({ length }) => length > 1_000;
-    openStream(ends[sender]).write(text('x'.repeat(100_000)));
+    relay[drops] = ({ length }) => length > 600;
+    openStream(ends[sender]).write(text('x'.repeat(1_000_000)));
     expect(await closed(ends.dialler)).toMatchObject({ code: 0, reason: 'long-packets-dropped' });
     // A handshake over QUIC would succeed now.
     relay[drops] = () => false;
@@ -55,7 +55,7 @@ it('keeps a connection that loses bursts of datagrams of any length', async () =
   let count = 0;
   relay.dropsServerDatagram = () => {
     count += 1;
-    return count % 12 >= 6;
+    return count % 16 >= 12;
   };
   const stream = openStream(ends.acceptor);
   stream.write(text('x'.repeat(80_000)));

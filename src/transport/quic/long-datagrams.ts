@@ -4,80 +4,89 @@
  * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still pass, so the connection stays
  * open, while no payload arrives. QUIC cannot adapt, because its datagrams already have the least size that it allows.
  *
- * Retransmissions alone do not show the cause: a line that is down loses them too. So when a retransmission goes unanswered, the
- * next one begins with a short datagram. If the peer answers those again and again while nearly all long ones are lost, the path
- * drops long datagrams.
+ * Retransmissions alone do not show the cause: a line that is down loses them too. So repeated retransmissions begin with a short
+ * datagram. If the peer answers again and again, and its acknowledgements show that nearly all full datagrams were lost, the path
+ * drops long datagrams. Pieces of a payload that slip through in shorter datagrams do not count as progress.
  */
 import type { TransportLimits } from '../limits.ts';
 
 /** Every IPv4 path carries packets of 576 bytes (RFC 791), which leaves this much beside the headers. */
 const shortBytesMax = 500;
+/** A datagram counts as full when it has no more room than this. */
+const spareBytesMax = 20;
 /** Room for a header and a few bytes of data. */
 export const probeBytes = 100;
-/** One retransmission is an ordinary loss. */
-const timeoutsBeforeProbe = 2;
-const answeredProbesMin = 5;
-/** Long datagrams that can be under way, neither acknowledged nor known as lost, while the congestion window is smallest. */
+/** Evidence for giving up: acknowledgements that showed new losses, and the lost bytes in units of a full datagram. */
+const evidenceMin = { answers: 5, lostDatagrams: 12 };
+/** Full datagrams that can be under way, neither acknowledged nor known as lost, while the congestion window is smallest. */
 const underWayMax = 6;
 
-/** A time in which the peer answered short probes and no long data got through. */
+/** The time since a retransmission time-out in which no full datagram is known to have arrived. */
 interface Stall {
   readonly sinceMs: number;
-  /** Bytes in long datagrams that had not been lost when the stall began. */
-  readonly keptBytes: number;
-  answeredProbes: number;
+  /** What the connection had lost before the stall. */
+  readonly lostBefore: number;
+  fullBytes: number;
+  lostBytes: number;
+  answers: number;
 }
 
 // t[impl carrier.long-datagrams]
 export class LongDatagrams {
   readonly #limits: TransportLimits;
-  #sentBytes = 0;
-  /** Retransmission time-outs since the peer was last heard. */
-  #timeouts = 0;
-  #owesProbe = false;
+  readonly #lostBytes: () => number;
   #isUnacknowledged = false;
+  #awaitsAnswer = false;
   #stall: Stall | null = null;
+  /** The next datagram has to be a short one. */
+  owesProbe = false;
   areDropped = false;
 
-  constructor(limits: TransportLimits) {
+  /** `lostBytes` counts all that the connection has lost so far. */
+  constructor(limits: TransportLimits, lostBytes: () => number) {
     this.#limits = limits;
-  }
-
-  /** Whether the next datagram has to be a short one. */
-  get owesProbe(): boolean {
-    return this.#owesProbe;
+    this.#lostBytes = lostBytes;
   }
 
   sent(bytes: number): void {
-    this.#owesProbe = false;
-    if (bytes <= shortBytesMax) return;
-    this.#sentBytes += bytes;
-    this.#isUnacknowledged = true;
+    this.owesProbe = false;
+    if (bytes > shortBytesMax) this.#isUnacknowledged = true;
+    if (this.#stall !== null && bytes >= this.#limits.datagramBytesMax - spareBytesMax)
+      this.#stall.fullBytes += bytes;
   }
 
-  timedOut(): void {
-    this.#timeouts += 1;
-    this.#owesProbe = this.#isUnacknowledged && this.#timeouts >= timeoutsBeforeProbe;
+  /** The first time-out is an ordinary loss, and gets an ordinary retransmission. */
+  timedOut(nowMs: number): void {
+    if (!this.#isUnacknowledged) return;
+    this.#awaitsAnswer = true;
+    this.owesProbe = this.#stall !== null;
+    this.#stall ??= { sinceMs: nowMs, lostBefore: this.#lostBytes(), fullBytes: 0, lostBytes: 0, answers: 0 };
   }
 
-  /** A datagram of the peer was read. `lostBytes` counts all that the connection has lost so far. */
-  heard(nowMs: number, lostBytes: () => number): void {
-    const answersProbe = this.#isUnacknowledged && this.#timeouts >= timeoutsBeforeProbe;
-    this.#timeouts = 0;
-    if (!answersProbe) return;
+  /** A datagram of the peer was read. */
+  heard(nowMs: number): void {
+    this.#awaitsAnswer = false;
+    const stall = this.#stall;
+    if (stall === null) return;
     const { datagramBytesMax, idleTimeoutMs } = this.#limits;
-    const keptBytes = this.#sentBytes - lostBytes();
-    if (this.#stall === null || keptBytes - this.#stall.keptBytes > underWayMax * datagramBytesMax)
-      this.#stall = { sinceMs: nowMs, keptBytes, answeredProbes: 0 };
-    this.#stall.answeredProbes += 1;
-    const { answeredProbes, sinceMs } = this.#stall;
-    this.areDropped = answeredProbes >= answeredProbesMin && nowMs - sinceMs >= idleTimeoutMs / 3;
+    const lostBytes = this.#lostBytes() - stall.lostBefore;
+    const showsLoss = lostBytes > stall.lostBytes;
+    stall.lostBytes = lostBytes;
+    if (stall.fullBytes - lostBytes > underWayMax * datagramBytesMax) this.#stall = null;
+    else if (showsLoss) {
+      stall.answers += 1;
+      // The first answer reports a whole window from before the stall. Only later datagrams say what the path carries now.
+      if (stall.answers === 1) stall.fullBytes = Math.max(stall.fullBytes, lostBytes);
+      const isEvident =
+        stall.answers >= evidenceMin.answers && lostBytes >= evidenceMin.lostDatagrams * datagramBytesMax;
+      this.areDropped = isEvident && nowMs - stall.sinceMs >= idleTimeoutMs / 3;
+    }
   }
 
-  /** Called when the connection has no more datagrams to send now. `isDelivered`: the peer has acknowledged all sent data. */
+  /** The connection has sent all that it may. `isDelivered` says whether the peer has acknowledged all data. */
   flushed(isDelivered: () => boolean): void {
-    this.#owesProbe = false;
-    if (!this.#isUnacknowledged || this.#timeouts > 0 || !isDelivered()) return;
+    this.owesProbe = false;
+    if (!this.#isUnacknowledged || this.#awaitsAnswer || !isDelivered()) return;
     this.#isUnacknowledged = false;
     this.#stall = null;
   }

@@ -67,7 +67,7 @@ export class QuicWire implements Wire {
     this.#heardAt = options.timers.monotonicMs();
     this.#room = packet.subarray(0, options.limits.datagramBytesMax);
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
-    this.#long = new LongDatagrams(options.limits);
+    this.#long = new LongDatagrams(options.limits, () => options.native.stats().lostBytes);
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
 
@@ -109,7 +109,7 @@ export class QuicWire implements Wire {
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
-    this.#long.heard(this.#heardAt, () => this.#native.stats().lostBytes);
+    this.#long.heard(this.#heardAt);
     // Only data fills a datagram, once the handshake is over.
     if (datagram.length * 2 > limits.datagramBytesMax) this.#heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
@@ -229,7 +229,7 @@ export class QuicWire implements Wire {
   timeoutOver(): void {
     this.#isSilent = this.#silenceLeftMs() <= 0;
     this.#acknowledgement.hasWords();
-    this.#long.timedOut();
+    this.#long.timedOut(this.#options.timers.monotonicMs());
     this.#native.onTimeout();
   }
 
