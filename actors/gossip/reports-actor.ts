@@ -40,8 +40,9 @@ export const reportsActor = reducerActor<
   begin: ({ ownFingerprint: fingerprint, known: stored, standing }, system) => {
     // The input has the reports of the node's start. A replacement goes on with those of the actor that failed.
     const posted = system && noticesOf(system).reports;
-    const { known, lost } = posted?.standing ? posted : { known: stored, lost: [] };
-    const state = { ...initialRelay({ fingerprint, known }), lost };
+    const state = posted?.standing
+      ? { ...initialRelay({ fingerprint, known: posted.known }), lost: posted.lost }
+      : initialRelay({ fingerprint, known: stored });
     // A member sends its first report right after the start.
     return standing === null
       ? { state, outputs: [] }
