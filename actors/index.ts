@@ -5,6 +5,7 @@ export { foundGroveAgain, joinInstead } from './change-groves.ts';
 export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';

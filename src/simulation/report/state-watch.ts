@@ -1,7 +1,8 @@
 /** Writes every change of state of every actor into the trace: which actor, on which event, from where to where. */
 
 import type { AnyActorRef, InspectionEvent } from 'xstate';
-import type { SimulatedNode, WorldInspector } from '../world/simulated-node.ts';
+import { noticesOf } from '../../../actors/index.ts';
+import type { WorldInspector } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 
 export function watchStates(world: World): WorldInspector {
@@ -19,7 +20,7 @@ export function watchStates(world: World): WorldInspector {
         at: world.time.now,
         node: node.name,
         event: 'state',
-        actor: nameOf(ref, world, node),
+        actor: nameOf(ref, world),
         detail: inspected.event.type,
         before,
         after,
@@ -44,13 +45,13 @@ function flatten(value: unknown): string {
 }
 
 /** The actor's own id, with other nodes by their names. */
-function nameOf(ref: AnyActorRef, world: World, node: SimulatedNode): string {
+function nameOf(ref: AnyActorRef, world: World): string {
   const id = ref.id.replace(
     /[0-9a-f]{64}/g,
     (fingerprint) => world.byFingerprint(fingerprint)?.name ?? fingerprint,
   );
   const link = /^peer\.(.+)$/.exec(id)?.[1];
   if (link === undefined) return id;
-  const peer = node.context?.links[link]?.fingerprint;
+  const peer = noticesOf(ref.system).links.links[link]?.fingerprint;
   return peer === undefined ? id : `peer.${link}(${world.byFingerprint(peer)?.name ?? '?'})`;
 }
