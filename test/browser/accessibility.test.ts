@@ -16,7 +16,7 @@ const views: readonly { view: string; shows: string; unfold?: string; dialogs: r
   {
     view: 'overview',
     shows: '.standing li',
-    dialogs: variations('Choose a standby…', 'Show its invite…', 'Undo'),
+    dialogs: variations('Save the recovery key…', 'Show its invite…', 'Undo'),
   },
   {
     view: 'members',

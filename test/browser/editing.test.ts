@@ -212,6 +212,7 @@ describe('a dialog', () => {
     const page = await browser.open(clinics.leader, { view: 'params', height: 600 });
     await beginParam(page, 'unfollowed');
     await page.getByLabel('Try first on…').check();
+    await page.getByLabel('Then in waves').fill('no-such-group');
     await page.getByLabel('Value', { exact: true }).fill('1.6');
     await page.keyboard.press('Control+Enter');
     await expect.poll(() => isInSight(page.getByRole('dialog').getByRole('alert'))).toBe(true);

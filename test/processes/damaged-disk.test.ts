@@ -26,7 +26,9 @@ describe('a leader whose disk damaged the newest payload', () => {
       code: 'store-repaired',
       message: expect.stringContaining('until a member sends version 2'),
     };
-    expect(await a.ask('grove', 'status')).toMatchObject({ problems: expect.arrayContaining([problem]) });
+    expect(await a.ask('grove', 'status')).toMatchObject({
+      problems: expect.arrayContaining([expect.objectContaining(problem)]),
+    });
     const watch = await a.follow('');
     const event = await watch.event(({ type }) => type === 'grove.store-repaired', 'the repair');
     expect(event).toMatchObject({ seq: 1, lost_seq: 2 });

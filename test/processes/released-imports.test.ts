@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { gone, movedExports, movedModules } from '../../scripts/moved-modules.mjs';
+import { isLongRun } from '../long-run.ts';
 import { declaredNames } from '../released/declared-names.ts';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
@@ -75,11 +76,15 @@ describe('the modules of the releases', () => {
     expect(stillThere).toEqual([]);
   });
 
-  it('load whichever comes first, where a forwarded export may close a circle of imports', async () => {
-    const stayed = Object.entries(movedExports).filter(([path]) => existsSync(join(dist, `../${path}.ts`)));
-    for (const path of new Set(stayed.flatMap(([path, places]) => [path, ...Object.keys(places)])))
-      expect(await exportsOf([path])).toEqual({ [path]: expect.any(Array) });
-  });
+  // Each module needs a process of its own.
+  it.runIf(isLongRun)(
+    'load whichever comes first, where a forwarded export may close a circle of imports',
+    async () => {
+      const stayed = Object.entries(movedExports).filter(([path]) => existsSync(join(dist, `../${path}.ts`)));
+      for (const path of new Set(stayed.flatMap(([path, places]) => [path, ...Object.keys(places)])))
+        expect(await exportsOf([path])).toEqual({ [path]: expect.any(Array) });
+    },
+  );
 
   it('share their classes with a node', async () => {
     const program = `

@@ -47,7 +47,9 @@ describe('a running node whose config file was edited', () => {
     const answer = await node.ask('reload');
     expect(answer).toMatchObject({ applied: [], apps: ['time'], refused: [expect.stringContaining(broken)] });
     const problem = { code: 'definition-refused', message: expect.stringContaining(broken) };
-    expect(await node.ask('grove', 'status')).toMatchObject({ problems: expect.arrayContaining([problem]) });
+    expect(await node.ask('grove', 'status')).toMatchObject({
+      problems: expect.arrayContaining([expect.objectContaining(problem)]),
+    });
 
     writeFileSync(broken, 'app: web\n');
     expect(await node.ask('reload')).toEqual({ ...unchanged, apps: ['time', 'web'] });

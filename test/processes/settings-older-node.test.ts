@@ -11,7 +11,6 @@ it('a released leader takes plain values from any file, and the rest is refused 
   onTestFinished(() => place.clear());
   const old = await place.start('old', { program: unpackReleased(place.directory('released'), 'ea6f906') });
   await old.ask('grove', 'init', '--label', 'office');
-  await old.ask('grove', 'param', 'set', 'door-code', 'old', '--kind', 'password');
   const apply = (text: string, ...flags: readonly string[]) => {
     writeFileSync(join(place.path, 'settings'), text);
     return old.ctl('grove', 'apply', join(place.path, 'settings'), ...flags);
@@ -19,9 +18,12 @@ it('a released leader takes plain values from any file, and the rest is refused 
   expect((await apply('DB_HOST=a\nPORT=80')).stdout).toContain('+ db-host = a\n+ port = 80\npublished 2');
   expect((await apply('set: {db-host: a}\nunset: [port, gone]')).stdout).toMatch(/^- port \(was 80\)\n/);
   const check = ['--dry-run', '--exit-code', '--expect-seq'];
-  expect((await apply('db-host: a', ...check, '4')).exitCode).toBe(0);
-  expect((await apply('db-host: b', ...check, '4')).exitCode).toBe(5);
-  expect((await apply('db-host: b', ...check, '3')).exitCode).toBe(1);
+  expect((await apply('db-host: a', ...check, '3')).exitCode).toBe(0);
+  expect((await apply('db-host: b', ...check, '3')).exitCode).toBe(5);
+  expect((await apply('db-host: b', ...check, '2')).exitCode).toBe(1);
+  await old.ask('grove', 'param', 'set', 'door-code', 'old', '--kind', 'password');
+  // A secret that only the grove has is a difference.
+  expect((await apply('db-host: a', ...check, '4')).exitCode).toBe(5);
   for (const [text, what, ...flags] of [
     ['groups: {north: {}}', 'groups'],
     ['members: {office: {set: {db-host: b}}}', 'single members'],

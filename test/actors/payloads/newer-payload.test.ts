@@ -36,12 +36,13 @@ it('members forward the payload and keep the last good values of apps, and the l
     'three',
     'tēnā koe',
   ]);
-  const needed = (effect: string) => ({
-    code: 'upgrade-needed',
-    message: expect.stringMatching(
-      new RegExp(`\\(field quorum, kind number, secret token\\): this node ${effect}`),
-    ),
-  });
+  const needed = (effect: string) =>
+    expect.objectContaining({
+      code: 'upgrade-needed',
+      message: expect.stringMatching(
+        new RegExp(`\\(field quorum, kind number, secret token\\): this node ${effect}`),
+      ),
+    });
   expect(problemsOf(other)).toContainEqual(needed('stores and forwards them'));
   expect(problemsOf(leader)).toContainEqual(needed('cannot publish until it is upgraded'));
   expect(problemsOf(member).map(({ code }) => code)).toEqual(['mapping-incompatible', 'upgrade-needed']);

@@ -53,6 +53,7 @@ class LargeGrove {
       signer: { ...leader, sealing },
       random: { bytes: (length: number) => new Uint8Array(randomBytes(length)) },
       store: {
+        replacedPayloads: () => [],
         reports: () => nodes.map(({ fingerprint, publicKey: key }) => ({ fingerprint, report: { key } })),
       },
       clock: {
