@@ -13,8 +13,21 @@ const sizes: { readonly [name: string]: number } = {
   'thousand-nodes': 20,
 };
 const nodesDefault = 6;
-/** `apps.test.ts` plays the first, and `test/actors/payloads/publish.test.ts` has a node that is away for days. */
-const onlyInLongRun = ['apps-undo-at-every-step', 'leader-away-for-a-week'];
+const onlyInLongRun = [
+  // `apps.test.ts`, `leaders.test.ts` and a test below play these.
+  ...[
+    'apps-undo-at-every-step',
+    'apps-slow-command',
+    'apps-map-too-early',
+    'apps-failing-command',
+    'apps-member-away',
+  ],
+  ...['apps-second-fault', 'stolen-leader-key', 'everything', 'unruly-network', 'six-minutes-offline'],
+  // Each of these has a twin in which half of the members speak as an older version does.
+  ...['one-hub', 'leader-is-hub', 'two-hubs', 'hub-dies', 'hub-restarts', 'metered-members'],
+  // `test/actors/payloads/publish.test.ts` has a node that is away for days.
+  'leader-away-for-a-week',
+];
 const library = scenarios.filter(({ name }) => isLongRun || !onlyInLongRun.includes(name));
 
 function played(name: string, seed: number, nodes = sizes[name] ?? nodesDefault): Played {
