@@ -30,7 +30,9 @@ type Part = Wording | string | number;
 // i[impl daemon.actions]
 /** The tag of a template whose parts are text, numbers, steps and other wordings. */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): Wording {
-  return joinWordings(texts.flatMap((text, index) => [text, parts[index] ?? '']));
+  const all: Part[] = [];
+  for (const [index, text] of texts.entries()) all.push(text, parts[index] ?? '');
+  return joinWordings(all);
 }
 
 export function joinWordings(parts: readonly Part[]): Wording {
@@ -68,8 +70,9 @@ export function programStep(command: string, ...args: readonly string[]): Wordin
   return quoted(line, { run: line, command, args, on: 'here' });
 }
 
-function quoted(line: string, action: Action): Wording {
-  return asOneStep({ text: `\`${line}\``, actions: [action] });
+function quoted(line: string, { run, command, args, on }: Action): Wording {
+  const text = `\`${line}\``;
+  return { text, actions: [{ run, command, args, on, span: { from: 0, to: text.length } }] };
 }
 
 /** All of these words belong to their step, so a button takes the place of them all. */
