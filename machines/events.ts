@@ -16,6 +16,7 @@ import type {
   Param,
   Refusal,
   RequestActor,
+  Retry,
   Role,
   SecretEntry,
   Verdict,
@@ -108,6 +109,8 @@ export type PayloadApplied = {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  /** The leader's new requests to retry that are for this node. */
+  readonly retries?: readonly Retry[];
   readonly revokesUs: boolean;
   /** Number of payloads that the new leader's history leaves out. */
   readonly setAside?: number;
@@ -227,6 +230,8 @@ export type PayloadPublished = {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  /** The leader's new requests to retry that are for this node. */
+  readonly retries?: readonly Retry[];
   /** Number of payloads that a recovery leaves out. */
   readonly setAside?: number;
   /** Present when the change promoted or aborted a trial. */

@@ -24,6 +24,7 @@ interface GroveEventShapes {
   /** Two processes use one key. */
   'grove.identity-conflict': { fp: string };
   /** A leader restored from a backup learned of newer payloads of its own. */
+  'grove.retry-asked': { seq: number; app: string | null; param: string | null };
   'grove.leader-state-recovered': { seq: number };
   /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
   'grove.leader-replaced': { leader_fp: string; old_leader_fp: string; seq: number; set_aside: number };
@@ -125,6 +126,7 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.member-revoked',
   'grove.fork-detected',
   'grove.identity-conflict',
+  'grove.retry-asked',
   'grove.leader-state-recovered',
   'grove.leader-replaced',
   'grove.joined',

@@ -11,7 +11,7 @@
  */
 import { assign, enqueueActions, sendTo, setup } from 'xstate';
 import { isLater, isListed, type Offer, publishHearingsMin, publishQueueMax } from '../src/protocol/index.ts';
-import type { Change, Refusal, RequestActor, Version } from '../src/protocol/types.ts';
+import type { Change, Refusal, RequestActor, Retry, Version } from '../src/protocol/types.ts';
 import { toSupervisor } from './actor-of-node.ts';
 import { publisherDelays } from './delays.ts';
 import type { MembersSought } from './dial/dial-events.ts';
@@ -50,6 +50,7 @@ export interface PublishStored {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  readonly retries?: readonly Retry[];
   readonly setAside?: number;
 }
 
@@ -263,7 +264,7 @@ export function publishedOf(
     actor,
     change,
   }: Pick<PublishRequest, 'requestId' | 'actor'> & Partial<Pick<PublishRequest, 'change'>>,
-  { standing, patch, membersAdded, membersRemoved, paramsChanged, setAside }: PublishStored,
+  { standing, patch, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
@@ -274,6 +275,7 @@ export function publishedOf(
     membersAdded,
     membersRemoved,
     paramsChanged,
+    ...(retries && { retries }),
     ...(setAside === undefined ? {} : { setAside }),
     ...(change?.kind === 'trial' && (change.step === 'promote' || change.step === 'abort')
       ? { trialEnding: { step: change.step, message: change.message ?? null } }

@@ -258,6 +258,9 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     operation: operation === null || id === null ? null : { id, kind: operation.kind, ...marksOf(decided) },
     attempts: plan.told ? 0 : row.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
+    ...(request !== undefined &&
+      row.isRetryDue === true &&
+      decision.isRetryDue !== false && { leavesWork: true }),
     events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
   };
 }
@@ -267,11 +270,17 @@ function stepOf(
   parts: ChangeNeeds,
   { row, wanted, redefinition, plan, decision, hold }: Decided,
 ): PhaseChange | null {
-  const { phase, failure, triedParams = row.triedParams } = decision;
+  const { phase, failure, isRetryDue, triedParams = row.triedParams } = decision;
   const isSame =
     JSON.stringify([phase, hold, triedParams]) === JSON.stringify([row.phase, row.hold, row.triedParams]);
-  if (isSame && failure === undefined && redefinition === null) return null;
-  const step = { phase, hold, triedParams, ...(failure === undefined ? {} : { failure }) };
+  if (isSame && failure === undefined && isRetryDue === undefined && redefinition === null) return null;
+  const step = {
+    phase,
+    hold,
+    triedParams,
+    ...(failure === undefined ? {} : { failure }),
+    ...(isRetryDue === false && { isRetryDue }),
+  };
   // g[impl change.last-good]
   if (redefinition !== null || triedParams.length > 0)
     return { ...step, lastGood: copyLastGood(parts, row, wanted.definition) };

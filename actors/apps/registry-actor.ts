@@ -91,6 +91,7 @@ export function registryActor(parts: RegistryNeeds) {
     receive((event) => {
       switch (event.type) {
         case 'pending.find':
+          for (const app of parts.ports.store.apps.dueRetries?.() ?? []) unwoken.set(app, []);
           for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
           wake();
           break;
@@ -178,7 +179,13 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
 
 /** The app's machine learns from its first decision what the stored state asks of it. */
 function hasCourse(row: AppRow): boolean {
-  return row.phase.is !== 'settled' || row.hold !== null || row.triedParams.length > 0 || needsPrepare(row);
+  return (
+    row.isRetryDue === true ||
+    row.phase.is !== 'settled' ||
+    row.hold !== null ||
+    row.triedParams.length > 0 ||
+    needsPrepare(row)
+  );
 }
 
 // g[impl change.start] g[impl change.crash]

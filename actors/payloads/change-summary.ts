@@ -1,6 +1,6 @@
 /** A change as one line of the audit log. Values of params are not repeated there. */
 import type { PublishRequest } from '../../machines/publisher-machine.ts';
-import { isFingerprint, shortFingerprint } from '../../src/protocol/index.ts';
+import { describeRetry, isFingerprint, shortFingerprint } from '../../src/protocol/index.ts';
 import type { Place, SettingsEdit } from '../../src/protocol/types.ts';
 
 export function summaryOf(change: PublishRequest['change']): string {
@@ -33,6 +33,8 @@ export function summaryOf(change: PublishRequest['change']): string {
       return `set ${change.name}`;
     case 'share-keys':
       return 'give the keys of secrets to members';
+    case 'retry':
+      return `retry ${describeRetry(change.scope, { members: [] })}`;
     case 'params':
       return editSummary({ set: change.set, unset: change.unset.map((name) => ({ name })) });
     case 'settings': {

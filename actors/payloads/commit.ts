@@ -14,9 +14,10 @@ import {
   roleExposuresOf,
   versionOf,
 } from '../../src/protocol/index.ts';
-import type { Payload, Version, Writable } from '../../src/protocol/types.ts';
+import type { Payload, Retry, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { leaderNotes } from './leader-notes.ts';
+import { ownRetries } from './own-retries.ts';
 import { nextRows } from './own-values.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
@@ -29,6 +30,8 @@ export interface Committed {
   readonly membersRemoved: readonly string[];
   /** Names of params whose value for this node was set, changed or unset, and `member.label` for a new label. */
   readonly paramsChanged: readonly string[];
+  /** The leader's new requests to retry that are for this node. */
+  readonly retries?: readonly Retry[];
   /** Number of payloads that this node had applied and that the new leader's history does not contain. */
   readonly setAside?: number;
 }
@@ -119,6 +122,12 @@ function prepare(
     membersRemoved,
     paramsChanged: own.changed,
   };
+  const asked = ownRetries(needs.ports, before?.payload ?? null, payload);
+  if (asked !== null) {
+    commit.retriedApps = asked.apps;
+    commit.notes = { ...commit.notes, ...asked.notes };
+    committed.retries = asked.retries;
+  }
   if (shared !== undefined && before !== null) {
     commit.sharedUpTo = shared;
     committed.setAside = before.payload.seq - shared;

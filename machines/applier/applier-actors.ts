@@ -3,7 +3,7 @@
 import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { AbortReason, Version, VersionMessage } from '../../src/protocol/types.ts';
+import type { AbortReason, Retry, Version, VersionMessage } from '../../src/protocol/types.ts';
 import type { RefusedHash, Standing } from '../events.ts';
 
 /** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
@@ -61,6 +61,7 @@ export interface PayloadStored {
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
+  readonly retries?: readonly Retry[];
   readonly setAside?: number;
 }
 

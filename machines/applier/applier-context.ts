@@ -172,7 +172,7 @@ export function verifiedOf(context: ApplierContext): PayloadVerified {
 
 /** What the supervisor hears of a stored payload. */
 export function appliedOf(context: ApplierContext, stored: PayloadStored): PayloadApplied {
-  const { standing, membersAdded, membersRemoved, paramsChanged, setAside } = stored;
+  const { standing, membersAdded, membersRemoved, paramsChanged, retries, setAside } = stored;
   return {
     type: 'payload.applied',
     isReceipt: isUntoldReceipt(candidateOf(context)),
@@ -182,6 +182,7 @@ export function appliedOf(context: ApplierContext, stored: PayloadStored): Paylo
     membersRemoved,
     paramsChanged,
     revokesUs: judgedOf(context).revokesUs,
+    ...(retries && { retries }),
     ...(setAside === undefined ? {} : { setAside }),
   };
 }

@@ -74,7 +74,7 @@ export type AppRequest = {
 };
 
 // Supervisor → actuator.
-/** A payload changed params: mappings may wait. */
+/** A payload changed params or asks for a retry: apps may have work. */
 export type ParamsChanged = { readonly type: 'params.changed'; readonly seq: number };
 export type SupervisorToActuator = AppRequest | ParamsChanged;
 

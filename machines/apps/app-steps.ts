@@ -61,7 +61,16 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
   const { operation, attempts, value, events, course = null } = done;
   const answer = request === null ? [] : [settled(request.requestId, { ok: true, value })];
   return {
-    changes: { request: null, operation, attempts, installAgain: false, failed: false, course, waitMs: null },
+    changes: {
+      request: null,
+      operation,
+      attempts,
+      installAgain: false,
+      failed: false,
+      course,
+      waitMs: null,
+      ...(done.leavesWork && { work: true }),
+    },
     effects: [...happened(events), ...answer],
   };
 }

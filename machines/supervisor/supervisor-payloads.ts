@@ -7,7 +7,7 @@ import {
   type PayloadVerified,
   refusedPayloadMs,
 } from '../../src/protocol/index.ts';
-import type { RequestActor } from '../../src/protocol/types.ts';
+import type { RequestActor, Retry } from '../../src/protocol/types.ts';
 import type {
   ForkDetected,
   JumpAccept,
@@ -174,14 +174,14 @@ function fetchBack({ book }: SupervisorContext, event: PayloadPublished): Superv
 }
 
 export function reportApplied(
-  { standing, paramsChanged, membersAdded, membersRemoved }: PayloadApplied | PayloadPublished,
+  { standing, paramsChanged, membersAdded, membersRemoved, retries }: PayloadApplied | PayloadPublished,
   actor: RequestActor | null,
 ): SupervisorEffect[] {
   const by = actor === null ? {} : { actor };
   const { seq } = standing.version;
   const params_changed = paramsChanged.filter((name) => name !== memberLabelName);
   const members_changed = membersAdded.length + membersRemoved.length > 0;
-  return [
+  const effects: SupervisorEffect[] = [
     {
       do: 'emit',
       event: { type: 'grove.payload-applied', seq, params_changed, members_changed, ...by },
@@ -190,6 +190,11 @@ export function reportApplied(
       (fp): SupervisorEffect => ({ do: 'emit', event: { type: 'grove.member-revoked', fp, ...by } }),
     ),
   ];
+  return retries === undefined ? effects : [...effects, ...retries.map(retryAsked)];
+}
+
+function retryAsked({ seq, app, param }: Retry): SupervisorEffect {
+  return { do: 'emit', event: { type: 'grove.retry-asked', seq, app: app ?? null, param: param ?? null } };
 }
 
 // g[impl terms.replaced]

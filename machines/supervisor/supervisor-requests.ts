@@ -231,8 +231,12 @@ export function refuseApp({ failure }: SupervisorContext, { requestId }: AppRequ
 
 // g[impl actuation.last]
 /** Tells the apps last, because their commands may take long. */
-export function actuate({ standing, paramsChanged }: PayloadApplied | PayloadPublished): SupervisorStep {
-  if (paramsChanged.length === 0) return nothing;
+export function actuate({
+  standing,
+  paramsChanged,
+  retries,
+}: PayloadApplied | PayloadPublished): SupervisorStep {
+  if (paramsChanged.length === 0 && retries === undefined) return nothing;
   const { seq } = standing.version;
   return { changes: {}, effects: [{ do: 'paramActuator', event: { type: 'params.changed', seq } }] };
 }

@@ -269,6 +269,8 @@ export interface AppStore {
   }[];
   /** Names of installed apps that were not told of their newest values, ascending. */
   untoldApps(): readonly string[];
+  /** Names of the apps with `isRetryDue`, ascending. */
+  dueRetries?(): readonly string[];
 
   /** Apps with a file that differs from its declaration, and without a planned repair. */
   differingCount(): number;

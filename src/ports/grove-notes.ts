@@ -14,6 +14,8 @@ export interface RollCall {
 /** Absent and null are the same. */
 export interface GroveNotes {
   readonly rollCall?: RollCall | null;
+  /** The ids of the leader's last requests to retry that this node has taken. */
+  readonly retriesTaken?: readonly string[];
   readonly trials?: TrialNotes;
   readonly removedLeader?: RemovedLeader | null;
   readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;

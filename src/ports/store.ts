@@ -80,6 +80,8 @@ export interface PayloadCommit extends FollowedRows {
   readonly roleExposures?: readonly Exposure[];
   /** The labels that this payload takes from members. */
   readonly formerLabels?: readonly string[];
+  /** The apps that this payload asks to try again. */
+  readonly retriedApps?: readonly string[];
   /** The notes that change with this payload. */
   readonly notes?: GroveNotes;
   /** RFC 3339 UTC. */

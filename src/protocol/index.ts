@@ -58,6 +58,7 @@ export * from './payload/payload-diff.ts';
 export * from './payload/payload-order.ts';
 export * from './payload/payload-patch.ts';
 export * from './payload/payload-room.ts';
+export * from './payload/retries.ts';
 export * from './payload/unknown-parts.ts';
 export { type AdviceCode, type ProblemCode, problemOf, reportedWords } from './problems/problem.ts';
 export {

@@ -164,7 +164,21 @@ export interface Payload extends Succession, Levels {
   readonly params: readonly Param[];
   /** Ascends by name; the grove key comes first. */
   readonly secrets: readonly SecretEntry[];
+  /** Oldest first. Absent until the leader has asked for a retry. */
+  readonly retries?: readonly Retry[];
 }
+
+/** Which failures members are asked to try again. Without a field: all of them. */
+export type RetryScope = {
+  readonly app?: string;
+  /** The name of a group or the fingerprint of a member. */
+  readonly on?: string;
+  /** Only apps that could not take the value which this param has on the level `on`. */
+  readonly param?: string;
+};
+
+/** A request to retry, with the number and the date of the payload that published it. */
+export type Retry = RetryScope & { readonly seq: number; readonly at: string };
 
 /** A change of a payload's canonical bytes: at byte `at`, `text` replaces `removed` bytes. */
 export type Splice = readonly [at: number, removed: number, text: string];
@@ -492,6 +506,7 @@ type ChangeOfKind =
     }
   /** Wraps the keys of secrets for members whose public keys are known by now. */
   | { readonly kind: 'share-keys' }
+  | { readonly kind: 'retry'; readonly scope: RetryScope }
   /** The same content under the next number: how a leader ends a fork. */
   | {
       readonly kind: 'republish';

@@ -48,7 +48,7 @@ export function safetyTable({
     `SELECT name AS app, phase_json, hold_json,
        json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check') AS times_json,
        iif(definition_json -> 'prepare' IS NULL, NULL, definition_json) AS preparing_json, prepared,
-       EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
+       is_retry_due OR EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
      FROM apps WHERE phase_json ->> 'is' != 'settled' OR hold_json IS NOT NULL
        OR preparing_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,
   );
@@ -120,6 +120,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     triedParams: set('tried_params_json'),
   };
   const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
+  const setRetryDue = set('is_retry_due');
   const fail = connection.prepare(
     'UPDATE apps SET last_error = ?, failed_step = ?, failed_exit_code = ? WHERE name = ?',
   );
@@ -137,6 +138,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
       const value = change[field];
       if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
     }
+    if (change.isRetryDue === false) setRetryDue.run(0, app);
     if (prepared !== undefined) setPrepared.run(prepared, app);
     if (attempts !== undefined) setAttempts.run(attempts, app);
     if (failure !== undefined)
@@ -151,6 +153,14 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     const { safety, held = whyStopped.get(app)?.why ?? null, told, ...failure } = change;
     write(app, { ...failure, phase: phaseOfSafety(safety, held), hold: safety.hold });
     if (told !== undefined) tellGood(app, told);
+  };
+}
+
+/** Part of the transaction of the payload that asks for the retry. */
+export function retriesWriter(connection: Writer): (apps: readonly string[]) => void {
+  const mark = connection.prepare('UPDATE apps SET is_retry_due = 1 WHERE name = ?');
+  return (apps) => {
+    for (const app of apps) mark.run(app);
   };
 }
 

@@ -40,6 +40,7 @@ interface AppColumns {
   readonly difference: string | null;
   readonly failed_step: AppStepName | null;
   readonly has_good_values: number;
+  readonly is_retry_due: number;
   readonly phase_json: string;
   readonly hold_json: string | null;
   readonly last_good_json: string | null;
@@ -55,6 +56,7 @@ type AppReads =
   | 'values'
   | 'failingApps'
   | 'untoldApps'
+  | 'dueRetries'
   | 'differingCount'
   | 'differingApps'
   | 'followingCount'
@@ -126,7 +128,7 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
 
 function readApps(connection: Writer): Pick<AppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
-    revision, owed, files_state, difference, failed_step, has_good_values, inherited,
+    revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, inherited,
     phase_json, hold_json, last_good_json, tried_params_json, prepared`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
@@ -139,6 +141,9 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
      ORDER BY name`,
   );
 
+  const due = connection.prepare<{ readonly name: string }>(
+    'SELECT name FROM apps WHERE is_retry_due ORDER BY name',
+  );
   const differing = connection.prepare<{ readonly name: string }>(
     `SELECT name FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL ORDER BY name`,
   );
@@ -160,6 +165,7 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
        coalesce(phase_json ->> '$.resumes.is', phase_json ->> 'is') = 'undone' AS isUndone
      FROM apps WHERE last_error IS NOT NULL AND (failed_step IS NULL OR failed_step = 'prepare' OR isHeld OR NOT EXISTS (
        SELECT 1 FROM grove_mapping_progress WHERE app_name = apps.name AND pending_seq IS NOT NULL))
+       AND NOT (is_retry_due AND isUndone)
      ORDER BY name`,
   );
 
@@ -176,6 +182,7 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
     appsCount: () => count.get()?.apps ?? 0,
     values: (app) => values.all(app),
     untoldApps: () => untold.all().map(({ name }) => name),
+    dueRetries: () => due.all().map(({ name }) => name),
     differingCount: () => differing.all().length,
     differingApps: () => differing.all().map(({ name }) => name),
     followingCount: () => following.all().length,
@@ -326,6 +333,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     difference: columns.difference,
     failedStep: columns.last_error === null ? null : columns.failed_step,
     hasGoodValues: columns.has_good_values === 1,
+    ...(columns.is_retry_due === 1 && { isRetryDue: true }),
     phase,
     hold,
     lastGood: parseJson<LastGoodCopy | null>(columns.last_good_json ?? 'null', path),

@@ -4,6 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnrolmentStore } from '../ports/enrolment-store.ts';
 import type { GroveRepair, GroveStore } from '../ports/store.ts';
+import { retriesWriter } from './app-safety.ts';
 import { appsTable } from './apps.ts';
 import { auditTable } from './audit.ts';
 import { authenticity, type VerifySignature } from './authentic.ts';
@@ -167,6 +168,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     params: paramsTable(durable, 'grove_params'),
     facts: paramsTable(durable, 'grove_facts'),
     messages: messagesTable(durable),
+    markRetries: retriesWriter(durable),
     mappings: mappingsTable({ durable, relaxed }),
     formerMembers: formerMembersTable(durable),
     leadingKeys: leadingKeysTable(durable),

@@ -76,7 +76,7 @@ export interface Occasion {
   readonly isAfterPrepare: boolean;
 }
 
-export interface Decision extends Pick<PhaseChange, 'phase' | 'failure' | 'triedParams'> {
+export interface Decision extends Pick<PhaseChange, 'phase' | 'failure' | 'triedParams' | 'isRetryDue'> {
   /** What is stored of the occasion's plan. Null: the values go on waiting. */
   readonly plan: AppPlan | null;
   readonly run: AppRunKind | null;
@@ -114,6 +114,30 @@ export function applyBrake(
 
 /** What is stored and what runs now. `app` has the definition that the request brings. */
 export function decide(app: AppFacts, occasion: Occasion): Decision {
+  const plain = decideAsAsked(app, occasion);
+  if (app.isRetryDue !== true) return plain;
+  // g[impl retry.apps]
+  // The leader's retry waits for the first try of an undo, and for a promotion.
+  const isUndoNext = isGoingBack(app.phase) && app.phase.failures === 0;
+  if (occasion.ask === null && (isUndoNext || plain.phase.is === 'promoted')) return plain;
+  // An unchanged definition, as `apps_dir` applies it at every start, leaves the retry waiting.
+  if (occasion.ask === 'apply' && plain.run === null) return plain;
+  // The operator on site has the last word, and newer values are a new try already.
+  const isReplaced = occasion.ask !== null || (plain.run !== null && occasion.plan.values.length > 0);
+  if (isReplaced || !hasSomethingToRetry(app)) return { ...plain, isRetryDue: false };
+  const retried = decideAsAsked(app, { ...occasion, ask: 'retry' });
+  // After an undo the service works, so a whole fleet must not restart it at once.
+  const waitsFor = app.phase.is === 'undone' && app.hasGoodValues ? 'spread' : 'rest';
+  return { ...retried, isRetryDue: false, ...(retried.run === 'change' && { waitsFor }) };
+}
+
+// g[impl retry.apps]
+/** Whether the leader's retry concerns this app: it has failed or is being undone, and nobody on site holds it. */
+export function hasSomethingToRetry({ hold, lastError, phase }: AppFacts): boolean {
+  return hold === null && (lastError !== null || phase.is === 'undoing');
+}
+
+function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
   const { ask, triedParams } = occasion;
   const phase = resumed(app.phase);
   const bringsNothing = ask === null || ask === 'hold' || ask === 'resume';

@@ -58,6 +58,8 @@ export interface AppFacts {
   readonly installed: boolean;
   readonly phase: AppPhase;
   readonly hold: AppHold | null;
+  /** The leader has asked for another try, which has not begun. */
+  readonly isRetryDue?: true;
   /** Why a command has to run although no value changed; null when none has to. */
   readonly owed: OwedReason | null;
   /** Why the last operation failed; null when it did not. */
@@ -92,6 +94,8 @@ export interface PhaseChange
   readonly runsWith?: 'wanted' | 'last-good';
   /** The definition and the values that the app was given become its last good state. */
   readonly isLastGood?: true;
+  /** The leader's request for another try is used up. */
+  readonly isRetryDue?: false;
 }
 
 /** A change from its first step until it is confirmed or undone. */

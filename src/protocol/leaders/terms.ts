@@ -20,6 +20,7 @@ import { isHex } from '../encoding/hex.ts';
 import { integerMax, standbysMax, termsMax } from '../limits.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { formatLine, type LineStep } from '../payload/payload-order.ts';
+import { afterWithoutRetries } from '../payload/retries.ts';
 import type { FirstTerm, Json, NextTerm, Standby, Succession, Verdict, Version } from '../types.ts';
 
 type JsonObject = { readonly [key: string]: Json };
@@ -49,7 +50,7 @@ export function readSuccession(payload: JsonObject): Verdict<Succession, Malform
     ok: true,
     value: {
       ...(issue === undefined ? {} : { issue }),
-      ...(after === undefined ? {} : { after }),
+      ...(after === undefined ? {} : afterWithoutRetries(after)),
       ...(standbys.value === undefined ? {} : { standby: standbys.value }),
       ...(chain.value === undefined ? {} : { terms: chain.value }),
       ...(recovery_key === undefined ? {} : { recovery_key }),

@@ -43,6 +43,7 @@ import { isFingerprint, labelProblem } from './names.ts';
 import { describePayloadRefusal, toJson, validatePayload } from './payload.ts';
 import { countedBytes, countedValues, reservedBytes, withoutExcessKeys } from './payload-room.ts';
 import { type Refused, refuse } from './refusal.ts';
+import { withRetry } from './retries.ts';
 
 /** The change that creates a grove: its first payload lists the leader as the only member. */
 export interface InitChange extends Pick<Levels, 'groups' | 'values'> {
@@ -162,6 +163,11 @@ function apply(
       return changeSettings(current, change, drafting);
     case 'trial':
       return stepTrial(current, change, drafting);
+    case 'retry':
+      return {
+        ok: true,
+        value: withRetry(current, { ...change.scope, at: formatTimestamp(options.now), seq }),
+      };
     default: {
       const content = changeMembers(current, change, options);
       if (!content.ok) return content;
@@ -188,9 +194,9 @@ function withContent(
   const members = ascending(content.members, 'fp');
   const readers = { members, leader_fp, standby: succession.standby ?? [], seq };
   const secrets = draftSecrets(current, readers, sealer);
-  const { grove_id, created_at, params } = current;
+  const { grove_id, created_at, params, retries } = current;
   const payload = { grove_id, seq, created_at, leader_fp, members, params, secrets, ...succession };
-  return withLevels<Payload>(payload, levelsOfMembers(levels, members));
+  return withLevels<Payload>({ ...payload, ...(retries && { retries }) }, levelsOfMembers(levels, members));
 }
 
 function withNewGroveKey(payload: Payload, sealer: SecretSealer | undefined): Payload {
@@ -237,7 +243,7 @@ function draftFirst(current: Payload | null, init: InitChange, now: number): Dra
 
 function changeMembers(
   current: Payload,
-  change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' }>,
+  change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' | 'retry' }>,
   options: DraftOptions,
 ): ContentVerdict {
   const { now, signer } = options;

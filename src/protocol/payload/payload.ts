@@ -30,6 +30,7 @@ import {
   isWellFormed,
   labelProblem,
 } from './names.ts';
+import { afterWithRetries, readRetries } from './retries.ts';
 
 export type PayloadRefusal =
   | { readonly code: 'payload_too_large'; readonly bytes: number; readonly bytesMax: number }
@@ -141,6 +142,7 @@ function readContent(
   if (!succession.ok) return malformed(succession.reason.field, succession.reason.problem);
   const misplaced = successionProblem(succession.value, leader_fp, members.value);
   if (misplaced !== null) return misplaced;
+  const retries = readRetries(parsed);
   return {
     ok: true,
     value: {
@@ -153,6 +155,7 @@ function readContent(
       secrets: readSecrets(secrets, members.value.length),
       ...succession.value,
       ...readLevels(parsed, members.value, readPlainValue),
+      ...(retries && { retries }),
     },
   };
 }
@@ -171,7 +174,7 @@ function successionProblem(
   return outsider === -1 ? null : malformed(`standby[${outsider}].leader_fp`, 'is not another member');
 }
 
-/** The payload as JSON: its seven fields and those about terms and levels that it has, nothing else that the object may carry. */
+/** The payload as JSON: its seven fields and those about terms, levels and retries that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
   const { groups, ...otherLevels } = levelsJson(payload);
   return {
@@ -186,6 +189,7 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
     ...otherLevels,
+    ...(payload.retries && { after: afterWithRetries(payload.retries, payload.after) }),
   };
 }
 

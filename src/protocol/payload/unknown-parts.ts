@@ -10,6 +10,7 @@ import { readSecrets } from '../secrets/secrets.ts';
 import type { Json } from '../types.ts';
 import { isParamKind } from './names.ts';
 import { isObject, payloadView } from './payload.ts';
+import { readRetries } from './retries.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -59,6 +60,7 @@ export function unknownParts(payload: JsonObject): readonly string[] {
   for (const part of unknownSecrets(payload)) parts.add(part);
   if (levelFields.some((field) => field in payload))
     for (const part of unknownLevels(payload, payloadView(payload))) parts.add(part);
+  if (readRetries(payload) === null) parts.add('field retries');
   const texts = [...parts].map((part) => printable(part, partCharactersMax));
   listed.set(payload, texts);
   return texts;

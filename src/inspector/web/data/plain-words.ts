@@ -41,6 +41,8 @@ export function eventWords({ type, data }: EventRecord): string {
       return `The leader signed version ${text('seq')} twice, with different contents`;
     case 'grove.identity-conflict':
       return `Two processes use the key of ${node('fp')}`;
+    case 'grove.retry-asked':
+      return 'The leader asked this node to try again what it undid or failed';
     case 'grove.leader-state-recovered':
       return `The leader found its own newer version ${text('seq')} and goes on from there`;
     case 'grove.leader-replaced':

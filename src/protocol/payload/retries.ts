@@ -1,0 +1,101 @@
+/**
+ * The leader's requests that members try again what they undid or failed.
+ *
+ * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The payload does all of
+ * that, so a request is published as a version and stays in the later ones. It names an app, a level or a param, and so has no
+ * room for a value or a command.
+ *
+ * Versions 0.1.0 and 0.2.0 report `upgrade-needed` for a new field of the payload, and then cannot take over. They accept new
+ * fields inside the object `after`, so the requests are written there. A payload that needs no `after` gets `noBase` in its place.
+ *
+ * What must always hold: only this file knows where the requests stand in the JSON. The typed view has them as `retries`, and its
+ * `after` is as it would be without them.
+ */
+import { parseTimestamp } from '../encoding/timestamp.ts';
+import { groupsOf, readableValues } from '../levels/member-values.ts';
+import { integerMax } from '../limits.ts';
+import type { Json, Payload, Retry, RetryScope, Succession, Version } from '../types.ts';
+import { isName, labelProblem } from './names.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+
+/** Requests in one payload. The oldest one makes way for a further one. */
+export const retriesMax = 64;
+
+/** Without a later issue, released programs use `after` only as an upper bound of a version's number. This one bounds nothing. */
+const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
+
+// g[impl retry.field]
+/** The field `after` of a payload with requests. */
+export function afterWithRetries(retries: readonly Retry[], after: Version = noBase): Json {
+  return { ...after, retries };
+}
+
+/** The field `after` as it would be without requests. */
+export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
+  if (!('retries' in after)) return { after };
+  const { retries: _retries, ...base } = after;
+  return base.hash === noBase.hash ? {} : { after: base };
+}
+
+// g[impl retry.field]
+/** Undefined for a payload without requests. Null for a list that this program cannot read, which asks for nothing. */
+export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
+  const list = isObject(after) ? after.retries : undefined;
+  if (list === undefined) return undefined;
+  return Array.isArray(list) && list.length <= retriesMax && list.every(isRetry) ? list : null;
+}
+
+function isRetry(entry: Json): entry is Retry {
+  if (!isObject(entry)) return false;
+  const { seq, at, app, on, param, ...others } = entry;
+  return (
+    Object.keys(others).length === 0 &&
+    Number.isSafeInteger(seq) &&
+    typeof at === 'string' &&
+    parseTimestamp(at) !== null &&
+    [app, param].every((name) => name === undefined || (typeof name === 'string' && isName(name))) &&
+    (on === undefined || (typeof on === 'string' && labelProblem(on) === null))
+  );
+}
+
+// g[impl retry.kept]
+/** Adds a request, in place of the earlier ones that ask for a part of the same. */
+export function withRetry(payload: Payload, retry: Retry): Payload {
+  const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
+  return { ...payload, retries: [...others, retry].slice(-retriesMax) };
+}
+
+function covers({ app, on, param }: RetryScope, earlier: RetryScope): boolean {
+  if (param !== undefined) return param === earlier.param && on === earlier.on;
+  return (app === undefined || app === earlier.app) && (on === undefined || on === earlier.on);
+}
+
+/** The request that this very version published. */
+export function retryOf({ retries, seq, created_at }: Payload): Retry | undefined {
+  return retries?.find((retry) => retry.seq === seq && retry.at === created_at);
+}
+
+/** A restored leader may use a number twice, so the date is part of a request's identity. */
+export function retryId({ seq, at }: Retry): string {
+  return `${seq} ${at}`;
+}
+
+// g[impl retry.scope]
+/** A request for a param is for the members that get its value from that level. */
+export function isRetryFor({ on, param }: RetryScope, payload: Payload, fingerprint: string): boolean {
+  if (param === undefined)
+    return on === undefined || on === fingerprint || groupsOf(payload, fingerprint).includes(on);
+  const value = readableValues(payload, fingerprint).get(param);
+  return value !== undefined && value.on === on;
+}
+
+/** What a request asks for, as it follows "retry": `shop on clinic-7`, `all apps on north`. */
+export function describeRetry({ app, on, param }: RetryScope, { members }: Pick<Payload, 'members'>): string {
+  const what = param === undefined ? (app ?? 'all apps') : `the value of ${param}`;
+  return on === undefined ? what : `${what} on ${members.find(({ fp }) => fp === on)?.label ?? on}`;
+}
+
+function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
