@@ -1,5 +1,6 @@
 /** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
 export { createAppActions } from './app-actions.ts';
+export { appSignersBytesMax, appSignersPath, readAppSigners } from './app-signers.ts';
 export type { ClosableChanges } from './changes/index.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
@@ -16,6 +17,7 @@ export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
+export { type SignatureRefusal, signAppText, verifySignedApp } from './ssh-signatures.ts';
 export { systemCalls } from './system-calls.ts';
 export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';
 export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';

@@ -59,6 +59,7 @@ export * from './payload/payload-order.ts';
 export * from './payload/payload-patch.ts';
 export * from './payload/payload-room.ts';
 export * from './payload/retries.ts';
+export * from './payload/signed-app.ts';
 export * from './payload/unknown-parts.ts';
 export { type AdviceCode, type ProblemCode, problemOf, reportedWords } from './problems/problem.ts';
 export {

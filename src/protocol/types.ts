@@ -6,7 +6,7 @@
 /** Anything the strict reader can return. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
-export type ParamKind = 'text' | 'multiline' | 'email' | 'password' | 'weak-password';
+export type ParamKind = 'text' | 'multiline' | 'email' | 'password' | 'weak-password' | 'app';
 
 /** The kind of a param that a newer program published. This program can store such a param, but apps cannot follow it. */
 export type NewerKind = string & { readonly isNewer: true };

@@ -2,12 +2,12 @@
 import * as z from 'zod';
 import {
   bakeSecondsMax,
+  groveParamKinds,
   isFollowable,
   isHex,
   labelCharactersMax,
   labelProblem,
   nameRule,
-  paramKinds,
   paramValueProblem,
   publicKeyRefusal,
   wavesMax,
@@ -76,7 +76,7 @@ const placeShape = () => ({ name: paramNameSchema, on: nameSchema.optional() });
 
 const valueShape = () => ({
   ...placeShape(),
-  kind: z.enum(paramKinds, { error: `must be one of ${paramKinds.join(', ')}` }).optional(),
+  kind: z.enum(groveParamKinds, { error: `must be one of ${groveParamKinds.join(', ')}` }).optional(),
   value: z.string(),
   for: z.array(nameSchema).min(1).max(secretReadersMax).optional(),
   for_all: z.boolean().optional(),

@@ -10,7 +10,10 @@ import type { ParamKind } from '../types.ts';
 /** The grove id of a node that has not joined one yet. */
 export const nilUuid = '00000000-0000-0000-0000-000000000000';
 
+/** The kinds of values, which params of the grove and params of apps can have. */
 export const paramKinds: readonly ParamKind[] = ['text', 'multiline', 'email', 'password', 'weak-password'];
+/** A param of the grove can also be the signed definition of an app. */
+export const groveParamKinds: readonly ParamKind[] = [...paramKinds, 'app'];
 /** Kinds of secrets. Their values are in a payload only encrypted. */
 export const secretKinds: readonly ParamKind[] = ['password', 'weak-password'];
 
@@ -46,7 +49,7 @@ export function isKindWord(text: string): boolean {
 }
 
 export function isParamKind(text: string): text is ParamKind {
-  return paramKinds.some((kind) => kind === text);
+  return groveParamKinds.some((kind) => kind === text);
 }
 
 export function isSecretKind(kind: ParamKind): boolean {

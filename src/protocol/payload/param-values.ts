@@ -3,6 +3,7 @@ import { exceedsBytes } from '../encoding/bytes.ts';
 import { paramValueBytesMax } from '../limits.ts';
 import type { ParamKind } from '../types.ts';
 import { isWellFormed } from './names.ts';
+import { readSignedApp } from './signed-app.ts';
 
 /** C0, DEL, C1, and the two separators that some programs take for a line end. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
@@ -38,6 +39,8 @@ export function paramValueProblem(kind: ParamKind, value: string): string | null
   switch (kind) {
     case 'multiline':
       return multilineProblem(value);
+    case 'app':
+      return multilineProblem(value) ?? signedAppProblem(value);
     case 'email':
       return value.length <= emailCharactersMax && emailPattern.test(value)
         ? null
@@ -56,4 +59,12 @@ function multilineProblem(value: string): string | null {
   return breaksText.test(value.replace(/\r\n/g, '\n'))
     ? 'has a control character other than a tab or a line end'
     : null;
+}
+
+/** The empty value exempts a group or a member from an app. */
+function signedAppProblem(value: string): string | null {
+  const read = readSignedApp(value);
+  return value === '' || read.ok
+    ? null
+    : `${read.reason}: an app is the .signed file that \`apps sign\` writes`;
 }
