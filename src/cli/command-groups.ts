@@ -32,6 +32,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ['doctor'], load: async () => (await import('./commands/doctor.ts')).addDoctorCommand },
   { names: ['events'], load: async () => (await import('./commands/events.ts')).addEventsCommands },
   { names: ['keys'], load: async () => (await import('./commands/keys.ts')).addKeysCommands },
+  { names: ['page'], load: async () => (await import('./commands/page.ts')).addPageCommand },
   { names: ['inspect'], load: async () => (await import('./commands/inspect.ts')).addInspectCommand },
   { names: ['machines'], load: async () => (await import('./commands/machines.ts')).addMachinesCommand },
   {

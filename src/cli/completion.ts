@@ -14,6 +14,7 @@ import { type Position, positionAfter } from './command-line.ts';
 import { connect } from './connect.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError } from './exit.ts';
+import { withHostVariables } from './host-variables.ts';
 import { safe } from './output.ts';
 
 /** A person waits at the keyboard. */
@@ -59,7 +60,7 @@ async function askNode(position: Position, io: CtlIo): Promise<readonly string[]
   const quiet = { ...io, stdin: (async function* () {})() };
   const options = { ...(dataDir === undefined ? {} : { dataDir }), ...(host === undefined ? {} : { host }) };
   try {
-    const client = await connect(quiet, options, timeouts);
+    const client = await connect(quiet, withHostVariables(options, io.env), timeouts);
     try {
       return (await Promise.all(wanted.map((placeholder) => namesFor(placeholder, client, position)))).flat();
     } finally {

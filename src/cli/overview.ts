@@ -29,7 +29,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['history', 'list the versions and what each changed'],
       ['undo', 'take back what one version changed'],
       ['status', 'show how the grove and this node are'],
-      ['inspect', 'print the address of the page for a browser'],
+      ['page', 'serve the page for a browser on this machine'],
     ],
   ],
   [
@@ -92,6 +92,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['grove status', "show this node's state in its grove"],
       ['grove peers', "list this node's links, or add an address"],
       ['grove payload', 'print a version as it was signed'],
+      ['inspect', 'print the address of the page that --inspect serves'],
       ['machines', "show the node's state machines"],
       ['debug', 'write a bundle for a bug report'],
     ],

@@ -9,6 +9,7 @@ import { protectDashedValue } from './dashed-values.ts';
 import { CtlError, type ExitCode, exitCodes, usageError } from './exit.ts';
 import { withFlagName } from './flag-words.ts';
 import { example, type Run } from './help.ts';
+import { withHostVariables } from './host-variables.ts';
 import { createOutput, type Output } from './output.ts';
 import { listByTask } from './overview.ts';
 import { withSecretAdvice } from './secret-advice.ts';
@@ -25,7 +26,7 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
     async (...given) => {
       // Commander hands over the arguments, the options, and the command itself.
       const command = given.pop() as Command;
-      const options = command.optsWithGlobals<GlobalOptions>();
+      const options = withHostVariables(command.optsWithGlobals<GlobalOptions>(), io.env);
       const context = createContext(io, options, outputFor(io, options.json === true), {
         underWay,
         client: () => {
@@ -129,8 +130,8 @@ function createProgram(io: CtlIo): Command {
   program
     .description('operates a Grove node; every command has its own --help')
     .option('--data-dir <dir>', 'the node on this machine with this data directory')
-    .option('--host <addr:port>', 'a node elsewhere, by address or name, with your own key')
-    .option('--fingerprint <hex>', 'with --host: the fingerprint the node must have')
+    .option('--host <addr:port>', 'a node elsewhere, with your own key [SEEDLING_HOST]')
+    .option('--fingerprint <hex>', 'with --host: its fingerprint [SEEDLING_FINGERPRINT]')
     .option('--accept-new', 'with --host: trust a new node without comparing its fingerprint')
     .option('--json', "print the node's answer as JSON, and errors as JSON on stderr")
     .version(packageVersion(), '--version', 'print the version and end')
@@ -181,7 +182,8 @@ async function asCtlError(failure: unknown, io: CtlIo, argv: readonly string[]):
 }
 
 async function unauthorizedHint(io: CtlIo, argv: readonly string[]): Promise<string> {
-  const isHost = argv.some((word) => word === '--host' || word.startsWith('--host='));
+  const has = (flag: string) => argv.some((word) => word === flag || word.startsWith(`${flag}=`));
+  const isHost = has('--host') || (!has('--data-dir') && withHostVariables({}, io.env).host !== undefined);
   if (!isHost)
     return ': restart seedlingd (as a service: systemctl restart seedlingd), which reads local.key when it starts';
   const { ownKeyFingerprint } = await import('./local-files.ts');

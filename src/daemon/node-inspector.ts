@@ -4,8 +4,22 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { InspectionEvent } from 'xstate';
 import type { GroveSystem } from '../../actors/index.ts';
-import type { InspectedNode, Inspector, InspectorLog, InspectorOptions } from '../inspector/index.ts';
-import { type NodeControl, type OperatorServer, packageVersion } from '../operator/index.ts';
+import type {
+  FeedHub,
+  InspectedNode,
+  Inspector,
+  InspectorLog,
+  InspectorOptions,
+  OperatorFeeds,
+} from '../inspector/index.ts';
+import {
+  type FeedWanted,
+  type MethodOutcome,
+  type NodeControl,
+  type OperatorServer,
+  packageVersion,
+  refuse,
+} from '../operator/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { systemClock } from './system-ports.ts';
 
@@ -78,6 +92,29 @@ export async function loadInspector(wanted: {
   };
 }
 
+/** The feeds of `seedling-ctl page`, which every node serves. Their code is loaded with the first one. */
+export function offerFeeds(parts: () => InspectedParts, inspectorHub: () => FeedHub | null) {
+  let feeds: OperatorFeeds | null = null;
+  let isClosed = false;
+  return {
+    open: async (wanted: FeedWanted): Promise<MethodOutcome> => {
+      const { OperatorFeeds } = await import('../inspector/index.ts');
+      if (isClosed) return refuse('operation_in_progress', 'the node stops');
+      feeds ??= new OperatorFeeds({
+        node: inspectedNode(parts()),
+        log: parts().log,
+        clock: systemClock,
+        inspectorHub,
+      });
+      return feeds.open(wanted);
+    },
+    close: (): void => {
+      isClosed = true;
+      feeds?.close();
+    },
+  };
+}
+
 function inspectedNode({
   endpoint,
   system,
@@ -93,9 +130,9 @@ function inspectedNode({
     supervisor: system.supervisor,
     control,
     // A page sends nine requests at once. One begins in each turn of the event loop, so that peers are served in between.
-    answer: (bytes, actor) => {
+    answer: (bytes, actor, role) => {
       turn = turn.then(() => setImmediate());
-      return turn.then(() => operators.answer(bytes, actor));
+      return turn.then(() => operators.answer(bytes, actor, role));
     },
     busySeconds: () => performance.eventLoopUtilization().active / 1_000,
     numbers: () => ({

@@ -44,7 +44,12 @@ import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-dir
 import { enrolNode } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
 import { logEvents } from './log-events.ts';
-import { type InspectorInstruments, type InspectorSettings, loadInspector } from './node-inspector.ts';
+import {
+  type InspectorInstruments,
+  type InspectorSettings,
+  loadInspector,
+  offerFeeds,
+} from './node-inspector.ts';
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
@@ -271,7 +276,12 @@ function assemble(
   const plainControl = apps.system.guard(createNodeControl({ system, store, clock: systemClock, ...own }));
   const control = instruments?.measure(plainControl) ?? plainControl;
   const keys = openKeys(dataDir, store, log);
-  const operators = serveOperators({
+  const feeds = offerFeeds(
+    () => ({ dataDir, log, endpoint, system, control, operators, uptimeSeconds }),
+    hub,
+  );
+  const operators: OperatorServer = serveOperators({
+    openFeed: feeds.open,
     endpoint,
     control,
     keys,
@@ -316,6 +326,7 @@ function assemble(
     enrolment?.close();
     keySharing.close();
     own.invitedDials.close();
+    feeds.close();
     operators.close();
     keys.close();
     await closeEnds({ system, apps, transport, endpoint });

@@ -18,6 +18,7 @@
  * Host or Origin gets 403, a body over 1 MiB 413. HTTP errors below /api have the shape of an operator's error.
  */
 import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
+import type { Role } from '../operator/roles.ts';
 import type { TrialStatus } from '../operator/trial-control.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
@@ -46,6 +47,8 @@ export interface About {
   readonly mode: 'node' | 'trace';
   /** Only methods that read are answered; the others are refused with `unauthorized`. */
   readonly read_only: boolean;
+  /** With `seedling-ctl page`: the role of the operator's key. */
+  readonly role?: Role;
   readonly version: string;
   readonly hostname: string;
   /** This node's own. Empty in mode `trace`. */
@@ -130,6 +133,8 @@ export type FeedFrame =
       readonly now: number;
       readonly next: number;
       readonly actors: readonly ActorRecord[];
+      /** In the first frame: the records of the newest version's way through this node. `actors` has later states. */
+      readonly last_publish?: readonly MachineRecord[];
     }
   /**
    * Records in order. `first` is the first record's number. `lost` earlier records were dropped because this page

@@ -31,12 +31,13 @@ export interface Door {
 export async function openDoor(
   options: DoorOptions,
   load: (certificate: Certificate | null) => Promise<Answering>,
+  naming: Naming = { name: 'the inspector', flag: '--inspect ADDR:PORT' },
 ): Promise<Door> {
   const certificate = await checkDoor(options);
   const expired = certificate === null ? null : expiredAt(certificate, options.clock.now());
   if (expired !== null)
     options.log.warn({ expired }, 'the certificate of the page has expired: browsers warn of it');
-  return accept(options, { name: 'the inspector', flag: '--inspect' }, () => load(certificate));
+  return accept(options, naming, () => load(certificate));
 }
 
 /** As `openDoor`, for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */
@@ -46,7 +47,7 @@ export function openMetricsDoor(
 ): Promise<Door> {
   return accept(
     { ...options, hosts: [], tls: null },
-    { name: 'the server for metrics', flag: '--metrics' },
+    { name: 'the server for metrics', flag: '--metrics ADDR:PORT' },
     load,
   );
 }
@@ -115,7 +116,7 @@ function listen(
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const why =
         cause.code === 'EADDRINUSE'
-          ? `something else listens there: name another address with ${flag} ADDR:PORT`
+          ? `something else listens there: name another address with ${flag}`
           : cause.message;
       reject(new InspectorError(`${name} cannot listen on ${address}: ${why}`, { cause }));
     });

@@ -1,12 +1,14 @@
-/** Exports of the inspector's server for the daemon. */
+/** Exports of the inspector's server for the daemon and the command line. */
 export { reportMachines } from './debug-report.ts';
 export { checkDoor } from './door.ts';
 export { watchTimers } from './feed/armed-timers.ts';
 export type { FeedHub } from './feed/feed-hub.ts';
+export { OperatorFeeds } from './feed/operator-feeds.ts';
 export type { InspectedNode, InspectorLog, NodeNumbers } from './inspected-node.ts';
 export { InspectorError } from './inspector-error.ts';
 export { measureControl } from './measured-control.ts';
 export { PublishTimes } from './publish-times.ts';
+export { serveRemotePage } from './remote-page.ts';
 export {
   type Inspector,
   type InspectorOptions,

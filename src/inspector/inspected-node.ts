@@ -1,5 +1,5 @@
 /** The interface between the inspector and its node: reads, operator requests and a few counters. */
-import type { MethodOutcome, NodeControl } from '../operator/index.ts';
+import type { MethodOutcome, NodeControl, Role } from '../operator/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 
 export interface InspectedNode {
@@ -9,8 +9,8 @@ export interface InspectedNode {
   /** The root actor of the machines. */
   readonly supervisor: unknown;
   readonly control: NodeControl;
-  /** One request as the operator interface reads it. Never rejects. */
-  answer(bytes: Uint8Array, actor: RequestActor): Promise<MethodOutcome>;
+  /** One request as the operator interface reads it, by default with the role `admin`. Never rejects. */
+  answer(bytes: Uint8Array, actor: RequestActor, role?: Role): Promise<MethodOutcome>;
   /** Counts since the node started. */
   numbers(): NodeNumbers;
   /** Seconds since the process started in which its event loop had work to do. */

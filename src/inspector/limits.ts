@@ -20,6 +20,11 @@ export const batchMs = 50;
 export const waitingBytesMax = 524_288;
 /** Records of the actors that are kept for pages that read slowly, and for a bug report. */
 export const recordsKept = 4_096;
+/** Records of the last publish that a page gets when it opens: in all, and of those before the version was verified. */
+export const publishRecordsMax = 400;
+export const publishLeadRecordsMax = 100;
+/** Records count as part of a publish for this long after its version was verified. */
+export const publishMs = 1_000;
 /** Events of the log in one frame. */
 export const eventsPerFrameMax = 256;
 /** Longest record as JSON. A longer one is sent without its fields. */

@@ -13,11 +13,11 @@ import { type About, contractVersion, type OperatorAnswer } from './contract.ts'
 import type { InspectorLog } from './inspected-node.ts';
 import { bodyBytesMax } from './limits.ts';
 import { answerMonitoring, monitoringPaths } from './monitoring.ts';
-import { methodsHere } from './read-only.ts';
+import { isPageMethod, methodsHere } from './read-only.ts';
 import { readBody } from './request-body.ts';
 import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
 import { signInPage } from './sign-in-page.ts';
-import type { Subject } from './subject.ts';
+import { NodeUnreachable, type Subject } from './subject.ts';
 
 export interface RouteParts {
   readonly subject: Subject;
@@ -42,6 +42,8 @@ export function createRoutes(parts: RouteParts): { readonly handle: RequestListe
       const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
       const call = { parts, request, response, path, query: new URLSearchParams(query) };
       serve(call).catch((error: unknown) => {
+        if (error instanceof NodeUnreachable)
+          return refuseRequest(response, 502, error.message, 'unreachable');
         parts.log.error({ err: error, path: printable(path, 128) }, 'a request of the inspector failed');
         if (response.headersSent) response.destroy();
         else refuseRequest(response, 500, 'the node could not do this: its log says why');
@@ -69,7 +71,8 @@ async function serve(call: Call): Promise<void> {
 async function serveSession(call: Call, session: Session): Promise<void> {
   const { parts, request, response, path } = call;
   const method = request.method ?? '';
-  if (path === '/api/about' && method === 'GET') return answerJson(response, 200, about(parts, session));
+  if (path === '/api/about' && method === 'GET')
+    return answerJson(response, 200, await about(parts, session));
   if (path === '/api/request' && method === 'POST') return answerRequest(call, session);
   if (path === '/api/trace' && method === 'GET') return serveTrace(call);
   if (path === '/api/debug-bundle' && method === 'GET') return serveBundle(call);
@@ -88,13 +91,14 @@ async function serveSession(call: Call, session: Session): Promise<void> {
 
 const pageMissing = 'The page is not in this installation: run npm run build, then start the node again.\n';
 
-function about({ subject, readOnly, clock }: RouteParts, session: Session): About {
+async function about({ subject, readOnly, clock }: RouteParts, session: Session): Promise<About> {
   return {
     contract: contractVersion,
     ...subject.identity,
     read_only: readOnly,
     methods: subject.answer === null ? [] : methodsHere(readOnly),
     actor: actorOf(session),
+    ...(await subject.remote?.describe()),
     now: clock.now(),
   };
 }
@@ -144,7 +148,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
     const message = `${method} changes the node, and this page is read-only`;
     return answerJson(response, 200, { error: { code: 'unauthorized', message } } satisfies OperatorAnswer);
   }
-  if (method === '/events/subscribe') {
+  if (method !== null && !isPageMethod(method)) {
     return refuseRequest(response, 400, 'events come over the feed', 'invalid_request');
   }
   const outcome = await answer(body, actorOf(session));
@@ -198,7 +202,7 @@ function refuseUnknown({ request, response, path }: Call): void {
     answerText(response, 401, signInPage, 'text/html; charset=utf-8');
   } else {
     const message =
-      'open the page with the address that `seedling-ctl inspect` prints on the node: it holds the token';
+      'open the page with the address that `seedling-ctl page` or `seedling-ctl inspect` prints: it holds the token';
     refuseRequest(response, 401, message);
   }
 }
@@ -206,7 +210,7 @@ function refuseUnknown({ request, response, path }: Call): void {
 async function serveMonitoring(call: Call): Promise<void> {
   const { parts, request, response, path } = call;
   const { metrics } = parts.subject;
-  if (metrics === null) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
+  if (metrics === null) return refuseRequest(response, 404, 'no node runs in this process');
   if (!isFromHere(request) && parts.access.sessionOf(request) === null) return refuseUnknown(call);
   return answerMonitoring(metrics, path, response);
 }

@@ -12,11 +12,11 @@ import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { collectBundle } from './collect-bundle.ts';
 import { type Door, type DoorOptions, openDoor, openMetricsDoor } from './door.ts';
-import { FeedHub } from './feed/feed-hub.ts';
+import type { FeedHub } from './feed/feed-hub.ts';
+import { createHub } from './feed/node-hub.ts';
 import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
-import { Rounds } from './queries/rounds.ts';
 import type { MetricsParts } from './registry.ts';
 import type { Subject } from './subject.ts';
 import { loadToken } from './token.ts';
@@ -44,11 +44,9 @@ export interface Inspector {
 /** Throws `InspectorError` with a message that says what the operator can do. */
 export async function serveInspector(options: InspectorOptions): Promise<Inspector> {
   const { node, clock, dataDirectory } = options;
-  const { fingerprint, supervisor, control, version } = node;
+  const { fingerprint, version } = node;
   const token = loadToken(dataDirectory);
-  const failed = (error: unknown): void => options.log.error({ err: error }, 'the feed of the inspector');
-  const rounds = new Rounds({ node, clock, processorMs, failed });
-  const hub = new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed });
+  const hub = createHub(options);
   const metrics = createMetrics({ node, clock, feeds: hub, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
     metrics.close();
@@ -133,11 +131,6 @@ function serve(
     const { answer } = await import('./http-server.ts');
     return answer({ ...options, subject, token, cookieOwner, certificate });
   });
-}
-
-function processorMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1_000;
 }
 
 function writeUrlFile(path: string, text: string, log: InspectorLog): void {

@@ -6,8 +6,8 @@ export const signInPage = `<!doctype html>
 <meta name="color-scheme" content="light dark">
 <title>Grove: this page needs its token</title>
 <h1>This page needs its token</h1>
-<p>On the machine that runs the node, run</p>
-<pre>seedling-ctl inspect</pre>
-<p>and open the address it prints. It opens a session in this browser, which lasts a day and is renewed while it is used.</p>
+<p>Open the whole address that <code>seedling-ctl page</code> printed.
+For a node that was started with --inspect, <code>seedling-ctl inspect</code> prints the address on that node's machine.</p>
+<p>The address opens a session in this browser, which lasts a day and is renewed while it is used.</p>
 </html>
 `;

@@ -1,4 +1,6 @@
-/** The subject of a page: a running node, or the trace of a simulation. */
+/** The subject of a page: a node in this process or in another one, or the trace of a simulation. */
+import type { LineStream } from '../operator/index.ts';
+import type { Refusal, Verdict } from '../protocol/types.ts';
 import type { About } from './contract.ts';
 import type { FeedHub } from './feed/feed-hub.ts';
 import type { InspectedNode } from './inspected-node.ts';
@@ -14,4 +16,14 @@ export interface Subject {
   readonly metrics: Metrics | null;
   /** Null for a running node. */
   readonly traceFile: string | null;
+  /** Only for a node in another process. `hub` and `metrics` are then null, and the functions can throw `NodeUnreachable`. */
+  readonly remote?: RemoteNode;
 }
+
+export interface RemoteNode {
+  /** The node as it is now, and the rights of the operator's key. */
+  describe(): Promise<Omit<About, 'contract' | 'now'>>;
+  openFeed(): Promise<Verdict<LineStream, Refusal>>;
+}
+
+export class NodeUnreachable extends Error {}

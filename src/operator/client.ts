@@ -10,6 +10,7 @@ import type { AnswerOf } from './contract/methods.ts';
 import { isErrorCode, refuse } from './errors.ts';
 import { operatorLimits } from './limits.ts';
 import { LineReader } from './line-reader.ts';
+import { LineStream } from './line-stream.ts';
 import { closedError, dialError, OperatorError } from './operator-error.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -33,6 +34,8 @@ export interface OperatorClient {
     onEvent: (event: EventLine) => void,
     options?: { readonly follow?: boolean },
   ): Promise<Verdict<EventSubscription, Refusal>>;
+  /** Opens the feed of one page. Throws as `request` does. */
+  openFeed?(): Promise<Verdict<LineStream, Refusal>>;
   /** Resolves with the reason when the connection has closed. */
   readonly closed: Promise<OperatorError>;
   close(): void;
@@ -90,16 +93,21 @@ export function connectOver(options: ConnectOptions): Promise<OperatorClient> {
 function clientOn(connection: Connection, options: ConnectOptions): OperatorClient {
   let reader: LineReader | null = null;
   let over: OperatorError | null = null;
+  /** Takes the stream of the feed that is being opened; null for a stream when the connection has closed. */
+  let takeFeed: ((feed: LineStream | null) => void) | null = null;
+  let openingFeed: Promise<unknown> = Promise.resolve();
   const closed = new Promise<OperatorError>((resolve) => {
     connection.onClosed((end: LinkClosed) => {
       over = closedError(options.address, end);
       reader?.end();
+      takeFeed?.(null);
       resolve(over);
     });
   });
   // Events may come before the answer to the subscription was read.
   connection.onStream((stream) => {
     if (stream.kind === 'unidirectional' && reader !== null) reader.attach(stream);
+    else if (stream.kind === 'bidirectional' && takeFeed !== null) takeFeed(new LineStream(stream));
     else stream.reset(closeCodes.ok);
   });
   let { user } = options;
@@ -111,7 +119,27 @@ function clientOn(connection: Connection, options: ConnectOptions): OperatorClie
     user = undefined;
     return request(method, params, actor);
   };
+  async function openFeed(): Promise<Verdict<LineStream, Refusal>> {
+    const arriving = new Promise<LineStream | null>((resolve) => {
+      takeFeed = resolve;
+    });
+    try {
+      const answer = await request('/server/feed');
+      if (!answer.ok) return answer;
+      const feed = await arriving;
+      if (feed === null) throw await closed;
+      return { ok: true, value: feed };
+    } finally {
+      takeFeed = null;
+    }
+  }
   return {
+    // One at a time, because a stream does not say which request it answers.
+    openFeed: () => {
+      const opened = openingFeed.then(openFeed, openFeed);
+      openingFeed = opened;
+      return opened;
+    },
     fingerprint: connection.fingerprint,
     address: options.address,
     closed,

@@ -52,15 +52,22 @@ export {
 export { type KeyLine, parseKeysFile } from './keys-file.ts';
 export { type KnownHosts, knownHostsFileName, openKnownHosts } from './known-hosts.ts';
 export { type OperatorLimits, operatorLimits } from './limits.ts';
+export type { LineStream } from './line-stream.ts';
 export { ensureLocalOperatorKey, loadUserKey, readLocalOperatorKey } from './local-key.ts';
 export type { MethodOutcome, Surroundings } from './method.ts';
 export { methodNames } from './methods.ts';
 export { OperatorError, type OperatorFailure } from './operator-error.ts';
 export { packageRoot, packageVersion } from './package-root.ts';
+export { parseRequest } from './request.ts';
 export { type Role, roles } from './roles.ts';
 export { ownWords } from './schema-words.ts';
 export { findNamed } from './schemas.ts';
-export { type OperatorServer, type OperatorServerOptions, serveOperators } from './server.ts';
+export {
+  type FeedWanted,
+  type OperatorServer,
+  type OperatorServerOptions,
+  serveOperators,
+} from './server.ts';
 export { isService, serviceDirectory, startService } from './service.ts';
 export { type GroveSettings, settingsOf } from './settings/embedded.ts';
 export type * from './settings/types.ts';

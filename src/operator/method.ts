@@ -41,6 +41,8 @@ export interface MethodCall extends MethodNode {
   readonly role: Role;
   /** Starts the event stream of this connection once the answer is out. False: it has one already. */
   streamEvents(wanted: EventsWanted): boolean;
+  /** Opens the feed of a page on this connection. Absent without a connection, or on a node without feeds. */
+  openFeed?(): Promise<MethodOutcome>;
   /** Closes the connections of keys that are no longer authorised, once the answer is out. */
   recheckTrust(): void;
   /** The fingerprint of the key that asks, whichever actor the request names. Absent for the page. */

@@ -18,9 +18,11 @@ import { type EventsWanted, streamEvents } from './event-stream.ts';
 import { buildInvite } from './invite-builder.ts';
 import type { AuthorisedKey, AuthorisedKeys } from './keys.ts';
 import { type OperatorLimits, operatorLimits } from './limits.ts';
+import { LineStream } from './line-stream.ts';
 import type { MethodNode, MethodOutcome, Surroundings } from './method.ts';
 import { runMethod } from './methods.ts';
 import { type OperatorRequest, parseRequest } from './request.ts';
+import type { Role } from './roles.ts';
 import { recheckTrialKey } from './settings/trial.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -53,6 +55,17 @@ export interface OperatorServerOptions {
   reportFault(method: string, error: unknown): void;
   readonly limits?: Partial<OperatorLimits>;
   readonly timers?: Timers;
+  /** Answers `/server/feed`. */
+  readonly openFeed?: (wanted: FeedWanted) => Promise<MethodOutcome>;
+}
+
+/** A client's request for the feed of a page. */
+export interface FeedWanted {
+  readonly role: Role;
+  /** Whether the key has lost that role since. */
+  isOver(): boolean;
+  /** Null when the client allows no further stream, or has gone. */
+  openStream(): LineStream | null;
 }
 
 export interface OperatorServer {
@@ -61,8 +74,9 @@ export interface OperatorServer {
   /**
    * Answers a request that did not arrive over a stream. The caller has authenticated `actor`, and an actor named in
    * the request is ignored. The request counts towards the limit of parallel requests. Never rejects.
+   * The default role is `admin`: the token of `--inspect` lies in the data directory beside the local key.
    */
-  answer(bytes: Uint8Array, actor: RequestActor): Promise<MethodOutcome>;
+  answer(bytes: Uint8Array, actor: RequestActor, role?: Role): Promise<MethodOutcome>;
   /** Stops accepting connections. Open ones end with the endpoint. */
   close(): void;
 }
@@ -96,7 +110,7 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
   });
   return {
     requestsInFlight: () => session.inFlight,
-    answer: (bytes, actor) => answerElsewhere(session, bytes, actor),
+    answer: (bytes, actor, role = 'admin') => answerElsewhere(session, bytes, actor, role),
     close: () => {
       registration.unregister();
       session.enrolment.server.close();
@@ -190,6 +204,7 @@ async function answerElsewhere(
   session: Session,
   bytes: Uint8Array,
   actor: RequestActor,
+  role: Role,
 ): Promise<MethodOutcome> {
   if (session.inFlight >= session.limits.requestsInFlightMax) return refuseBusy(session.limits);
   const request = parseRequest(bytes);
@@ -200,8 +215,7 @@ async function answerElsewhere(
     const call = {
       ...nodeOf(session),
       actor,
-      // The page's token lies in the data directory beside the local key, and no method shows it.
-      role: 'admin' as const,
+      role,
       streamEvents: () => false,
       recheckTrust: () => void afterAnswer.push(session.recheck),
     };
@@ -239,15 +253,28 @@ async function respond(
   if (key === null) return refuse('unauthorized', 'this key is not authorised any more');
   // i[impl roles.actor]
   const named = key.role === 'admin' ? request.value.actor : null;
+  const { openFeed, keys } = session.options;
   const call = {
     ...nodeOf(session),
     actor: named ?? actorOf(key, request.value.user),
     role: key.role,
     key: key.fingerprint,
+    ...(openFeed === undefined ? {} : { openFeed: () => openFeed(feedFor(client, keys, key.role)) }),
     streamEvents: (wanted: EventsWanted) => startEvents(session, client, wanted, afterAnswer),
     recheckTrust: () => void afterAnswer.push(session.recheck),
   };
   return runSafely(session, request.value, (method, params) => runMethod(method, call, params));
+}
+
+function feedFor({ connection }: Client, keys: AuthorisedKeys, role: Role): FeedWanted {
+  return {
+    role,
+    isOver: () => keys.find(connection.fingerprint)?.role !== role,
+    openStream: () => {
+      const stream = connection.openStream('bidirectional');
+      return stream === null ? null : new LineStream(stream);
+    },
+  };
 }
 
 function nodeOf({ options, enrolment }: Session): MethodNode {

@@ -72,7 +72,7 @@ describe('the machines view', () => {
     await page.keyboard.press('+');
     expect(await layer.getAttribute('transform')).not.toBe(fitted);
 
-    await page.getByRole('link', { name: 'All machines' }).click();
+    await page.getByRole('link', { name: 'All statecharts' }).click();
     await page.locator('[data-machine="peer"]').getByRole('button', { name: 'peer clinic-2 linked' }).click();
     await page.waitForURL(`**/#/machines/chart?actor=peer.${member.fingerprint.slice(0, 8)}`);
     await page.reload();
@@ -97,7 +97,7 @@ describe('the machines view', () => {
       'applier',
       'tree',
     ]) {
-      await page.getByRole('link', { name: 'All machines' }).click();
+      await page.getByRole('link', { name: 'All statecharts' }).click();
       await page.locator(`[data-machine="${machine}"] h3 button`).click();
       await page.locator(`[data-chart="${machine}"] [data-state]`).first().waitFor();
     }

@@ -116,12 +116,12 @@ describe('inside a node', () => {
     () => clinics[0],
   );
   picture('chart', 'machines', async (page) => {
-    await page.getByRole('link', { name: 'Chart' }).click();
+    await page.getByRole('link', { name: 'Chart', exact: true }).click();
     await page.locator('[data-state="member.leading"].active').waitFor();
     await publish();
   });
   picture('machines', 'machines', async (page) => {
-    await page.getByRole('link', { name: 'All machines' }).click();
+    await page.getByRole('link', { name: 'All statecharts' }).click();
     await page.locator('[data-machine="peer"] .is-good').first().waitFor();
   });
   picture('convergence', 'convergence', async (page) => {

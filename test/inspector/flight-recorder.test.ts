@@ -16,7 +16,10 @@ const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine(
 
 const parent = setup({
   types: {
-    events: {} as { type: 'go' } | { type: 'answered' } | { type: 'count'; seq: number; secret: string },
+    events: {} as
+      | { type: 'go' | 'publish' | 'payload.verified' }
+      | { type: 'answered' }
+      | { type: 'count'; seq: number; secret: string },
   },
   actors: { child },
   guards: { never: () => false },
@@ -119,4 +122,16 @@ describe('the flight recorder', () => {
     actor.send({ type: 'go' });
     expect(recorder.next).toBe(0);
   });
+});
+
+// w[verify view.last-publish]
+it('the recorder keeps the last publish after newer records have filled its ring', () => {
+  const { actor, recorder } = record();
+  actor.send({ type: 'publish' });
+  expect(recorder.lastPublish()).toEqual([]);
+  actor.send({ type: 'payload.verified' });
+  const publish = recorder.lastPublish();
+  expect(publish[0]).toMatchObject({ event: { type: 'publish' } });
+  for (let seq = 0; seq < recordsKept; seq += 1) actor.send({ type: 'count', seq, secret: '' });
+  expect(recorder.lastPublish().slice(0, publish.length)).toEqual(publish);
 });

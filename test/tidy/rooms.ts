@@ -125,6 +125,7 @@ const rooms: { readonly [room: string]: Room } = {
       'src/apps',
       'src/helper',
       'src/backup',
+      'src/inspector',
     ],
     packages: ['*', 'node:*'],
   },

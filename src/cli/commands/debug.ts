@@ -13,6 +13,8 @@ import { example, type Run } from '../help.ts';
 import { count, safe } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 
+const secondsDefault = 2;
+
 export function addDebugCommands(program: Command, run: Run): void {
   const debug = program.command('debug').description('collect data for a bug report');
   debug
@@ -20,7 +22,9 @@ export function addDebugCommands(program: Command, run: Run): void {
     .description('write one archive for a bug report: state, events, transitions; no values of params')
     .argument('[file]', 'the file to write (default: seedling-debug-….tar.gz in this directory)')
     .addOption(
-      new Option('--seconds <n>', 'how many seconds to record, at most 30').argParser(wholeNumber).default(2),
+      new Option('--seconds <n>', 'how many seconds to record, at most 30')
+        .argParser(wholeNumber)
+        .default(secondsDefault),
     )
     .addHelpText(
       'after',
@@ -35,6 +39,18 @@ async function bundle(
   { seconds }: { readonly seconds: number },
 ): Promise<void> {
   const { output } = context;
+  const { bytes, files, now } = await collectBundle(context, seconds);
+  const path = resolve(expandHome(file ?? bundleName(new Date(now)), context.io.env));
+  writeNew(path, bytes);
+  output.result({ file: path, bytes: bytes.length });
+  output.line(`${safe(path, 512)}: ${bytes.length} bytes, ${count(files, 'file')}`);
+  output.note(
+    'It names members, addresses and events, and holds no values of params: look at it before you share it.',
+  );
+}
+
+/** Asks the node for the content of the archive, and packs it. `now` is the node's time. */
+export async function collectBundle(context: CommandContext, seconds = secondsDefault) {
   const askedAt = Date.now();
   const ping = await context.request('/server/ping');
   const answeredAt = Date.now();
@@ -56,13 +72,7 @@ async function bundle(
     clock,
     events: (await recentEvents(context)) as unknown as readonly Json[],
   });
-  const path = resolve(expandHome(file ?? bundleName(new Date(now)), context.io.env));
-  writeNew(path, bytes);
-  output.result({ file: path, bytes: bytes.length });
-  output.line(`${safe(path, 512)}: ${bytes.length} bytes, ${count(files, 'file')}`);
-  output.note(
-    'It names members, addresses and events, and holds no values of params: look at it before you share it.',
-  );
+  return { bytes, files, now };
 }
 
 /** Only its owner may read it. An existing file is never replaced. Throws `CtlError`. */

@@ -18,7 +18,9 @@ export function addInspectCommand(program: Command, run: Run): void {
 // w[impl ctl.inspect]
 async function inspect({ options, io, output }: CommandContext): Promise<void> {
   if (options.host !== undefined) {
-    throw usageError('the token of a page is in the data directory: run this on the machine of the node');
+    throw usageError(
+      'the token of a page is in the data directory: run this on the machine of the node, or use seedling-ctl page',
+    );
   }
   const url = readInspectorUrl(dataDirectoryOf(io, options));
   output.result({ url });

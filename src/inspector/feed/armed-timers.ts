@@ -37,3 +37,7 @@ export function watchTimers(clock: Pick<Clock, 'now'>): (inspected: InspectionEv
 export function armedTimers(actor: InspectedActor): readonly ArmedTimer[] {
   return [...(snapshotOf(actor).timers?.armed ?? raised.get(actor)?.values() ?? [])];
 }
+
+export function forgetTimers(actor: InspectedActor): void {
+  raised.delete(actor);
+}

@@ -3,7 +3,6 @@
  * until it has read. Then it is told how many records were dropped and receives the current state.
  */
 
-import type { WebSocket } from 'ws';
 import type { EventDelivery } from '../../ports/index.ts';
 import type {
   ActorContext,
@@ -25,8 +24,15 @@ import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
 import { PageQueries } from '../queries/page-queries.ts';
 import type { FeedHub, FeedReader } from './feed-hub.ts';
 
+/** A browser's WebSocket, or a stream of the operator interface. */
+export interface FeedSocket {
+  readonly bufferedAmount: number;
+  send(frame: string | Buffer, options: { readonly binary?: boolean; readonly compress: boolean }): void;
+  close(code: number, reason: string): void;
+}
+
 export class FeedPage implements FeedReader {
-  readonly #socket: WebSocket;
+  readonly #socket: FeedSocket;
   readonly #hub: FeedHub;
   readonly #queries: PageQueries;
   #events: { pull(): void; close(): void } | null = null;
@@ -44,10 +50,10 @@ export class FeedPage implements FeedReader {
   #marks: ReachedMark[] | null = null;
 
   /** `isOver`: whether the page's session has ended. */
-  constructor(socket: WebSocket, hub: FeedHub, isOver: () => boolean) {
+  constructor(socket: FeedSocket, hub: FeedHub, isOver: () => boolean, rounds = hub.rounds) {
     this.#socket = socket;
     this.#hub = hub;
-    this.#queries = new PageQueries(hub.rounds, {
+    this.#queries = new PageQueries(rounds, {
       // Answers hold values of params, so they stop with the session and not only at the next heartbeat.
       send: (frame) =>
         isOver() ? socket.close(feedCloseCodes.sessionOver, 'the session is over') : this.#send(frame),
@@ -202,7 +208,8 @@ export class FeedPage implements FeedReader {
     const now = this.#hub.now();
     const { next } = this.#hub.recorder;
     this.#cursor = next;
-    this.#send({ type: 'actors', now, next, actors: this.#hub.actors() });
+    const earlier = lost === 0 ? { last_publish: this.#hub.recorder.lastPublish() } : {};
+    this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...earlier });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);
   }

@@ -1,7 +1,10 @@
 /** Reads and checks the requests that a page sends over its feed. */
 import * as z from 'zod';
+import type { Clock } from '../../ports/index.ts';
 import { parseStrictJson } from '../../protocol/index.ts';
-import { type FeedRequest, watchedActorsMax } from '../contract.ts';
+import { type FeedRequest, feedCloseCodes, watchedActorsMax } from '../contract.ts';
+import { feedRequestsPerSecondMax } from '../limits.ts';
+import type { FeedSocket } from './feed-page.ts';
 
 const id = z.int().nonnegative();
 
@@ -33,6 +36,24 @@ const schema = z.union([
   }),
   z.strictObject({ type: z.enum(['forget', 'refresh']), id }),
 ]);
+
+/** Gives the reader of one page's messages; null stands for a binary one. A malformed message, or too many, close the socket. */
+export function readRequests(
+  socket: FeedSocket,
+  clock: Clock,
+  handle: (request: FeedRequest) => void,
+): (message: Uint8Array | null) => void {
+  let second = 0;
+  let said = 0;
+  return (message) => {
+    const now = Math.floor(clock.monotonicMs() / 1_000);
+    said = now === second ? said + 1 : 1;
+    second = now;
+    const request = message === null || said > feedRequestsPerSecondMax ? null : parseFeedRequest(message);
+    if (request === null) socket.close(feedCloseCodes.badRequest, 'this is no request of the feed');
+    else handle(request);
+  };
+}
 
 /** Null for anything else. */
 export function parseFeedRequest(bytes: Uint8Array): FeedRequest | null {

@@ -6,7 +6,8 @@
 import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
 import type { Clock } from '../../ports/index.ts';
-import { recordsKept } from '../limits.ts';
+import type { MachineRecord } from '../contract.ts';
+import { publishLeadRecordsMax, publishMs, publishRecordsMax, recordsKept } from '../limits.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
 import { type Entry, entryJson } from './records.ts';
 import type { InspectedTransition } from './transitions.ts';
@@ -30,6 +31,10 @@ export class FlightRecorder {
   readonly #subscription: { unsubscribe(): void };
   /** The transitions of unfinished steps. Other actors may take steps before the snapshot that ends one. */
   readonly #stepping = new WeakMap<object, InspectedTransition[]>();
+  /** The number of the newest event that brought a change to this node: a request, or a peer's message. */
+  #brought = Number.NEGATIVE_INFINITY;
+  /** The first entry of the last publish, and a copy of its entries from the moment that the ring would overwrite them. */
+  #publish: { readonly first: number; saved: readonly Entry[] | null } | null = null;
 
   constructor(
     root: Inspectable,
@@ -68,6 +73,33 @@ export class FlightRecorder {
     return entry.json;
   }
 
+  // w[impl view.last-publish]
+  /** How the newest version passed through this node, however long ago. Empty when none has since the recorder started. */
+  lastPublish(): readonly MachineRecord[] {
+    if (this.#publish === null) return [];
+    const entries = this.#publish.saved ?? this.#publishEntries(this.#publish.first);
+    return entries.map((entry) => JSON.parse(entry.json ?? entryJson(entry)) as MachineRecord);
+  }
+
+  #publishEntries(first: number): readonly Entry[] {
+    const length = Math.min(this.next - first, publishRecordsMax);
+    const entries = Array.from(
+      { length },
+      (_, index) => this.#ring[(first + index) % recordsKept] ?? [],
+    ).flat();
+    const verifiedAt = entries.find(({ type }) => type === 'payload.verified')?.at ?? 0;
+    return entries.filter(({ at }) => at <= verifiedAt + publishMs);
+  }
+
+  #followPublish(type: string, source: InspectedActor | undefined): void {
+    if ((type === 'publish' && source === undefined) || (type === 'version' && source?.id === 'wire'))
+      this.#brought = this.next;
+    if (type !== 'payload.verified') return;
+    const first = this.next - this.#brought <= publishLeadRecordsMax ? this.#brought : this.next;
+    this.#publish = { first, saved: null };
+    this.#brought = Number.NEGATIVE_INFINITY;
+  }
+
   close(): void {
     this.#subscription.unsubscribe();
     this.#ring.length = 0;
@@ -103,6 +135,7 @@ export class FlightRecorder {
     if (source !== undefined && event.type.startsWith('xstate.error.actor.')) {
       this.#note('ended', source, { type: 'error' });
     }
+    this.#followPublish(event.type, source);
     this.#note('event', actor, { from: source?.sessionId ?? null, type: event.type, event });
   }
 
@@ -122,6 +155,8 @@ export class FlightRecorder {
   }
 
   #note(kind: Entry['kind'], actor: InspectedActor, more: Partial<Entry>): void {
+    if (this.#publish?.first === this.next - recordsKept)
+      this.#publish.saved = this.#publishEntries(this.#publish.first);
     this.#ring[this.next % recordsKept] = {
       kind,
       at: this.#clock.now(),

@@ -5,22 +5,18 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { Clock } from '../../ports/index.ts';
 import type { Access, Session } from '../access.ts';
 import { feedCloseCodes } from '../contract.ts';
-import {
-  compressedBytesMin,
-  feedRequestBytesMax,
-  feedRequestsPerSecondMax,
-  feedsMax,
-  heartbeatMs,
-  toolsMax,
-} from '../limits.ts';
+import { compressedBytesMin, feedRequestBytesMax, feedsMax, heartbeatMs, toolsMax } from '../limits.ts';
+import type { RemoteNode } from '../subject.ts';
 import type { FeedHub } from './feed-hub.ts';
 import { FeedPage } from './feed-page.ts';
-import { parseFeedRequest } from './feed-request.ts';
+import { readRequests } from './feed-request.ts';
+import { relayFeed } from './relay-feed.ts';
 import { attachTool } from './stately.ts';
 
 export interface FeedParts {
-  /** Null where no node runs: no feed is opened then. */
+  /** Null where no node runs in this process. Feeds then come from `remote`, or there are none. */
   readonly hub: FeedHub | null;
+  readonly remote?: RemoteNode | undefined;
   readonly clock: Clock;
   readonly access: Access;
 }
@@ -33,7 +29,10 @@ interface Open {
   alive: boolean;
 }
 
-type Admitted = Pick<Open, 'session' | 'kind'>;
+interface Admitted extends Pick<Open, 'session' | 'kind'> {
+  /** Starts serving the socket, and returns the function that stops. */
+  readonly attach: (socket: WebSocket) => () => void;
+}
 
 export interface Feeds {
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
@@ -63,7 +62,7 @@ export function serveFeeds(parts: FeedParts): Feeds {
     if (open.size > 0) timer = clock.setTimeout(beat, heartbeatMs);
   }
 
-  function accept(socket: WebSocket, hub: FeedHub, { session, kind }: Admitted): void {
+  function accept(socket: WebSocket, { session, kind, attach }: Admitted): void {
     const one: Open = { socket, session, kind, alive: true };
     // An error of the socket closes this page's feed. The `close` event follows.
     socket.on('error', () => socket.terminate());
@@ -73,10 +72,7 @@ export function serveFeeds(parts: FeedParts): Feeds {
       return;
     }
     open.add(one);
-    const detach =
-      kind === 'page'
-        ? attachPage(socket, hub, clock, () => access.isOver(session))
-        : attachTool(socket, hub);
+    const detach = attach(socket);
     const heard = () => {
       one.alive = true;
     };
@@ -93,10 +89,8 @@ export function serveFeeds(parts: FeedParts): Feeds {
     upgrade: (request, socket, head) => {
       socket.on('error', () => socket.destroy());
       const judged = judgeUpgrade(request, parts);
-      const { hub } = parts;
       if ('status' in judged) refuseUpgrade(socket, judged.status);
-      else if (hub === null) refuseUpgrade(socket, 404);
-      else server.handleUpgrade(request, socket, head, (accepted) => accept(accepted, hub, judged));
+      else server.handleUpgrade(request, socket, head, (accepted) => accept(accepted, judged));
     },
     close: () => {
       clock.clearTimeout(timer);
@@ -112,15 +106,21 @@ export function serveFeeds(parts: FeedParts): Feeds {
 // w[impl access.websocket]
 function judgeUpgrade(
   request: IncomingMessage,
-  { access }: FeedParts,
+  { access, hub, remote, clock }: FeedParts,
 ): { readonly status: number } | Admitted {
   const refusal = access.judge(request);
   if (refusal !== null) return refusal;
   const [path] = (request.url ?? '').split('?', 1);
   const session = access.sessionOfTool(request);
   if (session === null) return { status: 401 };
-  if (path === '/api/feed') return { session, kind: 'page' };
-  return path === '/inspect' ? { session, kind: 'tool' } : { status: 404 };
+  if (path === '/inspect' && hub !== null)
+    return { session, kind: 'tool', attach: (socket) => attachTool(socket, hub) };
+  if (path !== '/api/feed') return { status: 404 };
+  const isOver = () => access.isOver(session);
+  if (hub !== null)
+    return { session, kind: 'page', attach: (socket) => attachPage(socket, hub, clock, isOver) };
+  if (remote === undefined) return { status: 404 };
+  return { session, kind: 'page', attach: (socket) => relayFeed(socket, remote, clock, isOver) };
 }
 
 const reasons: { readonly [status: number]: string } = {
@@ -137,15 +137,9 @@ function refuseUpgrade(socket: Duplex, status: number): void {
 function attachPage(socket: WebSocket, hub: FeedHub, clock: Clock, isOver: () => boolean): () => void {
   const page = new FeedPage(socket, hub, isOver);
   hub.add(page);
-  let second = 0;
-  let said = 0;
+  const read = readRequests(socket, clock, (request) => page.handle(request));
   socket.on('message', (data, isBinary) => {
-    const now = Math.floor(clock.monotonicMs() / 1_000);
-    said = now === second ? said + 1 : 1;
-    second = now;
-    const request = isBinary || said > feedRequestsPerSecondMax ? null : parseFeedRequest(data as Buffer);
-    if (request === null) socket.close(feedCloseCodes.badRequest, 'this is no request of the feed');
-    else if (!hub.guarded(() => page.handle(request))) page.fail();
+    if (!hub.guarded(() => read(isBinary ? null : (data as Buffer)))) page.fail();
   });
   return () => hub.remove(page);
 }

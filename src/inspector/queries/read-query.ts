@@ -1,6 +1,6 @@
 /** Answers a query: with a method of the operator interface that reads, or with one of the page's own summaries. */
 import * as z from 'zod';
-import type { PeerStatus, Rollout } from '../../operator/index.ts';
+import type { PeerStatus, Role, Rollout } from '../../operator/index.ts';
 import { printable, termsVersion } from '../../protocol/index.ts';
 import { isTimeZone } from '../../text/index.ts';
 import type { OperatorAnswer, OperatorRequest, PageQuery, RequestActor } from '../contract.ts';
@@ -12,7 +12,10 @@ import { createFormerNames } from './recent-versions.ts';
 import { type ListedToken, tokenRowsOf } from './token-rows.ts';
 
 export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
-export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'>;
+export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'> & {
+  /** The role of the pages that get the answers. Default: `admin`. */
+  readonly role?: Role;
+};
 
 /** Reads are not recorded, and all pages share them. */
 const reader: RequestActor = { kind: 'web', id: 'web', display: 'web page' };

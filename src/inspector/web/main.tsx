@@ -5,7 +5,7 @@ import './styles/index.css';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import { App } from './app/app.tsx';
-import { feedState, openFeed } from './data/feed.ts';
+import { feedState, onFrame, openFeed } from './data/feed.ts';
 import { about, loadAbout } from './data/node.ts';
 import { fallSilent, followQueries } from './data/query.ts';
 import { askAbout } from './data/request.ts';
@@ -25,6 +25,15 @@ if (about.value?.mode === 'node') {
   effect(() => {
     if (feedState.value === 'lost' || feedState.value === 'too-many') fallSilent();
   });
+  // A feed ends when the key gets another role, and the buttons follow the new one.
+  onFrame(({ type }) => {
+    if (type === 'hello' && about.value?.role !== undefined) void renewAbout();
+  });
   openFeed();
   setInterval(() => void askAbout(), renewMs);
+}
+
+async function renewAbout(): Promise<void> {
+  const answer = await askAbout();
+  if (answer.ok) about.value = answer.value;
 }

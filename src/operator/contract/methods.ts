@@ -67,6 +67,7 @@ import type {
   AppApplied,
   AppCreated,
   AppPreviewed,
+  AskedBy,
   AuditLine,
   BaseVersion,
   Changed,
@@ -129,6 +130,14 @@ export const contract = {
     params: none,
     result: result<ServerStatus, 'addresses' | 'carriers' | 'leader_clock_ahead_secs'>(),
   },
+  /** The caller's name in the history, its role, and the methods that the role allows. */
+  '/server/caller': {
+    role: 'read',
+    params: none,
+    result: result<AskedBy & { readonly role: Role; readonly methods: readonly string[] }>(),
+  },
+  /** Opens a bidirectional stream with the feed of one page, one JSON object a line. `seedling-ctl page` uses it. */
+  '/server/feed': { role: 'read', params: none, result: result<Empty>() },
   /** Who asked for which change, newest first. */
   '/server/audit': {
     role: 'read',

@@ -1,8 +1,11 @@
 /** `/server/…`: the node itself. */
 import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { entries } from '../contract/methods.ts';
 import type { DebugReport, Reloaded } from '../contract/results.ts';
+import { refuse } from '../errors.ts';
 import { auditLinesDefault } from '../limits.ts';
 import { implement, type Method } from '../method.ts';
+import { refuseBelow } from '../roles.ts';
 import { whoAsked } from '../who-asked.ts';
 
 export const serverMethods = [
@@ -24,6 +27,17 @@ export const serverMethods = [
       grove: call.control.status(),
     },
   })),
+
+  // i[impl server.caller]
+  implement('/server/caller', ({ actor, role }) => {
+    const allowed = [...entries].filter(([name, entry]) => refuseBelow(entry.role, role, name) === null);
+    return { ok: true, value: { ...whoAsked(actor), role, methods: allowed.map(([name]) => name) } };
+  }),
+
+  implement('/server/feed', async (call) => {
+    const opened = (await call.openFeed?.()) ?? refuse('requirements_invalid', 'no feed can be opened here');
+    return opened.ok ? { ok: true, value: {} } : opened;
+  }),
 
   // i[impl server.audit]
   implement('/server/audit', (call, { limit = auditLinesDefault }) => ({

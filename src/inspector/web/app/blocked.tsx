@@ -45,8 +45,8 @@ function SignIn() {
   return (
     <form onSubmit={(event) => void send(event)}>
       <p>
-        Run <code>seedling-ctl inspect</code> on the node's machine and open the address it prints, or paste
-        its token here.
+        Open the address that <code>seedling-ctl page</code> or <code>seedling-ctl inspect</code> prints, or
+        paste its token here.
       </p>
       <Field label="Token" value={token} change={setToken} required monospaced />
       {isWrong && (

@@ -14,7 +14,7 @@ export const titles: { readonly [name in View]: string } = {
   members: 'Members',
   history: 'History',
   node: 'This node',
-  machines: 'Machines',
+  machines: 'Statecharts',
   convergence: 'Convergence',
 };
 
@@ -43,7 +43,7 @@ export function Header({ view, isTrace }: { readonly view: View; readonly isTrac
         </nav>
       )}
       <div class="top-end">
-        {about.value?.read_only === true && <span class="chip quiet">read only</span>}
+        <Rights />
         {!isTrace && <FeedLight />}
         <ThemeButton />
       </div>
@@ -77,6 +77,13 @@ function ThisNode({ view }: { readonly view: View }) {
       <span class={`chip ${tone}`}>{word}</span>
     </>
   );
+}
+
+/** Says why buttons are missing. */
+function Rights() {
+  const known = about.value;
+  if (known?.read_only === true) return <span class="chip quiet">read only</span>;
+  return known?.role === 'publish' ? <span class="chip quiet">role publish</span> : null;
 }
 
 const feedWords: { readonly [state in FeedState]: string } = {

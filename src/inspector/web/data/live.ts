@@ -15,7 +15,7 @@ export function followMachines(): () => void {
 }
 
 function takeFrame(frame: FeedFrame): void {
-  if (frame.type === 'actors') liveTimeline.setActors(frame.actors);
+  if (frame.type === 'actors') liveTimeline.setActors(frame.actors, frame.last_publish);
   else if (frame.type === 'records') liveTimeline.add(frame.records, frame.lost, frame.now);
   else if (frame.type === 'contexts') {
     const next = new Map(contexts.value);

@@ -37,6 +37,8 @@ export class Timeline {
   recordCount = 0;
   private readonly entriesMax: number;
   private next = 0;
+  /** The first entry after the last list of actors. Steps may be missing before it. */
+  private actorsSetAt = 0;
   private scheduled = false;
   private readonly listeners = new Set<() => void>();
 
@@ -52,13 +54,23 @@ export class Timeline {
     return () => this.listeners.delete(listener);
   }
 
-  /** Replaces the list of running actors. Entries of ended actors stay. */
-  setActors(actors: readonly ActorRecord[]): void {
+  /** Replaces the list of running actors. Entries of ended actors stay. `earlier` records are listed, and change no state. */
+  setActors(actors: readonly ActorRecord[], earlier: readonly MachineRecord[] = []): void {
     const running = new Set(actors.map(({ id }) => id));
     for (const [id, actor] of this.actors) {
       if (!running.has(id)) actor.ended ??= 'stopped';
     }
     for (const actor of actors) this.actors.set(actor.id, started(actor, 0));
+    const listedUntil = this.entries.at(-1)?.record.at ?? 0;
+    for (const record of earlier) {
+      // An actor that has ended since has no name to be listed under.
+      const isNamed =
+        record.kind === 'event'
+          ? running.has(record.to) && running.has(record.from ?? record.to)
+          : record.kind === 'step' && running.has(record.actor);
+      if (isNamed && record.at > listedUntil) this.push(record);
+    }
+    this.actorsSetAt = this.next;
     this.schedule();
   }
 
@@ -81,7 +93,9 @@ export class Timeline {
 
   /** The state of an actor after entry `n`, as far as it is stored. */
   valueAt(actor: string, n: number): StateValue | null {
-    for (let index = this.indexOf(n); index >= 0; index -= 1) {
+    const lastBefore = this.actorsSetAt - 1;
+    const oldest = n < lastBefore ? 0 : Math.max(0, this.indexOf(lastBefore) + 1);
+    for (let index = this.indexOf(n); index >= oldest; index -= 1) {
       const record = this.entries[index]?.record;
       if (record?.kind === 'step' && record.actor === actor) return record.value;
       if (record?.kind === 'started' && record.actor.id === actor) return record.actor.value;

@@ -1,25 +1,30 @@
 /** Shows actions of the leader. On other nodes it names the leader instead of showing a disabled button. */
 import type { ComponentChildren } from 'preact';
-import type { GroveStatus } from '../../contract.ts';
-import { about, nameOf } from '../data/node.ts';
+import type { GroveStatus, MethodName } from '../../contract.ts';
+import { about, can, nameOf } from '../data/node.ts';
 
 export type Membership = Extract<GroveStatus, { is_member: true }>;
 
-export function leads(status: Membership): boolean {
-  return status.role === 'leader' && about.value?.read_only !== true && status.state !== 'revoked';
+// w[impl view.roles]
+/** Whether this node leads, and this page may call `method` on it. */
+export function leads(status: Membership, method: MethodName): boolean {
+  return status.role === 'leader' && can(method) && status.state !== 'revoked';
 }
 
 interface LeaderOnlyProps {
   readonly status: Membership;
+  /** Of the methods behind the buttons, the one that needs the highest role. */
+  readonly method: MethodName;
   readonly what: string;
   readonly children: ComponentChildren;
 }
 
 // w[impl view.actions]
-export function LeaderOnly({ status, what, children }: LeaderOnlyProps) {
-  if (leads(status)) return <>{children}</>;
+export function LeaderOnly({ status, method, what, children }: LeaderOnlyProps) {
+  if (leads(status, method)) return <>{children}</>;
   if (about.value?.read_only === true) return <p class="note">This page only reads.</p>;
   if (status.state === 'revoked') return null;
+  if (status.role === 'leader') return <p class="note">{what} with a key that has the role admin.</p>;
   return (
     <p class="note">
       {what} on the leader, <strong>{nameOf(status.leader_fp)}</strong>{' '}

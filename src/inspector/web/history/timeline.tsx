@@ -37,7 +37,7 @@ interface TimelineProps {
 
 export function Timeline({ entries, name }: TimelineProps) {
   const known = status.value;
-  const canRevert = known?.is_member === true && leads(known);
+  const canRevert = known?.is_member === true && leads(known, '/grove/revert');
   const present = name === undefined && known?.is_member === true ? known.current_seq : entries[0]?.seq;
   return (
     <ol class="timeline" aria-label={name === undefined ? 'Versions, newest first' : `Versions of ${name}`}>

@@ -28,7 +28,7 @@ import { isDropping, openTraceFile, TraceTools, useServedTrace } from './trace-f
 const partTitles: { readonly [name in Part]: string } = {
   events: 'Events',
   chart: 'Chart',
-  all: 'All machines',
+  all: 'All statecharts',
   actors: 'Actors',
   details: 'Details',
 };
@@ -62,7 +62,7 @@ export function MachinesView() {
       </div>
       <ActorTree />
       {shown === 'all' && (
-        <section class="chart-part" aria-label="All machines">
+        <section class="chart-part" aria-label="All statecharts">
           <Overview />
         </section>
       )}

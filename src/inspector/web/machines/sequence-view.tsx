@@ -117,7 +117,7 @@ export function SequenceView() {
 }
 
 const nothingYet =
-  'No events to show yet. Publish a change while this view is open, and see it pass from the request to the peers.';
+  'No version has passed since the recording began. Publish a change, and see it pass from the request to the peers.';
 
 function detailText(row: Row): string {
   return `${clockText(row.at)}  ${withLabels(JSON.stringify(detailOf(row), null, 1))}`;

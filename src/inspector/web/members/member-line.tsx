@@ -146,7 +146,7 @@ function Actions({ member, status }: MemberProps) {
       text="Add an address…"
     />
   );
-  if (!leads(status)) return <>{address}</>;
+  if (!leads(status, '/grove/revoke')) return <>{address}</>;
   const isNext = isStandby(fingerprint);
   return (
     <>

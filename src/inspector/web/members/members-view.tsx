@@ -45,7 +45,7 @@ function Members({ status }: { readonly status: Membership }) {
       title="Members"
       count={status.members_count.toLocaleString('en')}
       actions={
-        <LeaderOnly status={status} what="Members are invited and revoked">
+        <LeaderOnly status={status} method="/grove/invite" what="Members are invited and revoked">
           <button type="button" onClick={() => (openDialog.value = { kind: 'invite' })}>
             Invite…
           </button>
@@ -132,7 +132,7 @@ interface ListProps {
 
 function List({ page, filter, status }: ListProps) {
   const [chosen, choose] = useState<Chosen>(new Map());
-  const mayChoose = leads(status);
+  const mayChoose = leads(status, '/grove/groups/add');
   return (
     <div class={`card member-list ${mayChoose ? 'choosing' : ''}`}>
       {mayChoose && <Selection page={page} filter={filter} chosen={chosen} choose={choose} />}

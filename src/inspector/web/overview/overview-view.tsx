@@ -65,14 +65,16 @@ function Facts({ status }: { readonly status: Membership }) {
           <strong>{status.current_seq}</strong> version
         </a>
       </div>
-      {leads(status) ? (
+      {leads(status, '/grove/params/set') ? (
         <div class="card-actions">
           <a class="button primary" href={addressOf('params')}>
             Change a param
           </a>
-          <button type="button" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
-            <Icon name="plus" /> Add machines…
-          </button>
+          {leads(status, '/grove/token/create') && (
+            <button type="button" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
+              <Icon name="plus" /> Add machines…
+            </button>
+          )}
         </div>
       ) : (
         status.role !== 'leader' && (

@@ -43,7 +43,7 @@ function Params({ known }: { readonly known: Membership }) {
           <button type="button" onClick={() => void exportSettings()}>
             <Icon name="save" /> Export
           </button>
-          <LeaderOnly status={known} what="Params are set">
+          <LeaderOnly status={known} method="/grove/params/set" what="Params are set">
             <button type="button" onClick={() => showDialog(<ApplyFileDialog />)}>
               <Icon name="open" /> Apply a file…
             </button>
@@ -82,7 +82,12 @@ function Params({ known }: { readonly known: Membership }) {
           ) : (
             <ul class="params">
               {found.slice(0, shownMax).map(([name, values]) => (
-                <ParamRow key={name} name={name} values={values} canChange={leads(known) && isLoaded} />
+                <ParamRow
+                  key={name}
+                  name={name}
+                  values={values}
+                  canChange={leads(known, '/grove/params/set') && isLoaded}
+                />
               ))}
             </ul>
           )

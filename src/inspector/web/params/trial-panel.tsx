@@ -58,7 +58,7 @@ export function TrialPanel() {
   if (isOld && !trial.members.some(({ has_tried_values }) => has_tried_values)) return null;
   return (
     <Loaded of={reading} what="the trial">
-      {() => <Trial trial={trial} canAct={leads(known)} />}
+      {() => <Trial trial={trial} canAct={leads(known, '/grove/trial/promote')} />}
     </Loaded>
   );
 }

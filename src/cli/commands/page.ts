@@ -1,0 +1,85 @@
+/** `page`: serves the page of any node that the user's key may operate, on this machine. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { packageVersion } from '../../operator/index.ts';
+import type { Clock } from '../../ports/index.ts';
+import type { CommandContext } from '../context.ts';
+import { usageError } from '../exit.ts';
+import { example, type Run } from '../help.ts';
+import { safe } from '../output.ts';
+import { openFeed, PageConnection } from '../page-connection.ts';
+import { collectBundle } from './debug.ts';
+
+export function addPageCommand(program: Command, run: Run): void {
+  program
+    .command('page')
+    .description("serve the node's page on this machine, with the rights of your key, until Ctrl-C")
+    .option('--port <port>', 'listen on this port of 127.0.0.1 (default: any free one)', portNumber)
+    .addHelpText('after', example('seedling-ctl page', 'seedling-ctl --host 192.0.2.7:7891 page'))
+    .action(run(page));
+}
+
+// w[impl ctl.page]
+async function page(context: CommandContext, { port = 0 }: { readonly port?: number }): Promise<void> {
+  const { io, output } = context;
+  let end: (failure: Error | null) => void = () => {};
+  const ended = new Promise<Error | null>((resolve) => {
+    end = resolve;
+  });
+  if (io.signal?.aborted === true) return;
+  io.signal?.addEventListener('abort', () => end(null), { once: true });
+  const connection = new PageConnection(context, end);
+  try {
+    await connection.client();
+    const { hostname, version } = await context.request('/server/status');
+    const { role, actor, user } = await context.request('/server/caller');
+    const { signInUrl: url, close } = await serve(context, connection, port);
+    output.result({ url, role });
+    output.line(url);
+    output.note(
+      `This is the page of ${safe(hostname)}, for ${safe(user ?? actor.display)} (role ${safe(role)}).`,
+    );
+    output.note('Keep the address private: it acts with your key. Ctrl-C ends the page.');
+    if (version !== packageVersion())
+      output.note(`The node runs Grove ${safe(version)}, and the page is that of ${packageVersion()}.`);
+    const failure = await ended;
+    await close();
+    if (failure !== null) throw failure;
+  } finally {
+    connection.close();
+  }
+}
+
+async function serve(context: CommandContext, connection: PageConnection, port: number) {
+  const { InspectorError, serveRemotePage } = await import('../../inspector/index.ts');
+  const note = (fields: object, message: string): void =>
+    context.output.note('err' in fields ? `${message}: ${safe(String(fields.err))}` : message);
+  try {
+    return await serveRemotePage({
+      port,
+      clock,
+      log: { warn: note, error: note },
+      node: {
+        request: async (method, params) => (await connection.client()).request(method, params),
+        openFeed: async () => openFeed(await connection.client()),
+        bundle: async () => {
+          await connection.client();
+          return (await collectBundle(context)).bytes;
+        },
+      },
+    });
+  } catch (cause) {
+    throw cause instanceof InspectorError ? usageError(cause.message, { cause }) : cause;
+  }
+}
+
+const clock: Clock = {
+  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
+  clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
+  now: () => Date.now(),
+  monotonicMs: () => performance.now(),
+};
+
+function portNumber(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('It must be a number from 0 to 65535.');
+}

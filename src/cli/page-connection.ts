@@ -1,0 +1,83 @@
+/**
+ * The connection of `seedling-ctl page` to its node. A lost connection is made again when a browser next needs it, and an open page
+ * asks every few seconds, so the page outlasts a restart of the node. A request is never repeated: it may have changed something.
+ */
+import {
+  type LineStream,
+  type OperatorClient,
+  OperatorError,
+  operatorLimits,
+  refuse,
+} from '../operator/index.ts';
+import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { CommandContext } from './context.ts';
+import { CtlError, exitCodes } from './exit.ts';
+import { safe } from './output.ts';
+
+// w[impl ctl.page-restart]
+export class PageConnection {
+  readonly #context: CommandContext;
+  readonly #refused: (error: Error) => void;
+  #client: Promise<OperatorClient> | null = null;
+  #isLost = false;
+  #isClosed = false;
+
+  /** `refused` is told of a failure that waiting does not mend: a revoked key, another node at the address, or an older program. */
+  constructor(context: CommandContext, refused: (error: Error) => void) {
+    this.#context = context;
+    this.#refused = refused;
+  }
+
+  /** Throws `OperatorError` or `CtlError`. */
+  client(): Promise<OperatorClient> {
+    if (this.#isClosed) return Promise.reject(new OperatorError('lost', 'seedling-ctl page has ended'));
+    this.#client ??= this.#connect().catch((error: Error) => {
+      this.#client = null;
+      if (isLasting(error)) this.#refused(error);
+      throw error;
+    });
+    return this.#client;
+  }
+
+  /** Makes no further connection. The program closes the present one. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #connect(): Promise<OperatorClient> {
+    const client = await this.#context.reconnect();
+    // The node records its actors only while a feed is open. This idle one lets a browser that comes later see the last publish.
+    const feed = await openFeed(client);
+    if (!feed.ok) throw refusalOf(feed.reason);
+    feed.value.open({ lineBytesMax: operatorLimits.answerBytesMax, line: () => true, closed: () => {} });
+    if (this.#isLost) this.#context.output.note('The node answers again.');
+    this.#isLost = false;
+    void client.closed.then((error) => this.#lose(error));
+    return client;
+  }
+
+  #lose(error: OperatorError): void {
+    const { io, output } = this.#context;
+    this.#client = null;
+    this.#isLost = true;
+    if (this.#isClosed || io.signal?.aborted === true) return;
+    if (isLasting(error)) this.#refused(error);
+    else output.note(`${safe(error.message)}\nThe page goes on when the node is back.`);
+  }
+}
+
+export async function openFeed(client: OperatorClient): Promise<Verdict<LineStream, Refusal>> {
+  return (await client.openFeed?.()) ?? refuse('requirements_invalid', 'this connection carries no feeds');
+}
+
+function isLasting(error: Error): boolean {
+  if (error instanceof OperatorError) return ['unauthorized', 'wrong_fingerprint'].includes(error.failure);
+  return !(error instanceof CtlError) || error.code === 'unknown_method';
+}
+
+// w[impl ctl.page-older]
+function refusalOf({ code, message }: Refusal): CtlError {
+  const older =
+    'the node runs Grove 0.2.0 or older, and seedling-ctl page needs 0.3.0.\nUpgrade seedlingd there, or start it with --inspect to get its own page.';
+  return new CtlError(exitCodes.refused, code, code === 'unknown_method' ? older : message);
+}

@@ -1,0 +1,39 @@
+/** Connects the hub of the feeds and the rounds of their queries to a running node. */
+import type { Role } from '../../operator/index.ts';
+import type { Clock } from '../../ports/index.ts';
+import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
+import { Rounds } from '../queries/rounds.ts';
+import { FeedHub } from './feed-hub.ts';
+
+interface HubParts {
+  readonly node: InspectedNode;
+  readonly clock: Clock;
+  readonly log: InspectorLog;
+}
+
+/** The hub inspects the node's actors until it is closed. */
+export function createHub(parts: HubParts): FeedHub {
+  const { node, clock, log } = parts;
+  const { supervisor, control, fingerprint } = node;
+  const rounds = createRounds(parts, 'admin');
+  return new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed: logFailure(log) });
+}
+
+/** Rounds whose answers are those that a key with this role gets. */
+export function createRounds({ node, clock, log }: HubParts, role: Role): Rounds {
+  return new Rounds({
+    node: { control: node.control, role, answer: (bytes, actor) => node.answer(bytes, actor, role) },
+    clock,
+    processorMs,
+    failed: logFailure(log),
+  });
+}
+
+function logFailure(log: InspectorLog): (error: unknown) => void {
+  return (error) => log.error({ err: error }, 'the feed of the inspector');
+}
+
+function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+}

@@ -1,0 +1,89 @@
+/**
+ * The node's side of `seedling-ctl page`: feeds that run over streams of the operator interface.
+ *
+ * They are the same feeds as those of `--inspect`, and share its hub when it runs. Otherwise the first feed starts the inspection
+ * of the actors and the last one ends it, so that a node without a page does no work for one. Pages share the rounds of their
+ * queries only with pages of the same role, because an answer can depend on the role.
+ */
+import { type FeedWanted, type MethodOutcome, type Role, refuse } from '../../operator/index.ts';
+import type { Clock } from '../../ports/index.ts';
+import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
+import { feedRequestBytesMax, feedsMax } from '../limits.ts';
+import type { Rounds } from '../queries/rounds.ts';
+import { actorsBelow } from './actors.ts';
+import { forgetTimers, watchTimers } from './armed-timers.ts';
+import type { FeedHub } from './feed-hub.ts';
+import { FeedPage } from './feed-page.ts';
+import { readRequests } from './feed-request.ts';
+import { createHub, createRounds } from './node-hub.ts';
+
+export interface OperatorFeedsParts {
+  readonly node: InspectedNode;
+  readonly clock: Clock;
+  readonly log: InspectorLog;
+  /** The hub of `--inspect`; null without that option. */
+  readonly inspectorHub: () => FeedHub | null;
+}
+
+interface Inspection {
+  readonly hub: FeedHub;
+  readonly rounds: Map<Role, Rounds>;
+  end(): void;
+}
+
+// w[impl feed.operators]
+export class OperatorFeeds {
+  readonly #parts: OperatorFeedsParts;
+  readonly #streams = new Set<{ close(): void }>();
+  /** Null while no feed is open. */
+  #inspection: Inspection | null = null;
+
+  constructor(parts: OperatorFeedsParts) {
+    this.#parts = parts;
+  }
+
+  open({ role, isOver, openStream }: FeedWanted): MethodOutcome {
+    const stream = this.#streams.size < feedsMax ? openStream() : null;
+    if (stream === null) return refuse('server_busy', 'too many pages of this node are open: close one');
+    this.#streams.add(stream);
+    this.#inspection ??= this.#inspect();
+    const { hub, rounds, end } = this.#inspection;
+    if (!rounds.has(role)) rounds.set(role, createRounds(this.#parts, role));
+    const page = new FeedPage(stream, hub, isOver, rounds.get(role));
+    hub.add(page);
+    const read = readRequests(stream, this.#parts.clock, (request) => page.handle(request));
+    stream.open({
+      lineBytesMax: feedRequestBytesMax,
+      line: (bytes) => {
+        if (!hub.guarded(() => read(bytes))) page.fail();
+        return true;
+      },
+      closed: () => {
+        hub.remove(page);
+        this.#streams.delete(stream);
+        if (this.#streams.size > 0) return;
+        this.#inspection = null;
+        end();
+      },
+    });
+    return { ok: true, value: {} };
+  }
+
+  close(): void {
+    for (const stream of this.#streams) stream.close();
+  }
+
+  #inspect(): Inspection {
+    const shared = this.#parts.inspectorHub();
+    if (shared !== null) return { hub: shared, rounds: new Map([['admin', shared.rounds]]), end: () => {} };
+    const hub = createHub(this.#parts);
+    // Timers that an earlier inspection saw may have fired since.
+    for (const { actor } of actorsBelow(hub.root)) forgetTimers(actor);
+    const timers = hub.inspect(watchTimers(this.#parts.clock));
+    const end = (): void => {
+      timers.unsubscribe();
+      hub.close();
+    };
+    return { hub, rounds: new Map([['admin', hub.rounds]]), end };
+  }
+}

@@ -1,0 +1,89 @@
+/** Lines of text in both directions over one bidirectional stream. It carries the feed of a page between a node and its client. */
+import { closeCodes } from '../protocol/index.ts';
+import { ByteQueue } from '../transport/index.ts';
+import type { Stream } from '../transport/types.ts';
+import { writeChunkBytesMax } from './limits.ts';
+
+export interface LineHandler {
+  /** A longer line closes the stream. */
+  readonly lineBytesMax: number;
+  /** Gets each line without its end. False stops the reading until `resume`; lines that have arrived are still delivered. */
+  line(bytes: Uint8Array): boolean;
+  /** Called once, whichever side closed the stream. */
+  closed(): void;
+}
+
+const lineEnd = 10;
+
+export class LineStream {
+  readonly #stream: Stream;
+  readonly #unfinished = new ByteQueue();
+  /** Pieces that the stream had no room for. The sender bounds them by watching `bufferedAmount`. */
+  readonly #unsent: Uint8Array[] = [];
+  #unsentBytes = 0;
+  #handler: LineHandler | null = null;
+  #isClosed = false;
+
+  constructor(stream: Stream) {
+    this.#stream = stream;
+  }
+
+  /** Bytes that wait until the other side reads, as on a WebSocket. */
+  get bufferedAmount(): number {
+    return this.#unsentBytes + this.#stream.bufferedBytes;
+  }
+
+  /** Starts the delivery of lines. Call once. */
+  open(handler: LineHandler): void {
+    this.#handler = handler;
+    this.#stream.open({
+      data: (bytes) => this.#take(bytes, handler),
+      drain: () => this.#write(),
+      end: () => this.close(),
+      aborted: () => this.close(),
+    });
+  }
+
+  /** `line` must contain no line end. */
+  send(line: string | Uint8Array): void {
+    if (this.#isClosed) return;
+    const bytes = Buffer.concat([typeof line === 'string' ? Buffer.from(line) : line, Buffer.of(lineEnd)]);
+    for (let at = 0; at < bytes.length; at += writeChunkBytesMax)
+      this.#unsent.push(bytes.subarray(at, at + writeChunkBytesMax));
+    this.#unsentBytes += bytes.length;
+    this.#write();
+  }
+
+  resume(): void {
+    if (!this.#isClosed) this.#stream.resume();
+  }
+
+  /** Drops unsent lines. Idempotent. As on a WebSocket, the handler is told later, so that its own code can close the stream. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#stream.reset(closeCodes.ok);
+    queueMicrotask(() => this.#handler?.closed());
+  }
+
+  #write(): void {
+    for (let [piece] = this.#unsent; piece !== undefined; [piece] = this.#unsent) {
+      if (!this.#stream.write(piece)) return;
+      this.#unsent.shift();
+      this.#unsentBytes -= piece.length;
+    }
+  }
+
+  #take(bytes: Uint8Array, handler: LineHandler): boolean {
+    let wantsMore = true;
+    for (let start = 0; start < bytes.length && !this.#isClosed; ) {
+      const found = bytes.indexOf(lineEnd, start);
+      const end = found < 0 ? bytes.length : found;
+      this.#unfinished.push(bytes.subarray(start, end));
+      start = end + 1;
+      if (this.#unfinished.length > handler.lineBytesMax) this.close();
+      else if (found >= 0) wantsMore = handler.line(this.#unfinished.take());
+    }
+    return wantsMore;
+  }
+}

@@ -1,0 +1,51 @@
+/** The page of `seedling-ctl page` in a browser, for a node that was started without `--inspect`. */
+import { expect } from 'vitest';
+import { loadUserKey } from '../../src/operator/index.ts';
+import { servePage } from '../cli/served-page.ts';
+import { isLongRun } from '../long-run.ts';
+import { unpackReleased } from '../released/program.ts';
+import { goTo } from './browser.ts';
+import { pageTest as it } from './page-test.ts';
+
+// w[verify view.roles] w[verify view.last-publish]
+it('has the buttons of the key’s present role, and opens the statecharts on the last publish', async ({
+  place,
+  browser,
+}) => {
+  const node = await place.start('office');
+  await node.ask('grove', 'init', '--label', 'office');
+  const env = { HOME: place.path };
+  const giveRole = (role: string) =>
+    node.ask('keys', 'authorise', loadUserKey(env).fingerprint, 'ana', '--role', role);
+  await giveRole('admin');
+  const served = await servePage(['--host', node.listening[0], '--fingerprint', node.fingerprint], env);
+  await node.ask('set', 'greeting', 'kia ora');
+  const page = await browser.openAt(served.href);
+  const addMachines = page.getByRole('button', { name: 'Add machines…' }).first();
+  await addMachines.waitFor();
+
+  await giveRole('publish');
+  await addMachines.waitFor({ state: 'detached' });
+  await goTo(page, 'params');
+  const change = page.getByRole('button', { name: 'Change greeting', exact: true });
+  await change.waitFor();
+  await giveRole('read');
+  await page.getByText('This page only reads.').waitFor();
+  await change.waitFor({ state: 'detached' });
+
+  await page.getByRole('link', { name: 'Statecharts', exact: true }).click();
+  await page.locator('.event', { hasText: 'request to supervisor' }).waitFor();
+  await page.getByRole('link', { name: 'Chart', exact: true }).click();
+  await page.locator('[data-state="member.leading"].active').waitFor();
+});
+
+// w[verify ctl.page-older]
+it.runIf(isLongRun)(
+  'tells the operator of a 0.2.0 node to upgrade it or to use --inspect',
+  async ({ place }) => {
+    const node = await place.start('old', {
+      program: unpackReleased(place.directory('released'), '961862f5'),
+    });
+    await expect(servePage(['--data-dir', node.dataDir])).rejects.toThrow(/exit code 1.*0\.2\.0.*--inspect/s);
+  },
+);
