@@ -1,7 +1,7 @@
 /** Finds the leader's requests to retry that are new to this node. The commit of their payload stores their effect too. */
 import { hasSomethingToRetry } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
-import { isRetryFor, retriesMax, retryId } from '../../src/protocol/index.ts';
+import { askedBy, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
@@ -28,7 +28,7 @@ export function ownRetries(
   // A restored leader, or a standby that was behind, brings back requests that a later one had replaced.
   const taken = store.notes().retriesTaken ?? [];
   const retries = arrived.filter(
-    (retry) => !taken.includes(retryId(retry)) && isRetryFor(retry, next, fingerprint),
+    (retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint),
   );
   if (retries.length === 0) return null;
   const apps = store.apps

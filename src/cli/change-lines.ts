@@ -1,6 +1,6 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
-import type { ChangeAnswer, SourceAnswer } from './answers.ts';
-import { labelList, type Output, safe, short } from './output.ts';
+import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answers.ts';
+import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
 import { valueChange } from './value-change.ts';
 
 type Change = ChangeAnswer & { readonly old_label?: string };
@@ -10,6 +10,18 @@ export function showChanges(output: Output, changes: readonly ChangeAnswer[], in
   for (const change of withRenames(changes).filter((one) => !isOfGroupList(one)))
     for (const line of describe(change)) output.line(`${indent}${line}`);
   for (const line of groupLists(changes)) output.line(`${indent}${line}`);
+}
+
+/** Whom a change or a retry concerns. */
+export function showConcerned(
+  { line }: Output,
+  { concerns = [], retry }: Pick<PublishedAnswer, 'concerns' | 'retry'>,
+): void {
+  for (const { text } of concerns) line(safe(text, sentenceCharactersMax));
+  if (retry === undefined) return;
+  const { failing, held, unable } = retry;
+  if (failing.length > 0) line(`asked to try again: ${labelList(failing.map(({ label }) => label))}`);
+  else if (held.length + unable.length === 0) line('no member has reported such a failure');
 }
 
 /** `the group north`, `the member clinic-7` or `the grove`. */

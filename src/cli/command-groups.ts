@@ -24,6 +24,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ['rollout'], load: async () => (await import('./commands/rollout.ts')).addRolloutCommand },
   { names: ['history'], load: async () => (await import('./commands/history.ts')).addHistoryCommand },
   { names: ['undo'], load: async () => (await import('./commands/undo.ts')).addUndoCommand },
+  { names: ['retry'], load: async () => (await import('./commands/retry.ts')).addRetryCommand },
   { names: ['version'], load: async () => (await import('./commands/version.ts')).addVersionCommand },
   {
     names: ['ping', 'status', 'reload', 'audit', 'fingerprint'],

@@ -1,6 +1,6 @@
 /** The end of a command that prints its changes as the history does. */
 import type { PublishedAnswer } from './answers.ts';
-import { showChanges } from './change-lines.ts';
+import { showChanges, showConcerned } from './change-lines.ts';
 import { finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
 import { showNotes } from './output.ts';
@@ -15,6 +15,7 @@ export async function finishChange(
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs: nothing published');
   if (options.dryRun === true) {
+    showConcerned(output, answer);
     showNotes(output, notes);
     return output.result(answer);
   }

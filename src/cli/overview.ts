@@ -28,6 +28,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['rollout', 'show which members follow the newest version'],
       ['history', 'list the versions and what each changed'],
       ['undo', 'take back what one version changed'],
+      ['retry', 'have members try again what they undid or failed'],
       ['status', 'show how the grove and this node are'],
       ['page', 'serve the page for a browser on this machine'],
     ],

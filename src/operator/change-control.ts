@@ -1,6 +1,7 @@
 /** What the members' reports and the history say about single changes. The daemon implements it. */
 import type { ChangeProgress } from '../protocol/gossip/change-progress.ts';
-import type { Place, Refusal, Verdict } from '../protocol/types.ts';
+import type { Concern } from '../protocol/gossip/concerned-members.ts';
+import type { HistoryChange, Payload, Place, Refusal, RetryScope, Verdict } from '../protocol/types.ts';
 
 export interface UnfollowedName {
   readonly name: string;
@@ -8,7 +9,23 @@ export interface UnfollowedName {
   readonly nearest: string | null;
 }
 
+type Named = readonly { readonly fingerprint: string; readonly label: string }[];
+
+/** Of the members that a request to retry is for, by their last reports. */
+export interface RetriedMembers {
+  /** Members that have something to try again. */
+  readonly failing: Named;
+  /** Members with an app that is held on site, and stays held. */
+  readonly held: Named;
+  /** Members whose older program forwards the request and does not carry it out. */
+  readonly unable: Named;
+}
+
 export interface ChangeControl {
+  /** For a param: only members that have undone its value. That may wait five seconds for members that are just applying it. */
+  retried(scope: RetryScope): Promise<RetriedMembers>;
+  /** Whom these changes concern. Empty on a member, and while no app follows anything. */
+  concerns(before: Payload, after: Payload, changes: readonly HistoryChange[]): readonly Concern[];
   /** How the change of this version stands. With `places`: the last change of one of these values up to that version. */
   progress(seq: number, places?: readonly Place[]): Promise<Verdict<ChangeProgress, Refusal>>;
   /** Those of the names that no app is known to follow. Empty on a member, and while no app follows anything. */

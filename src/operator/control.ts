@@ -264,6 +264,8 @@ export interface HistoryEntry {
   readonly next_leader?: NamedMember;
   /** This version names the recovery key of the grove for the first time. */
   readonly names_recovery_key?: true;
+  /** What this version asks members to try again, such as `shop on clinic-7`. */
+  readonly retry?: string;
   /** The version before is not stored here, so `changes` is empty. */
   readonly is_first_stored?: true;
 }

@@ -163,7 +163,7 @@ function controlOf(
 ): NodeControl {
   const { grove, system, store, clock, startedMs, fingerprint: ownFingerprint } = node;
   const control = createNodeControl({ system, store, clock, startedMs, ownFingerprint, loopbackOnly });
-  const { apps } = control;
+  const { apps, changes } = control;
   const timed =
     <Given extends unknown[], Result>(call: (...given: Given) => Promise<Result>) =>
     (...given: Given) =>
@@ -172,6 +172,7 @@ function controlOf(
     ...control,
     execute: timed(control.execute),
     isHeardSoon: timed(control.isHeardSoon),
+    ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
     olderMembers: timed(control.olderMembers),
     apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },
     subscribe: (since, deliver) => {

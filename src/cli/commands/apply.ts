@@ -23,6 +23,7 @@ import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import { unpublishedDifferences } from '../apply/unpublished-differences.ts';
+import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -144,6 +145,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       warnings,
     );
   }
+  showConcerned(output, answer);
   const differences = [
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
     ...(options.exitCode === true ? unpublishedDifferences(payload, parsed, plan) : []),

@@ -56,9 +56,12 @@ export function showVersion(output: Output, version: Version): void {
   const named =
     hash === undefined ? '' : ` as ${safe(hash.slice(0, Math.max(12, hash.search(/[a-f]/) + 1)))}`;
   if (set_aside_by !== undefined) output.line(`  set aside${named}: the grove went on without it`);
-  const succession = describeSuccession(version);
-  for (const line of succession) output.line(`  ${line}`);
-  if (succession.length + changes.length === 0) output.line('  no change');
+  const others = [
+    ...describeSuccession(version),
+    ...(version.retry === undefined ? [] : [`retry of ${safe(version.retry)}`]),
+  ];
+  for (const line of others) output.line(`  ${line}`);
+  if (others.length + changes.length === 0) output.line('  no change');
   showChanges(output, changes, '  ');
 }
 

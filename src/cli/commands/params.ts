@@ -15,7 +15,7 @@ import {
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import { plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answers.ts';
-import { isOfGrove, showChanges, sourceText } from '../change-lines.ts';
+import { isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -413,6 +413,7 @@ function showPreview(output: Output, answer: PublishedAnswer, warnings: readonly
   output.result(withWarnings(answer, warnings));
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs');
+  showConcerned(output, answer);
   showNotes(output, notes);
   showWarnings(output, warnings);
 }

@@ -6,6 +6,7 @@ import { type ChangeProgress, holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer } from '../answers.ts';
+import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -305,6 +306,7 @@ export async function finishPublish(
   trial: number | null = (answer as PublishedAnswer).trial ?? null,
 ): Promise<void> {
   const { output } = context;
+  showConcerned(output, answer as PublishedAnswer);
   showNotes(output, (answer as PublishedAnswer).notes ?? []);
   const optionsNow = countingDown(options);
   const change = changeOf(answer as PublishedAnswer, options);
@@ -335,8 +337,11 @@ function isBesideTrial({ changes = [] }: PublishedAnswer): boolean {
   return changes.length > 0 && !changes.some(({ change }) => change.startsWith('trial-'));
 }
 
-function changeOf({ seq, changes = [] }: PublishedAnswer, { values }: WaitOptions): AwaitedChange | null {
-  if (changes.length > 0) return { seq };
+function changeOf(
+  { seq, changes = [], retry }: PublishedAnswer,
+  { values }: WaitOptions,
+): AwaitedChange | null {
+  if (changes.length > 0 || (retry !== undefined && values === undefined)) return { seq };
   return values === undefined ? null : { seq, values: values.map(({ name, on }) => ({ name, on })) };
 }
 

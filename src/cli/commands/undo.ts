@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
-import { levelText } from '../change-lines.ts';
+import { levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { finishChange } from '../finish-change.ts';
 import { example, type Run, withExamples } from '../help.ts';
@@ -102,6 +102,7 @@ async function revertParams(
   else showApplied(output, changes, current);
   showSecretsLeft(output, answer, version);
   if (options.dryRun === true) {
+    showConcerned(output, answer);
     showNotes(output, answer.notes ?? []);
     return output.result(answer);
   }

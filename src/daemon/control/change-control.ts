@@ -4,20 +4,27 @@ import type { ChangeControl, UnfollowedName } from '../../operator/change-contro
 import type { HistoryEntry } from '../../operator/index.ts';
 import {
   allValues,
+  type Concern,
   changedNames,
+  concernsOf,
   countFollowers,
   detailsOf,
+  type GroveNow,
   judgeChange,
+  judgeRetry,
   listsName,
   payloadView,
   placeKey,
   placeOf,
+  type RelayState,
+  retryOf,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
 import { editDistance, oneEditAway } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
-import { currentPayload } from './grove-view.ts';
+import { currentPayload, knownReports } from './grove-view.ts';
 import { readHistory } from './read-history.ts';
+import { retriedMembers } from './retry-control.ts';
 
 /** The number of versions that a node keeps, and how many of them are read at a time. */
 const versionsMax = 200;
@@ -33,6 +40,8 @@ export function changeControl(parts: ControlSources): ChangeControl {
   const sources = { ...parts, newestUpTo: versionReader(parts) };
   return {
     progress: (seq, places) => progressOf(sources, seq, places),
+    retried: (scope) => retriedMembers(parts, scope),
+    concerns: (before, after, changes) => concerns(parts, before, after, changes),
     unfollowed: (names) => unfollowed(parts, names),
     failedOn: (fingerprint) => failedOn(sources, fingerprint),
     revokedNames: () => revokedNames(parts),
@@ -62,18 +71,19 @@ async function progressOf(
     };
   const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
   const before = changedAt === null ? after : (newestUpTo(changedAt - 1)?.payload ?? after);
-  const progress = judgeChange(
-    { before, after, ...(places !== undefined && { repeated: { payload: meant, places } }) },
-    {
-      payload,
-      hash: verdicts.wanted.newest.hash,
-      members: verdicts.members,
-      payloadOf: (version) => {
-        const stored = newestUpTo(version.seq);
-        return stored?.hash === version.hash ? stored.payload : null;
-      },
+  const now: GroveNow = {
+    payload,
+    hash: verdicts.wanted.newest.hash,
+    members: verdicts.members,
+    payloadOf: (version) => {
+      const stored = newestUpTo(version.seq);
+      return stored?.hash === version.hash ? stored.payload : null;
     },
-  );
+  };
+  const retry = places === undefined ? retryOf(meant) : undefined;
+  const repeated = places !== undefined && { repeated: { payload: meant, places } };
+  const progress =
+    retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now);
   // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
   const life = system.supervisor.getSnapshot();
   const isStopping = life.matches('stopping') || life.status === 'done';
@@ -92,6 +102,39 @@ async function lastChangeOf(
     keys.has(placeKey(placeOf({ name: change.name, on: change.group ?? change.member?.fingerprint })));
   for await (const { seq, changes } of entriesDown(parts, upToSeq)) if (changes.some(isMeant)) return seq;
   return null;
+}
+
+function concerns(
+  parts: ControlSources,
+  before: Payload,
+  after: Payload,
+  changes: readonly HistoryChange[],
+): readonly Concern[] {
+  const { known } = knownReports(parts);
+  if (!followsAnything(known) || after.leader_fp !== parts.ownFingerprint) return [];
+  const own = parts.store.apps.followedParams();
+  // Most members run the same apps, so each different list is searched once for a name.
+  const found = new Map<string, Map<string, boolean>>();
+  return concernsOf({ before, after }, changes, (fingerprint, name) => {
+    if (fingerprint === parts.ownFingerprint) return own.includes(name);
+    const report = known.get(fingerprint)?.report;
+    if (report === undefined) return null;
+    const { follows, hasAllFollows } = detailsOf(report);
+    const byName = found.get(follows) ?? new Map<string, boolean>();
+    const isListed = byName.get(name) ?? listsName(follows, name);
+    found.set(follows, byName.set(name, isListed));
+    return isListed || (hasAllFollows ? false : null);
+  });
+}
+
+/** Cached until a report arrives, so that a publish in a grove without apps walks over no members. */
+const following = new WeakMap<RelayState['known'], boolean>();
+
+function followsAnything(known: RelayState['known']): boolean {
+  const follows =
+    following.get(known) ?? [...known].some(([, { report }]) => detailsOf(report).follows !== '');
+  following.set(known, follows);
+  return follows;
 }
 
 // i[impl settings.unfollowed]

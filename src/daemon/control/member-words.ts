@@ -40,6 +40,8 @@ export interface Described {
   readonly isOverdue?: boolean;
   /** The words are for the member's own operator. */
   readonly isHere?: boolean;
+  /** The words are for the leader's operator, and the member's program carries out a `retry`. */
+  readonly canRetry?: boolean;
 }
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
@@ -195,7 +197,7 @@ function describeApplying({ cause, troubles = [] }: Described, machine: Machine)
 }
 
 function describeFailing(
-  { cause, problems, troubles = [], failing = 0 }: Described,
+  { cause, problems, fingerprint, canRetry = false, troubles = [], failing = 0 }: Described,
   machine: Machine,
 ): MemberWords {
   if (cause === 'identity-conflict') {
@@ -225,7 +227,26 @@ function describeFailing(
   }
   const words = troubleReason(first, machine);
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
-  return { ...words, text: `${words.reason}${more}` };
+  const next = (canRetry ? retryAdvice(first, fingerprint, machine) : null) ?? words.next;
+  return { ...words, next, text: `${words.reason}${more}` };
+}
+
+/** Advice that needs no command on the member. Null for a trouble that a retry does not end. */
+function retryAdvice({ app, code }: AppTrouble, fingerprint: string, machine: Machine): Wording | null {
+  const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', shortFingerprint(fingerprint)));
+  const more = say`${onIt(machine, ctlStep('apps show', app))} says more`;
+  switch (code) {
+    case 'app-rolled-back':
+      return say`publish another value, or mend the cause and ${retry(app)}; ${more}`;
+    case 'app-failing':
+    case 'app-held':
+    case 'install-failed':
+      return say`mend the cause and ${retry(app)}; ${more}`;
+    case 'definition-refused':
+      return say`correct the definition and ${retry()}`;
+    default:
+      return null;
+  }
 }
 
 function described(head: string, { reason, next }: MemberReason, form: TextForm = 'verb'): MemberWords {

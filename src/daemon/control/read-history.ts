@@ -4,7 +4,7 @@
  */
 import type { HistoryEntry } from '../../operator/index.ts';
 import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
-import { diffPayloads, listChanges, payloadView } from '../../protocol/index.ts';
+import { describeRetry, diffPayloads, listChanges, payloadView, retryOf } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { entryReader, setAsideEntry } from './history-cache.ts';
 
@@ -80,11 +80,13 @@ function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<Hist
   const previous = before === null ? null : payloadView(before.signed.payload);
   // Without the previous payload the changes are unknown, except for the first payload, which starts from nothing.
   const known = previous !== null || stored.version.seq === 1;
+  const retry = retryOf(payload);
   return {
     seq: stored.version.seq,
     created_at: payload.created_at,
     received_at: stored.receivedAt,
     changes: known ? listChanges(diffPayloads(previous, payload)) : [],
+    ...(retry && { retry: describeRetry(retry, payload) }),
     ...(known ? {} : { is_first_stored: true as const }),
     ...(previous === null ? {} : successionChanges(previous, payload)),
   };

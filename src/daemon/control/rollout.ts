@@ -5,6 +5,7 @@
 import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
+  cannotRetry,
   ctlStep,
   detailsOf,
   formatTimestamp,
@@ -196,6 +197,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     sinceText: isDated ? scene.say(sinceMs) : null,
     lost,
     isHere,
+    canRetry: scene.standing.role === 'leader' && !cannotRetry(member),
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   });

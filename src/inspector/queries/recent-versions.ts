@@ -50,6 +50,7 @@ function summaryOf({
   standbys,
   next_leader,
   names_recovery_key,
+  retry,
   is_first_stored,
 }: HistoryEntry): string {
   if (seq === 1) return 'The grove was founded';
@@ -77,6 +78,7 @@ function summaryOf({
     next_leader === undefined ? '' : `Handed over to ${next_leader.label}`,
     standbys === undefined ? '' : `Standbys: ${standbys.map(({ label }) => label).join(', ') || 'none'}`,
     names_recovery_key === undefined ? '' : 'Recovery key created',
+    retry === undefined ? '' : `Retry of ${retry}`,
   ];
   return (
     parts.filter(Boolean).join('; ') ||

@@ -33,6 +33,7 @@ import type {
   NamedMember,
   ParamPublished,
   Published,
+  Retried,
   Reverted,
   Undone,
   ValueStatus,
@@ -402,6 +403,13 @@ export const contract = {
   },
   /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
   '/grove/undo': { role: 'publish', params: undoParams, result: result<Undone>() },
+  /** Asks members to try again what they undid or failed. Default: all apps on all members. */
+  '/grove/retry': {
+    role: 'publish',
+    params: () =>
+      z.strictObject({ app: paramNameSchema.optional(), on: nameSchema.optional(), ...changeOptions }),
+    result: result<Retried>(),
+  },
   /** The groups with their members. */
   '/grove/groups': { role: 'read', paged: true, params: none, result: result<readonly GroupStatus[]>() },
   /** Adds members to a group, and makes the group if it is missing. */

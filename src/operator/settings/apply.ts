@@ -20,6 +20,7 @@ import { publishBesideTrial } from './beside-trial.ts';
 import { editGroups, groupsOfTokens } from './groups.ts';
 import { Names } from './names.ts';
 import { type PlannedEdit, publishSettings, type SettingsOptions } from './publish.ts';
+import { retryValue } from './retry.ts';
 import { refuseTried } from './trial.ts';
 import type { ParamPublished, Published } from './types.ts';
 import { countOverridden, readersShown } from './views.ts';
@@ -65,10 +66,15 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Verdi
   if (!held.ok) return held;
   const planned = planEdit(held.value, { set: [request], force: request.force });
   if (!planned.ok) return planned;
-  const published = await publishOne(call, held.value, planned.value, {
+  const set = await publishOne(call, held.value, planned.value, {
     ...request,
     showsReaders: request.dry_run !== true,
   });
+  if (!set.ok) return set;
+  const place = planned.value.edit.set?.[0] ?? planned.value.edit.secrets?.[0];
+  // A retry would reach more members than `try_on` names.
+  const isSetAgain = set.value.changes.length === 0 && request.try_on === undefined && place !== undefined;
+  const published = isSetAgain ? await retryValue(call, held.value, place, set.value, request) : set;
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   if (!after.ok) return published;

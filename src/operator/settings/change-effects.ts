@@ -88,7 +88,7 @@ function shown(value: Value | undefined): string {
     : `the value of ${level}`;
 }
 
-function someOf(texts: readonly string[]): string {
+export function someOf(texts: readonly string[]): string {
   const more = texts.length > namedMax ? ` and ${texts.length - namedMax} more` : '';
   return `${texts.slice(0, namedMax).join(', ')}${more}`;
 }

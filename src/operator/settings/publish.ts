@@ -165,7 +165,7 @@ function describe(
   after: Payload,
   older: readonly NamedMember[],
   { showsReaders = false, dry_run = false, force = false }: PublishOptions,
-): Pick<Published, 'changes' | 'unfollowed' | 'notes' | 'new_readers'> {
+): Pick<Published, 'changes' | 'unfollowed' | 'concerns' | 'notes' | 'new_readers'> {
   const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
   const readers = describeReaderChanges(before, after, dry_run, refusal);
   const changes = listChanges(diffPayloads(before, after));
@@ -176,7 +176,12 @@ function describe(
     ...(readers.notes ?? []),
     ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
-  const told = { changes, ...unfollowedNames(control, before, changes) };
+  const concerns = control.changes?.concerns(before, after, changes) ?? [];
+  const told = {
+    changes,
+    ...unfollowedNames(control, before, changes),
+    ...(concerns.length > 0 && { concerns }),
+  };
   return notes.length === 0 ? told : { ...told, ...readers, notes };
 }
 

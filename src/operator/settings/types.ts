@@ -1,6 +1,8 @@
 /** The answers about groups, levels and published changes, for the operator interface and for embedding programs. */
+
+import type { Concern } from '../../protocol/gossip/concerned-members.ts';
 import type { HistoryChange, Param } from '../../protocol/types.ts';
-import type { UnfollowedName } from '../change-control.ts';
+import type { RetriedMembers, UnfollowedName } from '../change-control.ts';
 
 export interface NamedMember {
   readonly fingerprint: string;
@@ -64,6 +66,10 @@ export interface Published {
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
   /** New params that no app is known to follow. Absent without any. */
   readonly unfollowed?: readonly UnfollowedName[];
+  /** For the first 20 changed params: how many of the members that get the value follow it. Absent in a grove without apps. */
+  readonly concerns?: readonly Concern[];
+  /** The version asks members to try again. */
+  readonly retry?: AskedRetry;
   /** Sentences to show unchanged. */
   readonly notes?: readonly string[];
 }
@@ -71,6 +77,15 @@ export interface Published {
 export interface ParamPublished extends Published, SecretReaders {
   /** Members that do not get the grove's value, because they have their own or a group's. Absent without any. */
   readonly overridden?: number;
+}
+
+export interface AskedRetry extends RetriedMembers {
+  /** What is tried again, such as `shop on clinic-7`. */
+  readonly text: string;
+}
+
+export interface Retried extends Published {
+  readonly retry: AskedRetry;
 }
 
 export interface Undone extends Published {

@@ -76,9 +76,10 @@ async function meantVersion(
 
 /**
  * The leader hands out keys and takes a trial onward in versions of its own. Such a routine version can come between an
- * operator's mistake and the `undo`.
+ * operator's mistake and the `undo`, and so can a retry.
  */
-function isRoutine({ actor, changes, leader }: HistoryEntry): boolean {
+function isRoutine({ actor, changes, leader, retry }: HistoryEntry): boolean {
+  if (retry !== undefined) return true;
   if (leader !== undefined || (actor !== null && actor.kind !== 'node')) return false;
   return changes.every(({ change }) => change === 'trial-asked' || change === 'trial-widened');
 }

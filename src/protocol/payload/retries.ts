@@ -12,7 +12,8 @@
  * `after` is as it would be without them.
  */
 import { parseTimestamp } from '../encoding/timestamp.ts';
-import { groupsOf, readableValues } from '../levels/member-values.ts';
+import { readableValues } from '../levels/member-values.ts';
+import { narrowedTo } from '../levels/narrowed.ts';
 import { integerMax } from '../limits.ts';
 import type { Json, Payload, Retry, RetryScope, Succession, Version } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
@@ -82,12 +83,17 @@ export function retryId({ seq, at }: Retry): string {
 }
 
 // g[impl retry.scope]
-/** A request for a param is for the members that get its value from that level. */
-export function isRetryFor({ on, param }: RetryScope, payload: Payload, fingerprint: string): boolean {
-  if (param === undefined)
-    return on === undefined || on === fingerprint || groupsOf(payload, fingerprint).includes(on);
-  const value = readableValues(payload, fingerprint).get(param);
-  return value !== undefined && value.on === on;
+/** Tells the members that a request is for. A request for a param is for those that get its value from the level `on`. */
+export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerprint: string) => boolean {
+  if (param === undefined) {
+    const group = new Set(payload.groups?.find(({ name }) => name === on)?.members);
+    return (fp) => on === undefined || on === fp || group.has(fp);
+  }
+  const narrowed = narrowedTo(payload, new Set([param]));
+  return (fp) => {
+    const value = readableValues(narrowed(fp), fp).get(param);
+    return value !== undefined && value.on === on;
+  };
 }
 
 /** What a request asks for, as it follows "retry": `shop on clinic-7`, `all apps on north`. */

@@ -48,8 +48,11 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
     },
   ]);
   expect(rollout(leader).sentences[1]).toMatchObject({
-    next: 'run `seedling-ctl apps show printer` on it',
-    actions: [{ command: 'apps show', args: ['printer'], on: 'member', fingerprint: member.fingerprint }],
+    next: expect.stringContaining('run `seedling-ctl retry printer --on '),
+    actions: [
+      { command: 'retry', on: 'here' },
+      { command: 'apps show', args: ['printer'], on: 'member', fingerprint: member.fingerprint },
+    ],
   });
 });
 

@@ -36,6 +36,7 @@ const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/params/apply',
   '/grove/revert',
   '/grove/undo',
+  '/grove/retry',
   '/grove/apply-file',
 ]);
 

@@ -118,6 +118,11 @@ const controls: { readonly [command: string]: MakeControl } = {
   'grove unmap': ([app]) => link(`Stop following in ${app}`, 'node', app),
   'grove mappings': () => link('the apps', 'node'),
   'grove status': () => link('this node', 'node'),
+  retry: (args, about) => {
+    const [app, on] = [args.at(-3), args.at(-1) ?? ''];
+    const member = about?.fingerprint.startsWith(on) ? about : { fingerprint: on, label: on };
+    return open('Retry', '/grove/retry', { kind: 'retry', app, member });
+  },
   'apps retry': ofApp('Retry', '/apps/retry', 'The app is given its newest values again.'),
   'apps resume': ofApp('Resume', '/apps/resume', 'The app takes changes again.'),
   'apps run': ofApp('Run', '/apps/run', 'Its files are written again and its commands run.'),

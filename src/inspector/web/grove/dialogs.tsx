@@ -7,6 +7,7 @@ import { JoinDialog } from '../node/dialog-join.tsx';
 import { Lazy } from '../parts/lazy.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
+import { RetryDialog } from './retry-dialog.tsx';
 
 const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
 const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
@@ -30,6 +31,8 @@ function dialogOf(open: OpenDialog) {
       return <Lazy key={open.kind} load={loadUndo} props={open} />;
     case 'revert':
       return <Lazy key={open.kind} load={loadRevert} props={open} />;
+    case 'retry':
+      return <RetryDialog app={open.app} member={open.member} />;
     case 'confirm':
       return (
         <ChangeDialog

@@ -89,6 +89,7 @@ function otherChanges({
   standbys,
   next_leader,
   names_recovery_key,
+  retry,
   is_first_stored,
 }: History): readonly string[] {
   const standbyLabels = standbys?.map(({ label }) => isolated(label)).join(', ');
@@ -98,6 +99,7 @@ function otherChanges({
     standbys !== undefined && `Standbys: ${standbyLabels || 'none'}`,
     next_leader !== undefined && `Handed over to ${isolated(next_leader.label)}`,
     names_recovery_key === true && 'The grove has a recovery key',
+    retry !== undefined && `Retry of ${isolated(retry)}`,
     is_first_stored === true && 'The oldest version that this node keeps',
   ].filter((sentence) => sentence !== false);
   return sentences.length + changes.length === 0 ? ['No value or member changed'] : sentences;

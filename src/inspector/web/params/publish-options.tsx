@@ -73,10 +73,20 @@ export function submitText({ isTried }: PublishOptions, text = 'Publish'): strin
 /** The answer of a method that publishes. */
 export type Published = ResultOf<'/grove/params/apply'>;
 
+const concernsShownMax = 3;
+
 /** Says no more than that it was published: the strip tells whether the change works. */
-export function announce({ seq, changes, trial, unfollowed = [] }: Published, more = ''): void {
-  if (changes.length === 0) notify('Nothing differs, so nothing was published.');
-  else notify(`${trial !== seq ? 'Published as' : 'The trial began with'} version ${seq}.${more}`);
+export function announce(
+  { seq, changes, trial, retry, concerns = [], unfollowed = [] }: Published,
+  more = '',
+): void {
+  const whom = concerns
+    .slice(0, concernsShownMax)
+    .map(({ text }) => ` ${text}.`)
+    .join('');
+  if (retry !== undefined) notify(`Version ${seq} asks the members that undid this value to try it again.`);
+  else if (changes.length === 0) notify('Nothing differs, so nothing was published.');
+  else notify(`${trial !== seq ? 'Published as' : 'The trial began with'} version ${seq}.${more}${whom}`);
   for (const name of unfollowed) notify(`${unfollowedText(name)}.`, 'bad');
 }
 

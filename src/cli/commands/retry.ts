@@ -1,0 +1,27 @@
+/** `retry`: the leader asks members to try again what they undid or failed. */
+import type { Command } from 'commander';
+import type { CommandContext } from '../context.ts';
+import { type Run, withExamples } from '../help.ts';
+import { safe } from '../output.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+
+export function addRetryCommand(parent: Command, run: Run): void {
+  const command = parent
+    .command('retry')
+    .description('have members try again what they undid or failed (leader only)')
+    .argument('[app]', 'only this app (default: all apps)')
+    .option('--on <member|group>', 'only this member or group (default: all members)');
+  withExamples(command, '--wait', 'shop --on clinic-7 --wait');
+  addChangeOptions(addWaitOptions(command)).action(run(retry));
+}
+
+async function retry(
+  context: CommandContext,
+  app: string | undefined,
+  options: ChangeOptions & WaitOptions & { readonly on?: string },
+): Promise<void> {
+  const answer = await context.request('/grove/retry', { app, on: options.on, ...changeParams(options) });
+  context.output.line(`retry of ${safe(answer.retry.text)}, version ${answer.seq}`);
+  await finishPublish(context, answer, answer.seq, options);
+}

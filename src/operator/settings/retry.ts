@@ -1,0 +1,79 @@
+/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. */
+import { describeRetry } from '../../protocol/index.ts';
+import type { Payload, Place, Refusal, RetryScope, Verdict } from '../../protocol/types.ts';
+import { naturalOrder } from '../../text/index.ts';
+import { type Caller, change, numbered } from '../change.ts';
+import type { RetriedMembers } from '../change-control.ts';
+import type { ParamsOf } from '../contract/methods.ts';
+import { someOf } from './change-effects.ts';
+import { Names } from './names.ts';
+import { type PublishOptions, withNotes } from './publish.ts';
+import type { NamedMember, Published, Retried } from './types.ts';
+
+const nobody: RetriedMembers = { failing: [], held: [], unable: [] };
+
+// i[impl settings.retry]
+/** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
+export async function retryApps(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/retry'>,
+): Promise<Verdict<Retried, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const scope = { ...(app !== undefined && { app }), ...level.value };
+  const members = (await call.control.changes?.retried(scope)) ?? nobody;
+  return publishRetry(call, held.value, scope, members, options);
+}
+
+// i[impl settings.set-again]
+/** For a `set` that found its value in force. The answer stays `unchanged` unless a member has undone that value. */
+export async function retryValue(
+  call: Caller,
+  held: Payload,
+  { name, on }: Place,
+  unchanged: Published,
+  options: PublishOptions,
+): Promise<Verdict<Published, Refusal>> {
+  const scope = { param: name, ...(on !== undefined && { on }) };
+  const members = (await call.control.changes?.retried(scope)) ?? nobody;
+  const { failing } = members;
+  if (failing.length > 0 && options.dry_run !== true)
+    return publishRetry(call, held, scope, members, options);
+  const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
+  return withNotes({ ok: true, value: unchanged }, [...preview, ...obstacleNotes(members)]);
+}
+
+async function publishRetry(
+  call: Caller,
+  held: Payload,
+  scope: RetryScope,
+  members: RetriedMembers,
+  options: PublishOptions,
+): Promise<Verdict<Retried, Refusal>> {
+  const published = await change(call, { kind: 'retry', scope }, options, numbered);
+  if (!published.ok) return published;
+  const notes = obstacleNotes(members);
+  const retry = { text: describeRetry(scope, held), ...members };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], retry, ...(notes.length > 0 && { notes }) },
+  };
+}
+
+function obstacleNotes({ held, unable }: RetriedMembers): readonly string[] {
+  return [
+    ...sentence(held, (labels) => `An app that is held on site stays held: ${labels}.`),
+    ...sentence(
+      unable,
+      (labels) =>
+        `Unable to retry, because of an older program: ${labels}. Upgrade it, or run \`seedling-ctl apps retry\` there.`,
+    ),
+  ];
+}
+
+/** No sentence without members. */
+function sentence(members: readonly NamedMember[], words: (labels: string) => string): readonly string[] {
+  return members.length === 0 ? [] : [words(someOf(members.map(({ label }) => label).sort(naturalOrder)))];
+}

@@ -1,0 +1,57 @@
+/** `retry`, `set` of an undone value, and whom a change concerns, on whole nodes through the command line. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
+
+/** A leader, and a site that has undone the release `new`, whose command fails until `mend` is called. */
+async function undoneOnSite() {
+  const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  const pathOf = (name: string) => join(site.dataDir, name);
+  const script = `[ "$PARAM_RELEASE" = old ] || { printf x >> ${pathOf('tries')}; test ! -e ${pathOf('down')}; }`;
+  const definition = {
+    app: 'web',
+    params: [{ name: 'release', required: true }],
+    follow: { release: 'release' },
+    on_change: ['/bin/sh', '-c', script],
+    confirm: { command: ['true'], for: '0s' },
+  };
+  writeFileSync(pathOf('web.json'), JSON.stringify(definition));
+  writeFileSync(pathOf('down'), '');
+  await site.run('apps', 'apply', pathOf('web.json'));
+  await leader.run('set', 'release', 'old', '--wait');
+  const failed = await leader.attempt('set', 'release', 'new', '--wait');
+  expect(failed.exitCode).toBe(4);
+  const tries = () => readFileSync(pathOf('tries')).length;
+  return { leader, site, failed, tries, mend: () => rmSync(pathOf('down')) };
+}
+
+describe('a value that a member has undone', { timeout: 90_000 }, () => {
+  // i[verify settings.retry] g[verify retry.wait] i[verify settings.concerns]
+  it('is tried again by retry, whose wait ends with the result of that try', async () => {
+    const { leader, failed, tries, mend } = await undoneOnSite();
+    expect(failed.stdout).toContain('1 member follows release, 1 has no app that does');
+    expect(failed.stdout).toContain('seedling-ctl retry web --on ');
+    const { seq } = payloadOf(leader);
+    expect((await leader.attempt('retry', '--on', 'nowhere')).exitCode).toBe(1);
+    expect([(await leader.attempt('retry', '--wait')).exitCode, tries()]).toEqual([4, 2]);
+    mend();
+    expect(await leader.run('retry', 'web', '--on', 'site', '--wait')).toContain('asked to try again: site');
+    expect(tries()).toBe(3);
+    expect(await leader.run('history', '--limit', '1')).toContain('retry of web on site');
+    expect(await leader.json('undo', '--dry-run')).toMatchObject({ undone: seq });
+  });
+
+  // i[verify settings.set-again]
+  it('is tried again by set, and not by an unchanged apply or a dry run', async () => {
+    const { leader, tries, mend } = await undoneOnSite();
+    const { seq } = payloadOf(leader);
+    mend();
+    writeFileSync(join(leader.dataDir, 'settings.yaml'), 'release: new\n');
+    await leader.run('grove', 'apply', join(leader.dataDir, 'settings.yaml'));
+    expect(await leader.run('set', 'release', 'new', '--dry-run')).toContain('try this value again: site');
+    expect(payloadOf(leader).seq).toBe(seq);
+    for (const _ of ['retried', 'unchanged']) await leader.run('set', 'release', 'new', '--wait');
+    expect([payloadOf(leader).seq, tries()]).toEqual([seq + 1, 2]);
+  });
+});
