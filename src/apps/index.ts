@@ -17,7 +17,18 @@ export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
-export { type SignatureRefusal, signAppText, verifySignedApp } from './ssh-signatures.ts';
+export {
+  checkAppValue,
+  readSignableApp,
+  type SignableApp,
+  signedDefinitionProblem,
+} from './signed-definition.ts';
+export {
+  fingerprintOfKeyFile,
+  type SignatureRefusal,
+  signAppText,
+  verifySignedApp,
+} from './ssh-signatures.ts';
 export { systemCalls } from './system-calls.ts';
 export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';
 export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';

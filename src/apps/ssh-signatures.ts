@@ -1,7 +1,7 @@
 /** Signs and verifies definitions with `ssh-keygen -Y`, so that agents and hardware tokens work as they do for git. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
@@ -14,6 +14,7 @@ import {
   signedAppNamespace,
   type Verdict,
 } from '../protocol/index.ts';
+import { withLineFeeds } from '../text/index.ts';
 import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
 
 const verifyTimeoutMs = 30_000;
@@ -28,6 +29,7 @@ export interface SignatureRefusal {
   readonly message: string;
 }
 
+// i[impl signing.signature]
 /**
  * Checks that one of `signers` signed the value. With `any`, it checks only that the text is unchanged since it was
  * signed, for a laptop or a leader, which do not know whom the members trust. Never throws.
@@ -57,43 +59,73 @@ export async function verifySignedApp(
  * Returns `text`, which ends with a line end, followed by its signature. `keyFile` is a private key, or the public key
  * of one in the agent. Throws an `Error` that says what went wrong.
  */
-export async function signAppText(text: string, keyFile: string, environment: Environment): Promise<string> {
-  const whole = { ...environment, ...scrubEnvironment(environment) };
-  const { ok, output, complaint } = await sshKeygen(['sign', '-f', keyFile], text, whole, signTimeoutMs);
-  if (!ok) throw new Error(`ssh-keygen cannot sign with ${keyFile}: ${complaint}`);
-  return text + output.replaceAll('\r\n', '\n');
+export function signAppText(text: string, keyFile: string, environment: Environment): Promise<string> {
+  return inTemporaryDirectory(async (directory) => {
+    // The text is in a file, because `ssh-keygen` asks for a passphrase on its standard input.
+    const file = join(directory, 'definition');
+    await writeFile(file, text);
+    const words = ['-Y', 'sign', '-q', '-n', signedAppNamespace, '-f', keyFile, file];
+    const { ok, complaint } = await sshKeygen(
+      words,
+      null,
+      { ...environment, ...scrubEnvironment(environment) },
+      signTimeoutMs,
+    );
+    if (!ok) throw new Error(`ssh-keygen cannot sign with ${keyFile}: ${complaint}`);
+    return text + withLineFeeds(await readFile(`${file}.sig`, 'utf8'));
+  });
+}
+
+/** Of a private or a public key. It needs no passphrase. Throws an `Error` that says what went wrong. */
+export async function fingerprintOfKeyFile(keyFile: string, environment: Environment): Promise<string> {
+  const { output, complaint } = await sshKeygen(
+    ['-l', '-E', 'sha256', '-f', keyFile],
+    '',
+    scrubEnvironment(environment),
+  );
+  const [, fingerprint] = output.split(' ');
+  if (fingerprint === undefined) throw new Error(`${keyFile} cannot be read as an SSH key: ${complaint}`);
+  return fingerprint;
 }
 
 /** `ssh-keygen` gets a list of its own, so a line with options in root's file can never count. */
-async function checkSignature(
-  { text, signature }: SignedApp,
-  trusted: SignerKey | null,
-  environment: Environment,
-) {
-  const directory = await mkdtemp(join(tmpdir(), 'seedling-signature-'));
-  try {
+function checkSignature({ text, signature }: SignedApp, trusted: SignerKey | null, environment: Environment) {
+  return inTemporaryDirectory(async (directory) => {
     const [signatureFile, signersFile] = [join(directory, 'signature'), join(directory, 'signers')];
     await writeFile(signatureFile, signature);
     if (trusted !== null) await writeFile(signersFile, `signer ${trusted.key}\n`);
     const check = trusted === null ? ['check-novalidate'] : ['verify', '-f', signersFile, '-I', 'signer'];
-    return await sshKeygen(
-      [...check, '-s', signatureFile],
+    return sshKeygen(
+      ['-Y', ...check, '-n', signedAppNamespace, '-s', signatureFile],
       text,
       scrubEnvironment(environment),
-      verifyTimeoutMs,
     );
+  });
+}
+
+async function inTemporaryDirectory<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
+  const directory = await mkdtemp(join(tmpdir(), 'seedling-signature-'));
+  try {
+    return await work(directory);
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
-async function sshKeygen(words: readonly string[], input: string, env: Environment, timeout: number) {
-  const child = spawn('ssh-keygen', ['-Y', ...words, '-n', signedAppNamespace, '-q'], {
-    env,
-    signal: AbortSignal.timeout(timeout),
-  });
+/** `input` null: the program reads this process's standard input. */
+async function sshKeygen(
+  words: readonly string[],
+  input: string | null,
+  env: Environment,
+  timeoutMs = verifyTimeoutMs,
+) {
+  const options = { env, signal: AbortSignal.timeout(timeoutMs) };
+  const child =
+    input === null
+      ? spawn('ssh-keygen', words, { ...options, stdio: ['inherit', 'pipe', 'pipe'] })
+      : spawn('ssh-keygen', words, options);
   // A program that fails early does not read its input. Its exit code and complaint report that failure.
-  child.stdin.on('error', () => {}).end(input);
+  child.stdin?.on('error', () => {}).end(input);
   try {
     const [[code, signal], output, errors] = await Promise.all([
       once(child, 'close'),

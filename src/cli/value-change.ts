@@ -2,6 +2,7 @@
 
 import type { DiffLine } from '../apps/rules/index.ts';
 import { lineDiff } from '../apps/rules/index.ts';
+import { comparedValue } from '../protocol/index.ts';
 import { count, safe } from './output.ts';
 
 /** Values up to this length stand on one line, old and new. */
@@ -29,7 +30,11 @@ export function valueChange(
   }
   // That a value ends without a line end is worth a remark when that changed.
   const end = [from ?? '', to].some((value) => value.endsWith('\n')) ? '' : '\n';
-  const lines = lineDiff(from === null ? '' : `${from}${end}`, `${to}${end}`, focused).split('\n');
+  const lines = lineDiff(
+    from === null ? '' : comparedValue(from) + end,
+    comparedValue(to) + end,
+    focused,
+  ).split('\n');
   const shown = lines.slice(0, linesMax).map((line) => `    ${shownLine(line)}`);
   const more = lines.length - shown.length;
   const rest = more > 0 ? [`    … ${count(more, 'more line')}: grove param get ${safe(name)}`] : [];

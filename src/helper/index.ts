@@ -1,4 +1,6 @@
 /** Exports of system apps: for the node, which calls the helper or needs none, and for the command line of root. */
+
+export { addAppSigners } from './add-signers.ts';
 export { type Call, type Hear, type Perform, performOn, portOf } from './calls.ts';
 export { Helper, helperDirectoryDefault } from './helper.ts';
 export { createHelperClient, type HelperClient } from './helper-client.ts';

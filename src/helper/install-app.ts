@@ -155,7 +155,7 @@ function deleteUnusedTemplates(directory: string, app: string): void {
 }
 
 /** Whatever the umask of the person is. */
-function makePublicDirectory(path: string): void {
+export function makePublicDirectory(path: string): void {
   if (existsSync(path)) return;
   makePublicDirectory(dirname(path));
   mkdirSync(path);

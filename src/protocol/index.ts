@@ -33,6 +33,7 @@ export * from './gossip/trouble-words.ts';
 export * from './joining/behind-nat.ts';
 export * from './joining/enrolment-token.ts';
 export * from './joining/invite.ts';
+export * from './joining/join-line.ts';
 export * from './joining/passed-enrolment.ts';
 export * from './leaders/draft-succession.ts';
 export * from './leaders/leading-keys.ts';

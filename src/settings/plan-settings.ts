@@ -269,7 +269,7 @@ class Planner {
   }
 
   // i[impl settings.file-prune]
-  /** A flat file cannot name groups and members, so their absence says nothing. */
+  /** A flat file cannot name groups, members and signed apps, so their absence says nothing. */
   #addPruning(): void {
     if (this.#parsed.file.isFlat !== true) {
       this.#request.prune = true;
@@ -278,7 +278,7 @@ class Planner {
     const kept = new Set(this.#request.set.map(({ name }) => name));
     const { params, trial } = this.#payload;
     const tried = (trial?.set ?? []).filter((value) => value.on === undefined && !isSealed(value));
-    const names = new Set([...params, ...tried].map(({ name }) => name));
+    const names = new Set([...params, ...tried].filter(({ kind }) => kind !== 'app').map(({ name }) => name));
     this.#request.unset = [...names].filter((name) => !kept.has(name));
     this.#request.expect_seq = this.#payload.seq;
   }

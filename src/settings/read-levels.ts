@@ -129,7 +129,7 @@ class Reader {
   #kind(node: unknown, field: string): ParamKind[] {
     const kind = textOf(node)?.toLowerCase() ?? 'no word';
     if (isParamKind(kind)) return [kind];
-    const problem = `must be text, multiline, email, password or weak-password (it is \`${kind}\`)`;
+    const problem = `must be text, multiline, email, app, password or weak-password (it is \`${kind}\`)`;
     return this.#problem(node, field, problem);
   }
 
@@ -139,7 +139,7 @@ class Reader {
       return this.#problem(
         key,
         field,
-        `needs a kind beside ${part}: password for a secret; text or multiline for a value that every member may read`,
+        `needs a kind beside ${part}: password for a secret; text or multiline for a value that every member may read; app for a signed app`,
       );
     const text = isEmpty(value) ? '' : (textOf(value) ?? '');
     if (part === 'file')

@@ -130,7 +130,7 @@ members:
       'set:\n  greeting:\n    value: x\n    kind: number',
       4,
       'set.greeting.kind',
-      'must be text, multiline, email, password or weak-password (it is `number`)',
+      'must be text, multiline, email, app, password or weak-password (it is `number`)',
     ],
     [
       'set:\n  greeting:\n    value: x\n    secret: true',

@@ -1,4 +1,5 @@
 /** Prints how a file changes the grove: groups first, then the values in the order of the file, then those that go. */
+import { listedValue } from '../../protocol/index.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answers.ts';
 import { levelText, showChanges } from '../change-lines.ts';
@@ -84,7 +85,12 @@ function showValue({ line, style }: Output, change: AppliedChange, oldKind: stri
   const named = `${safe(name)}${remark}`;
   const notShown = 'not shown: it looks like a secret';
   if (!isSet) {
-    const was = from === null ? ', a secret' : hidden ? ` (${notShown})` : ` (was ${safe(from)})`;
+    const was =
+      from === null
+        ? ', a secret'
+        : hidden
+          ? ` (${notShown})`
+          : ` (was ${safe(listedValue({ kind: oldKind ?? '', value: from }))})`;
     line(style.bad(`- ${named}${was}`));
   } else if (to === null) line(`~ ${named}: a secret is set`);
   else {

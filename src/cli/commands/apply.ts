@@ -30,6 +30,7 @@ import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
+import { withSignedFiles } from '../signed-files.ts';
 import { followerWarnings } from './params.ts';
 import { countingDown, finishPublish, unfollowedWarnings } from './rollout.ts';
 
@@ -47,6 +48,7 @@ The file is YAML or JSON, as grove export writes it:
     greeting: kia ora
     site-certificate: { kind: multiline, file: site.crt }
     site-key: { kind: password, file: site.key }    # or env: SITE_KEY
+    app-nginx: { kind: app, file: apps/nginx.yaml } # after apps sign
   unset: [old-greeting]
   groups:
     north: { members: [clinic-1, clinic-2], set: { greeting: mōrena } }
@@ -91,7 +93,11 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const { request, output } = context;
   if (options.exitCode === true && options.dryRun !== true)
     throw usageError('--exit-code tells whether something would change: add --dry-run');
-  const parsed = parseFile(inputName(path), await readInput(context.io, path));
+  const parsed = await withSignedFiles(
+    context.io,
+    path,
+    parseFile(inputName(path), await readInput(context.io, path)),
+  );
   const params = await publishParams(context, options);
   const optionsNow = countingDown(options);
   const { payload, plan, followed, answer } = await inTurn(context, optionsNow, async () => {

@@ -16,7 +16,9 @@ import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
 import { valueHelp } from './params.ts';
+import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
+import { addTrustCommand } from './trust-signers.ts';
 
 interface CreateOptions {
   readonly from?: string;
@@ -62,6 +64,8 @@ export function addAppsCommands(program: Command, run: Run): void {
   addDeclaredAppCommands(apps, run);
   addReadingCommands(apps, run);
   addChangingCommands(apps, run);
+  addSignCommand(apps, run);
+  addTrustCommand(apps, run);
 }
 
 function addReadingCommands(apps: Command, run: Run): void {
@@ -188,7 +192,7 @@ function paramOf(text: string, secret: boolean) {
   const default_value = rest.length === 0 ? null : rest.join('=');
   const option = secret ? '--secret-param' : '--param';
   if (!isName(name)) throw usageError(`${option} ${text}: ${name} is no name: ${nameRule}`);
-  if (more.length > 0 || !isParamKind(kind))
+  if (more.length > 0 || !isParamKind(kind) || kind === 'app')
     throw usageError(`${option} ${text}: the kind must be one of ${paramKinds.join(', ')}`);
   return { name, kind, default_value, secret: secret || isSecretKind(kind) };
 }

@@ -4,11 +4,12 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { RequestOf } from '../../operator/index.ts';
 import { findNamed } from '../../operator/index.ts';
 import {
+  groveParamKinds,
   isParamKind,
   isSealed,
   isSecretKind,
   kindOfValue,
-  paramKinds,
+  listedValue,
   payloadView,
   valuesOf,
 } from '../../protocol/index.ts';
@@ -34,6 +35,7 @@ import {
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readsYes, readValue } from '../read-input.ts';
+import { isSignedFile, readSignedFile } from '../signed-files.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { finishPublish, unfollowedWarnings } from './rollout.ts';
 
@@ -121,7 +123,7 @@ function addSet(parent: Command, run: Run): void {
     .addOption(
       new Option(
         '--kind <kind>',
-        `one of ${paramKinds.join(', ')} (default: as it is now, else text)`,
+        `one of ${groveParamKinds.join(', ')} (default: as it is now, else text)`,
       ).argParser(kindNamed),
     )
     .option('--file <file>', 'read the value from a file')
@@ -144,6 +146,7 @@ function addSet(parent: Command, run: Run): void {
     'release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m --promote --wait',
     'ca-bundle --kind multiline --file ca.pem',
     'tls-key --kind password --file 7.key --on clinic-7',
+    'app-nginx --kind app --file apps/nginx.yaml --on web',
     'checked-on - < date.txt',
   ).addHelpText('after', `\n${valueHelp}`);
   takesValueAfter(addPublishOptions(set), 1).action(run(setParam));
@@ -162,7 +165,7 @@ function addUnset(parent: Command, run: Run): void {
 function kindNamed(text: string): string {
   const kind = text.toLowerCase();
   if (isParamKind(kind)) return kind;
-  throw new InvalidArgumentError(`There are ${paramKinds.join(', ')}.`);
+  throw new InvalidArgumentError(`There are ${groveParamKinds.join(', ')}.`);
 }
 
 // i[impl ctl.levels]
@@ -238,8 +241,8 @@ function sourceCell(source: SourceAnswer): string {
 }
 
 function valueCell(param: ValueAnswer): string {
-  const { readers, value } = param;
-  if (readers === undefined) return value;
+  const { readers } = param;
+  if (readers === undefined) return listedValue(param);
   if (readers.length === 0) return 'secret that no member can read';
   return `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
 }
@@ -351,13 +354,15 @@ async function setParam(
   options: SetOptions,
 ): Promise<void> {
   const { request, output, io } = context;
-  const { on, dryRun } = options;
+  const { on, dryRun, file } = options;
   const publishing = await publishParams(context, options);
-  const value = await readValue(io, given, options.file);
+  const read = await readValue(io, given, file);
   // The kind of any level counts: a new value of another member's secret must not be published as text.
   const own = (await request('/grove/params')).filter((param) => param.name === name);
   const known = [...own, ...((await allValues(request, name)) ?? [])];
-  const kind = options.kind ?? known[0]?.kind ?? kindOfValue(value);
+  const kind = options.kind ?? known[0]?.kind ?? (isSignedFile(io, name, file) ? 'app' : kindOfValue(read));
+  const value =
+    kind === 'app' && file !== undefined && file !== '-' ? await readSignedFile(io, name, file) : read;
   const isSecret = isParamKind(kind) && isSecretKind(kind);
   const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
   if (flag !== null && !isSecret)
@@ -473,5 +478,9 @@ export function followerWarnings(param: ParamAnswer | undefined): readonly strin
   if (followers + unknown === 0) return [];
   const known = `${count(followers, 'member')} ${followers === 1 ? 'follows' : 'follow'} ${name}`;
   const others = unknown === 0 ? '' : `, and ${count(unknown, 'member')} cannot say`;
-  return [`${known}${others}: without it their apps run on a default, or not at all`];
+  const outcome =
+    param?.kind === 'app'
+      ? 'the app ends, and its files and services stay'
+      : 'their apps run on a default, or not at all';
+  return [`${known}${others}: without it ${outcome}`];
 }

@@ -1,9 +1,11 @@
 /** `grove token …`: tokens with which new machines join by themselves. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { expiresSecondsMax, isService, serviceDirectory } from '../../operator/index.ts';
+import { expiresSecondsMax } from '../../operator/index.ts';
+import { joinLine } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showNotes, table } from '../output.ts';
+import { readSignerKeys } from '../signed-files.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 export function addTokenCommands(grove: Command, run: Run): void {
@@ -19,11 +21,17 @@ export function addTokenCommands(grove: Command, run: Run): void {
     )
     .option('--label-prefix <text>', 'label them TEXT1, TEXT2, … (default: the name of each machine)')
     .addOption(groupOption('put them into this group'))
+    .option(
+      '--signer <key|file>',
+      'a public SSH key, or a file of keys, whose apps they run; repeatable',
+      (key: string, earlier: readonly string[] = []) => [...earlier, key],
+    )
     .addHelpText(
       'after',
       example(
         'seedling-ctl grove token create',
         'seedling-ctl grove token create --uses 50 --expires 2h --label-prefix clinic- --group north',
+        'seedling-ctl grove token create --group web --signer app-signers',
       ),
     )
     .action(run(create));
@@ -56,31 +64,34 @@ interface CreateOptions {
   readonly expires?: number;
   readonly labelPrefix?: string;
   readonly group?: string[];
+  readonly signer?: readonly string[];
 }
 
 /** The token alone is on standard output, for scripts. */
 async function create(
   context: CommandContext,
-  { uses, expires, labelPrefix, group }: CreateOptions,
+  { uses, expires, labelPrefix, group, signer }: CreateOptions,
 ): Promise<void> {
   const { request, output } = context;
+  const keys = await readSignerKeys(context.io, signer ?? []);
   const created = await request('/grove/token/create', {
     uses,
     expires_secs: expires,
     label_prefix: labelPrefix,
     groups: group,
+    signers: signer && keys.map(({ key }) => key),
   });
-  output.result(created);
+  // The line is made here, so that a stolen leader cannot add a key to it.
+  const line = joinLine(created.token, keys);
+  output.result({ ...created, line });
   if (output.json) return;
   output.line(safe(created.token, 16_384));
   output.note(
     `token ${created.id} lets ${count(created.uses, 'machine')} in until ${safe(created.expires_at)}: keep it secret`,
   );
-  output.note(
-    isService(serviceDirectory)
-      ? 'on each new machine: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd, and run systemctl restart seedlingd'
-      : 'on each new machine: seedlingd --listen [::]:7891 --join TOKEN',
-  );
+  output.note('paste this line on each new machine that has the package:');
+  output.note(`  ${line}`);
+  output.note('without the package: seedlingd --listen [::]:7891 --join TOKEN');
   showNotes(output, created.notes ?? []);
   await warnIfUnreachable(context);
 }

@@ -332,6 +332,7 @@ export const contract = {
         uses: countSchema(1, usesMax).default(1),
         expires_secs: countSchema(1, expiresSecondsMax).default(expiresSecondsDefault),
         label_prefix: labelPrefixSchema.optional(),
+        signers: z.array(z.string().max(4_096)).max(32).optional(),
         groups: groupsSchema.optional(),
         force: z.boolean().optional(),
       }),

@@ -262,6 +262,8 @@ export type ListedToken = {
 export interface TokenCreated extends ListedToken {
   /** Only this answer has it: the node stores a hash. */
   readonly token: string;
+  /** To paste on a machine with the package: it trusts the `signers`, which are public SSH keys, and joins. */
+  readonly line?: string;
   readonly notes?: readonly string[];
 }
 

@@ -1,10 +1,14 @@
 /** The methods `/grove/token/…`: tokens with which new machines join without a typed fingerprint. */
 
 import {
+  allValues,
   decodeEnrolmentToken,
   enrolmentTokenId,
   hashOfSecret,
+  joinLine,
   newcomerProblem,
+  parseAppSigners,
+  refuseField,
   usesLevels,
 } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
@@ -18,12 +22,24 @@ export const tokenMethods = [
   // i[impl token.create]
   implement(
     '/grove/token/create',
-    async (call, { uses, expires_secs, label_prefix = null, groups: named = [], force = false }) => {
+    async (
+      call,
+      { uses, expires_secs, label_prefix = null, groups: named = [], signers = [], force = false },
+    ) => {
+      const {
+        keys,
+        problems: [problem],
+      } = parseAppSigners(signers.join('\n'));
+      if (problem !== undefined) return refuseField('signers', problem);
       const { desk, server } = call.enrolment;
       const checked = await checkGroups(call, named, force);
       if (!checked.ok) return checked;
       const { groups } = checked.value;
-      const notes = [...checked.value.notes, ...tokenNotes(call.control, groups)];
+      const notes = [
+        ...checked.value.notes,
+        ...tokenNotes(call.control, groups),
+        ...(keys.length === 0 ? signerNotes(call) : []),
+      ];
       await call.control.hubsNamedAddresses?.();
       const created = desk.create({
         usesMax: uses,
@@ -36,7 +52,8 @@ export const tokenMethods = [
       const { id, expires_at } = created.value;
       const summary = `enrolment token ${id} for ${uses}, until ${expires_at}${groups.length === 0 ? '' : `, into ${groups.join(', ')}`}`;
       call.control.record({ method: '/grove/token/create', summary, actor: call.actor });
-      return notes.length === 0 ? created : { ok: true, value: { ...created.value, notes } };
+      const line = joinLine(created.value.token, keys);
+      return { ok: true, value: { ...created.value, line, ...(notes.length > 0 && { notes }) } };
     },
   ),
 
@@ -86,4 +103,14 @@ async function checkGroups(
     ...(usesLevels(held.value) ? [] : olderProgramNotes(older)),
   ];
   return { ok: true, value: { groups, notes } };
+}
+
+/** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */
+function signerNotes({ control }: MethodCall): readonly string[] {
+  const held = control.version();
+  return held.ok && allValues(held.value).some(({ kind }) => kind === 'app')
+    ? [
+        'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.',
+      ]
+    : [];
 }

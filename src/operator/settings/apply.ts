@@ -233,7 +233,7 @@ function refuseStandIns({ edit: { secrets = [] }, secretValues }: PlannedEdit): 
 function kindsOf(held: Payload, given: readonly GivenValue[]): ReadonlyMap<string, ParamKind> {
   const kinds = new Map<string, ParamKind>();
   for (const { name, value } of given)
-    if (kinds.get(name) !== 'multiline') kinds.set(name, kindOfValue(value));
+    if ((kinds.get(name) ?? 'text') === 'text') kinds.set(name, kindOfValue(value));
   for (const value of given) if (isMarkedSecret(value)) kinds.set(value.name, 'password');
   for (const { name, kind } of [...(held.trial?.set ?? []), ...allValues(held), ...given]) {
     if (kind !== undefined && isParamKind(kind)) kinds.set(name, kind);

@@ -5,6 +5,7 @@ import {
   groupsOf,
   isSealed,
   likenessIn,
+  listedValue,
   printable,
   readableValues,
 } from '../../protocol/index.ts';
@@ -83,6 +84,7 @@ function shown(value: Value | undefined): string {
   if (value === undefined) return 'no value';
   const level = value.on ?? 'the grove';
   if (isSealed(value)) return `the secret of ${level}`;
+  if (value.kind === 'app') return listedValue(value);
   return secretIn(value.name, value.value) === null
     ? `"${printable(value.value, valueCharactersMax)}"`
     : `the value of ${level}`;

@@ -21,6 +21,7 @@ import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
+import { refuseBadApps } from './signed-values.ts';
 import type { NamedMember, Published } from './types.ts';
 
 export interface PublishOptions extends ChangeOptions {
@@ -50,7 +51,10 @@ export async function publishSettings(
   options: SettingsOptions,
 ): Promise<PublishVerdict> {
   const refusal =
-    refuseGuesses(call, edit) ?? refuseGroupEdits(call, edit) ?? refuseFirstSecret(call, held, edit, options);
+    refuseGuesses(call, edit) ??
+    refuseGroupEdits(call, edit) ??
+    refuseFirstSecret(call, held, edit, options) ??
+    (edit.set?.some(({ kind }) => kind === 'app') ? await refuseBadApps(held, edit) : null);
   if (refusal !== null) return refusal;
   const wanted = { kind: 'settings' as const, ...edit, ...(aborts === undefined ? {} : { aborts }) };
   const members = wantedMembers(held, options);

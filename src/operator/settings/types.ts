@@ -32,6 +32,9 @@ export interface ShownValue extends ValueSource, SecretReaders {
   readonly kind: Param['kind'];
   /** Empty for a secret. */
   readonly value: string;
+  /** Of a signed app: the SHA-256 of its definition, and the fingerprint of the SSH key in its signature. */
+  readonly digest?: string;
+  readonly signer?: string;
 }
 
 /** A value of another member, or of a group. */

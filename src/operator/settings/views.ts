@@ -6,6 +6,7 @@ import {
   likenessIn,
   placeKey,
   readersOf,
+  readSignedApp,
   shortFingerprint,
   valuesOf,
 } from '../../protocol/index.ts';
@@ -34,7 +35,9 @@ export function sourceOf(payload: Payload, { on, isTried }: Place & MaybeTried):
 export function showValue(payload: Payload, value: Value & MaybeTried): ShownValue {
   const { name, kind } = value;
   const text = isSealed(value) ? '' : value.value;
-  return { name, kind, value: text, ...sourceOf(payload, value), ...readersShown(payload, value) };
+  const app = kind === 'app' ? readSignedApp(text) : null;
+  const signed = app?.ok === true ? { digest: app.value.digest, signer: app.value.signer } : {};
+  return { name, kind, value: text, ...signed, ...sourceOf(payload, value), ...readersShown(payload, value) };
 }
 
 // g[impl secret.readers-named]

@@ -13,6 +13,7 @@ import {
 } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { appOfParam } from '../payload/signed-app.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import {
@@ -267,6 +268,12 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
   if (!isName(name))
     return refuse('requirements_invalid', `${printable(name, 64)} is not a name: ${nameRule}`);
   if (!isParamKind(kind)) return refuse('requirements_invalid', `${name} has an unknown kind`);
+  if (kind === 'app' && appOfParam(name) === null)
+    return refuse(
+      'requirements_invalid',
+      `${name} is of kind app, so it must be called app-NAME, with the name of its app`,
+      { name, kind },
+    );
   if (isSecretKind(kind)) {
     return refuse(
       'requirements_invalid',

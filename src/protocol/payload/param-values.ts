@@ -26,8 +26,9 @@ export function plainValue(kind: string, value: string): string {
   return kind !== 'multiline' && /^[^\n]*\n$/.test(text) ? text.slice(0, -1) : text;
 }
 
-/** The kind of a new param whose operator named none: text, or multiline for what no single line can hold. */
+/** The kind of a new param whose operator named none: text, app for a signed definition, or multiline for what no single line can hold. */
 export function kindOfValue(value: string): ParamKind {
+  if (readSignedApp(plainValue('app', value)).ok) return 'app';
   return breaksLine.test(plainValue('text', value)) ? 'multiline' : 'text';
 }
 

@@ -69,6 +69,21 @@ export function shortDigest(digest: string): string {
   return digest.slice(0, shortDigestCharacters);
 }
 
+// i[impl signing.shown]
+/** A value as lists show it. Of an app, the digest and the beginning of the signer stand in place of the text. */
+export function listedValue({ kind, value }: { readonly kind: string; readonly value: string }): string {
+  if (kind !== 'app') return value;
+  const read = readSignedApp(value);
+  if (!read.ok) return value === '' ? '(exempt from the app)' : `(${read.reason})`;
+  return `${shortDigest(read.value.digest)} by ${read.value.signer.slice(0, 'SHA256:'.length + shortDigestCharacters)}`;
+}
+
+/** A value as differences show it. One line replaces a signature, whose lines all change with any change of the text. */
+export function comparedValue(value: string): string {
+  const read = readSignedApp(value);
+  return read.ok ? `# ${shortDigest(read.value.digest)} by ${read.value.signer}\n${read.value.text}` : value;
+}
+
 export interface SignerKey {
   /** Type and key without a comment: `ssh-ed25519 AAAA…`. It has no character that a shell reads inside quotes. */
   readonly key: string;

@@ -2,6 +2,7 @@
 import type { ResultOf } from '../../contract.ts';
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
+import { comparedValue } from '../../../protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
 import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
@@ -81,7 +82,7 @@ function OldAndNew({ change }: { readonly change: ParamChange }) {
     <>
       {from !== null && (
         <span class="was">
-          <LongText text={from} what={`the old ${name}`} />
+          <LongText text={comparedValue(from)} what={`the old ${name}`} />
         </span>
       )}
       <span aria-hidden="true">→</span>
@@ -90,7 +91,7 @@ function OldAndNew({ change }: { readonly change: ParamChange }) {
         {isSet && to === null ? (
           <em class="faint">a secret</em>
         ) : (
-          <LongText text={to} what={`the new ${name}`} />
+          <LongText text={to === null ? null : comparedValue(to)} what={`the new ${name}`} />
         )}
       </span>
     </>

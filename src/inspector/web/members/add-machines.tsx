@@ -2,7 +2,7 @@
 import type { ResultOf } from '../../contract.ts';
 import '../styles/members.css';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { membersMax } from '../../../protocol/index.ts';
+import { joinLine, membersMax, parseAppSigners, type SignerKey } from '../../../protocol/index.ts';
 import { plainLabel } from '../../../text/index.ts';
 import { status } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -17,7 +17,7 @@ import { momentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
 
-type Created = ResultOf<'/grove/token/create'>;
+type Created = ResultOf<'/grove/token/create'> & { readonly signers: readonly SignerKey[] };
 
 const lifetimes: { readonly [text: string]: number } = {
   '2 hours': 2 * 3_600,
@@ -42,7 +42,13 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
   const [lifetime, setLifetime] = useState('2 hours');
   const [prefix, setPrefix] = useState('');
   const [group, setGroup] = useState('');
+  const [signersText, setSignersText] = useState('');
+  const {
+    keys: signers,
+    problems: [problem],
+  } = parseAppSigners(signersText);
   const params = () => ({
+    ...(signers.length === 0 ? {} : { signers: signers.map(({ key }) => key) }),
     uses: Number(uses),
     expires_secs: lifetimes[lifetime] ?? 0,
     ...(prefix.trim() === '' ? {} : { label_prefix: prefix.trimStart() }),
@@ -54,7 +60,8 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
       params={params}
       submit="Create the token"
       cancel={closeDialog}
-      done={done}
+      disabled={problem !== undefined}
+      done={(created) => done({ ...created, signers })}
     >
       <p>A machine that starts with the token becomes a member by itself.</p>
       <div class="pair">
@@ -85,19 +92,34 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
         change={setGroup}
         hint="Optional. They join this group, and have its values from the start."
       />
+      <Field
+        label="Signers of apps"
+        kind="lines"
+        rows={2}
+        monospaced
+        value={signersText}
+        change={setSignersText}
+        hint={
+          problem === undefined
+            ? 'Optional. Public SSH keys, one a line, copied from your repository. The machines run the apps that these keys sign.'
+            : sentence(problem)
+        }
+      />
     </ActionForm>
   );
 }
 
 const lines = {
-  'Started by hand': (token: string) => `seedlingd --listen '[::]:7891' --join ${token}`,
-  'Installed as a package': (token: string) =>
-    `(umask 077; echo SEEDLING_JOIN=${token} >> /etc/default/seedlingd) && systemctl restart seedlingd`,
+  'Started by hand': ({ token, signers }: Created) =>
+    joinLine(token, signers, "seedlingd --listen '[::]:7891' --join"),
+  'Installed as a package': ({ token, signers }: Created) => joinLine(token, signers),
 } as const;
 
 function Paste({ created }: { readonly created: Created }) {
-  const [way, setWay] = useState<keyof typeof lines>('Started by hand');
-  const line = lines[way](created.token);
+  const [way, setWay] = useState<keyof typeof lines>(
+    created.signers.length === 0 ? 'Started by hand' : 'Installed as a package',
+  );
+  const line = lines[way](created);
   const copy = useRef<HTMLButtonElement>(null);
   // The button that had the focus is gone with the form.
   useLayoutEffect(() => copy.current?.focus(), []);
@@ -113,9 +135,7 @@ function Paste({ created }: { readonly created: Created }) {
         ))}
       </fieldset>
       <div class="field">
-        <label for="join-line">
-          Paste this line on each new machine{way === 'Installed as a package' && ', as root'}
-        </label>
+        <label for="join-line">Paste this line on each new machine</label>
         <textarea
           id="join-line"
           class="invite mono"

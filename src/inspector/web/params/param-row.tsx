@@ -1,5 +1,6 @@
 /** One param: its value on each level with the members that have it, and unfolded its history. */
 import { useState } from 'preact/hooks';
+import { listedValue } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
 import { showDialog } from '../grove/dialog-state.ts';
@@ -92,7 +93,7 @@ function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
             {for_all === true || readers === undefined ? 'every member' : membersText(readers.length)}
           </em>
         ) : (
-          <LongText text={value.unset === true ? null : value.value} what={what} />
+          <LongText text={value.unset === true ? null : listedValue(value)} what={what} />
         )}
       </span>
       <span class="level-who">

@@ -1,7 +1,7 @@
 /** Setting and unsetting one value of a param, on one level. */
 
 import { useState } from 'preact/hooks';
-import { isParamKind, paramKinds } from '../../../protocol/index.ts';
+import { groveParamKinds, isParamKind } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
 import { useBasis } from '../grove/basis.ts';
@@ -96,13 +96,18 @@ export function SetDialog({
           />
         )}
         <ValueField label="Value" typed={typed} change={change} />
+        {kindFor(typed) === 'app' && (
+          <p class="hint">
+            Paste the .signed file that <code>apps sign</code> wrote. An empty value exempts from the app.
+          </p>
+        )}
         <LevelField level={typed.level} change={(next) => change(moved(typed, typed.name, next))} />
         {isForAll && <Overridden name={name} />}
         <div class="field-row">
           <Field
             label="Kind"
             kind="choice"
-            choices={isParamKind(typed.kind) ? paramKinds : [...paramKinds, typed.kind]}
+            choices={isParamKind(typed.kind) ? groveParamKinds : [...groveParamKinds, typed.kind]}
             value={kindFor(typed)}
             change={(kind) => change(withKind(typed, kind))}
           />
@@ -173,11 +178,13 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
         }}
       >
         <p>
-          {value.member !== undefined
-            ? 'The member gets its group’s value instead, or else the grove’s. Without either, its apps use their defaults.'
-            : value.group !== undefined
-              ? 'The group’s members get the grove’s value instead. Without one, their apps use their defaults.'
-              : 'Members without a group’s or an own value lose the param, and their apps use their defaults.'}{' '}
+          {value.kind === 'app'
+            ? 'The app ends on members that have no other value of it. Nothing runs, and its files stay.'
+            : value.member !== undefined
+              ? 'The member gets its group’s value instead, or else the grove’s. Without either, its apps use their defaults.'
+              : value.group !== undefined
+                ? 'The group’s members get the grove’s value instead. Without one, their apps use their defaults.'
+                : 'Members without a group’s or an own value lose the param, and their apps use their defaults.'}{' '}
           You can revert this in the history.
         </p>
         <PublishFields options={options} change={setOptions} />

@@ -1,5 +1,6 @@
 /** The lines in which two texts differ. */
 import { lineDiff } from '../../../apps/rules/index.ts';
+import { comparedValue } from '../../../protocol/index.ts';
 import { ScrollBox } from './scroll-box.tsx';
 
 /** The difference view truncates longer lines. The editor shows full lines. */
@@ -9,7 +10,7 @@ const linesSeen = 9;
 
 export function Difference({ from, to }: { readonly from: string; readonly to: string }) {
   // The added newlines prevent a difference that consists only of a missing newline at the end.
-  return <DifferenceLines text={lineDiff(`${from}\n`, `${to}\n`)} />;
+  return <DifferenceLines text={lineDiff(`${comparedValue(from)}\n`, `${comparedValue(to)}\n`)} />;
 }
 
 /** `text`: lines that begin with `-`, `+` or a space. */

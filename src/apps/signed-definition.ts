@@ -1,0 +1,125 @@
+/** What a definition must be like to be signed, and the text that is signed for a definition's file. */
+import { realpathSync } from 'node:fs';
+import { dirname, resolve, sep } from 'node:path';
+import { isMap, isSeq, parseDocument, Scalar } from 'yaml';
+import { fileReason, readTextFile } from '../files/index.ts';
+import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
+import { describeProblems } from '../text/yaml/index.ts';
+import { parseDefinitionFile } from './definition-file.ts';
+import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from './rules/index.ts';
+import type { Environment } from './scrubbed-environment.ts';
+import { type SignatureRefusal, verifySignedApp } from './ssh-signatures.ts';
+import { templateProblem } from './template.ts';
+import { anchorTemplates } from './template-files.ts';
+
+export interface SignableApp {
+  /** The file with its templates inside, and with line feeds whatever the editor or git wrote. */
+  readonly text: string;
+  readonly definition: AppDefinition;
+  /** Full paths of the templates. */
+  readonly templates: readonly string[];
+}
+
+// i[impl signing.signable]
+/** Throws an `Error` that names the file and says what to change. */
+export function readSignableApp(path: string): SignableApp {
+  const source = readTextFile(path, definitionFileBytesMax).replace(/\n?$/, '\n');
+  const directory = dirname(resolve(path));
+  const { render, params } = parse(anchorTemplates(source, directory), path);
+  if ((parseDocument(source).get('confirm') ?? '') === '')
+    throw new Error(
+      `${path} does not say how a change is judged: add \`confirm\` with a health check, or \`confirm: false\``,
+    );
+  const names = params.map(({ name }) => name);
+  const templates = render.flatMap(({ template_file }) => template_file ?? []);
+  const contents = render.map(({ template_file }) =>
+    template_file === null ? null : readTemplate(template_file, path, names),
+  );
+  const text = templates.length === 0 ? source : withTemplates(source, contents);
+  const definition = parse(text, `${path}, with its templates inside`);
+  const problem = signedDefinitionProblem(definition);
+  if (problem !== null) throw new Error(`${path} ${problem}`);
+  return { text, definition, templates };
+}
+
+/** Why a definition cannot be a signed app, to end a sentence that begins with its name; null when it can. */
+export function signedDefinitionProblem({ name, user, install, render }: AppDefinition): string | null {
+  if (user === undefined)
+    return 'has no `user`: name the user that its commands run as, such as `user: root`';
+  if (install !== null) return 'has `install`, which waits for an operator on each machine: use `prepare`';
+  if (render.some(({ template_file }) => template_file !== null))
+    return 'has a `template_file`, which the signature would not cover';
+  return isName(paramOfApp(name)) ? null : `has a name that is too long for the param ${paramOfApp(name)}`;
+}
+
+// i[impl signing.publish]
+/** Finds before a publish what every member would refuse, whichever keys it trusts. */
+export async function checkAppValue(
+  param: string,
+  value: string,
+  environment: Environment,
+): Promise<Verdict<SignedApp, SignatureRefusal>> {
+  const verified = await verifySignedApp(value, 'any', environment);
+  if (!verified.ok) return verified;
+  const parsed = parseDefinitionFile(verified.value.text);
+  const message = parsed.ok
+    ? (signedDefinitionProblem(parsed.definition) ?? nameProblem(param, parsed.definition))
+    : `is no valid definition: ${describeProblems(parsed.problems, null)}`;
+  return message === null ? verified : { ok: false, reason: { code: 'bad-signature', message } };
+}
+
+function nameProblem(param: string, { name }: AppDefinition): string | null {
+  return param === paramOfApp(name)
+    ? null
+    : `defines the app ${name}, so its param must be called ${paramOfApp(name)}`;
+}
+
+function parse(text: string, name: string): AppDefinition {
+  const parsed = parseDefinitionFile(text);
+  if (!parsed.ok) throw new Error(describeProblems(parsed.problems, name));
+  return parsed.definition;
+}
+
+/** A pull request could name the signer's private key as a template, directly or through a link. */
+function readTemplate(template: string, definitionPath: string, params: readonly string[]): string {
+  const named = `${definitionPath}: the template ${template}`;
+  let real: string;
+  try {
+    real = realpathSync(template);
+  } catch (cause) {
+    throw new Error(`${named} cannot be read: ${fileReason(cause)}`, { cause });
+  }
+  if (!real.startsWith(realpathSync(dirname(definitionPath)) + sep))
+    throw new Error(`${named} is outside the directory of the definition: move it there`);
+  const text = readTextFile(real, templateFileBytesMax);
+  if (/PRIVATE KEY-----\n[\w+/]/.test(text))
+    throw new Error(
+      `${named} holds a private key, and every member can read a definition: use a secret param`,
+    );
+  const problem = templateProblem(text, params);
+  if (problem !== null) throw new Error(`${named}, line ${problem.line}: ${problem.message}`);
+  return text;
+}
+
+/** `contents` has an entry for each file of `render`. */
+function withTemplates(source: string, contents: readonly (string | null)[]): string {
+  const document = parseDocument(source);
+  // The library does not keep every blank of a quoted or folded text that it spreads over several lines.
+  const print = () =>
+    document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
+  const render = document.get('render');
+  for (const [index, file] of isSeq(render) ? render.items.entries() : []) {
+    const content = contents[index] ?? null;
+    if (content === null || !isMap(file)) continue;
+    // A block keeps the template's lines apart in a diff. It cannot stand inside braces.
+    for (const parent of [document.contents, render, file])
+      if (isMap(parent) || isSeq(parent)) parent.flow = false;
+    const template = new Scalar(content);
+    template.type = Scalar.BLOCK_LITERAL;
+    file.delete('template_file');
+    file.set('template', template);
+    if (parseDocument(print()).getIn(['render', index, 'template']) !== content)
+      template.type = Scalar.QUOTE_DOUBLE;
+  }
+  return print();
+}

@@ -1,0 +1,145 @@
+/** `apps sign`: shows what would be signed, and writes `FILE.signed` beside each definition. It needs no node. */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { SignableApp } from '../../apps/index.ts';
+import { lineDiff } from '../../apps/rules/index.ts';
+import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
+import {
+  paramOfApp,
+  paramValueProblem,
+  type SignedApp,
+  sha256Hex,
+  shortDigest,
+  utf8Bytes,
+} from '../../protocol/index.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
+import { type Run, withExamples } from '../help.ts';
+import { count, type Output, safe, showWarnings, terminalText } from '../output.ts';
+import { readInput, readsYes } from '../read-input.ts';
+import { refusal, refusing, signedSuffix } from '../signed-files.ts';
+
+interface SignOptions {
+  readonly key: string;
+  readonly dryRun?: true;
+  readonly yes?: true;
+}
+
+type Source = SignableApp & { readonly path: string };
+
+export function addSignCommand(apps: Command, run: Run): void {
+  const command = apps
+    .command('sign')
+    .description('sign definitions, so that the leader can assign them')
+    .argument('<files...>', 'definitions, or directories of them')
+    .requiredOption('--key <file>', 'a private SSH key, or the public key of one in the agent')
+    .option('--dry-run', 'show what differs and sign nothing')
+    .option('--yes', 'do not ask at a terminal');
+  withExamples(command, 'apps/ --key ~/.ssh/grove-apps').action(
+    run((context: CommandContext, paths: string[], options: SignOptions) =>
+      refusing(() => signApps(context, paths, options)),
+    ),
+  );
+}
+
+// i[impl signing.sign]
+async function signApps(
+  context: CommandContext,
+  paths: readonly string[],
+  options: SignOptions,
+): Promise<void> {
+  const { io, output } = context;
+  const { fingerprintOfKeyFile, signAppText } = await import('../../apps/index.ts');
+  const key = expandHome(options.key, io.env);
+  const sources = await readSources(paths.map((path) => expandHome(path, io.env)));
+  const signer = await fingerprintOfKeyFile(key, io.env);
+  const reviews = [];
+  for (const source of sources)
+    reviews.push(review(output, source, await lastSigned(context, source, signer)));
+  const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
+  if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
+  for (const { text, file, digest } of due) {
+    const value = await signAppText(text, key, io.env);
+    const problem = paramValueProblem('app', value);
+    if (problem !== null) throw refusal(`${file} is not written: the signed definition ${problem}`);
+    replaceFileDurably(file, Buffer.from(value), 0o644);
+    output.line(`signed ${safe(file)}: ${shortDigest(digest)}`);
+  }
+  if (due.length > 0) output.line(`signer: ${signer}`);
+  output.result({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) });
+}
+
+/** Reads all files before anything is signed, and reports all of their mistakes together. */
+async function readSources(paths: readonly string[]): Promise<readonly Source[]> {
+  const { readSignableApp } = await import('../../apps/index.ts');
+  const sources: Source[] = [];
+  const problems = new Map<string, string>();
+  for (const path of new Set(paths.flatMap(definitionsAt))) {
+    try {
+      if (isLink(path + signedSuffix)) throw new Error(`${path}${signedSuffix} is a link: delete it`);
+      sources.push({ ...readSignableApp(path), path });
+    } catch (error) {
+      problems.set(resolve(path), (error as Error).message);
+    }
+  }
+  // A template can be a YAML file beside its definition.
+  for (const template of sources.flatMap(({ templates }) => templates)) problems.delete(template);
+  if (problems.size > 0) throw refusal([...problems.values(), 'Nothing was signed.'].join('\n'));
+  return sources;
+}
+
+function definitionsAt(path: string): readonly string[] {
+  if (!existsSync(path)) throw usageError(`${path} does not exist`);
+  if (!statSync(path).isDirectory())
+    return [path.endsWith(signedSuffix) ? path.slice(0, -signedSuffix.length) : path];
+  const names = readdirSync(path).filter((name) => /^[^.].*\.(ya?ml|json)$/i.test(name));
+  if (names.length === 0)
+    throw usageError(`${path} has no definition: no file in it ends in .yaml, .yml or .json`);
+  return names.sort().map((name) => join(path, name));
+}
+
+/** Only this key's signature counts: the author of a pull request could hide a change by signing it with another key. */
+async function lastSigned(
+  { io, output }: CommandContext,
+  { path }: Source,
+  signer: string,
+): Promise<SignedApp | null> {
+  const file = path + signedSuffix;
+  if (!existsSync(file)) return null;
+  const { verifySignedApp } = await import('../../apps/index.ts');
+  const verified = await verifySignedApp(await readInput(io, file), 'any', io.env);
+  if (verified.ok && verified.value.signer === signer) return verified.value;
+  const why = verified.ok ? `is signed by another key, ${verified.value.signer}` : verified.reason.message;
+  showWarnings(output, [`${file} ${why}, so the whole text is shown`]);
+  return null;
+}
+
+/** Prints every changed line in full, because the signer answers for all of them. */
+function review(output: Output, { path, text, definition }: Source, last: SignedApp | null) {
+  const diff = lineDiff(last?.text ?? '', text);
+  const unchecked = definition.params.filter(({ pattern }) => pattern === undefined).map(({ name }) => name);
+  const changed = last?.text !== text;
+  output.line(
+    output.style.strong(`${safe(path)}: ${last === null ? 'new' : changed ? 'changed' : 'unchanged'}`),
+  );
+  if (changed) output.line(terminalText(diff));
+  if (unchecked.length > 0)
+    output.line(`no pattern, so the leader can give any value: ${unchecked.join(', ')}`);
+  return {
+    app: definition.name,
+    param: paramOfApp(definition.name),
+    file: path + signedSuffix,
+    digest: sha256Hex(utf8Bytes(text)),
+    changed,
+    diff,
+    without_pattern: unchecked,
+    text,
+  };
+}
+
+async function confirm({ io, output }: CommandContext, amount: number): Promise<void> {
+  if (io.stdin.isTTY !== true || output.json) return;
+  io.stderr.write(`Sign ${count(amount, 'definition')}? [y/N] `);
+  if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was signed');
+}

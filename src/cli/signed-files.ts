@@ -1,0 +1,105 @@
+/** Reads the signed definitions and the public keys that a command names, on the machine of the command line. */
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { expandHome } from '../files/index.ts';
+import { appOfParam, parseAppSigners, type SignerKey } from '../protocol/index.ts';
+import type { Level, ParsedSettings, WantedParam } from '../settings/types.ts';
+import type { CtlIo } from './context.ts';
+import { CtlError, exitCodes, usageError } from './exit.ts';
+import { inputName, readInput } from './read-input.ts';
+
+export const signedSuffix = '.signed';
+
+// i[impl signing.publish]
+/** The value for the param of an app. `file` is the definition or its signed file, which may also be there alone. */
+export async function readSignedFile(io: CtlIo, param: string, file: string): Promise<string> {
+  const { checkAppValue, readSignableApp } = await import('../apps/index.ts');
+  const source = sourceOf(io, file);
+  const signed = source + signedSuffix;
+  const remedy = `run \`seedling-ctl apps sign ${source} --key KEY\``;
+  if (!existsSync(expandHome(file, io.env))) throw usageError(`${file} does not exist`);
+  if (!existsSync(signed)) throw refusal(`${source} is not signed: ${remedy}`);
+  const value = await readInput(io, signed);
+  const checked = await checkAppValue(param, value, io.env);
+  if (!checked.ok) throw refusal(`${signed} ${checked.reason.message}`);
+  if (existsSync(source) && (await refusing(() => readSignableApp(source))).text !== checked.value.text)
+    throw refusal(`${source} or a template of it has changed since it was signed: ${remedy}`);
+  return value;
+}
+
+/** Whether `set` without a kind means an app. Publishing the definition as plain text would run nothing. */
+export function isSignedFile(io: CtlIo, param: string, file: string | undefined): boolean {
+  return file !== undefined && appOfParam(param) !== null && existsSync(sourceOf(io, file) + signedSuffix);
+}
+
+function sourceOf(io: CtlIo, file: string): string {
+  return expandHome(file.endsWith(signedSuffix) ? file.slice(0, -signedSuffix.length) : file, io.env);
+}
+
+/** The settings with the signed text in place of each `{kind: app, file: …}`. Paths are relative to the settings file. */
+export async function withSignedFiles(
+  io: CtlIo,
+  settingsPath: string,
+  parsed: ParsedSettings,
+): Promise<ParsedSettings> {
+  const directory = dirname(expandHome(settingsPath, io.env));
+  async function readParam(param: WantedParam): Promise<WantedParam> {
+    if (param.kind !== 'app' || !('source' in param) || !('file' in param.source)) return param;
+    const { name, kind, line } = param;
+    return {
+      name,
+      kind,
+      line,
+      value: await readSignedFile(io, name, resolve(directory, expandHome(param.source.file, io.env))),
+    };
+  }
+  const readLevel = async <Some extends Level>(level: Some) => ({
+    ...level,
+    set: await inOrder(level.set, readParam),
+  });
+  const { groups, members } = parsed.file;
+  const file = {
+    ...(await readLevel(parsed.file)),
+    ...(groups && { groups: await inOrder(groups, readLevel) }),
+    ...(members && { members: await inOrder(members, readLevel) }),
+  };
+  return { ...parsed, file };
+}
+
+/** One at a time, because each signed file starts a process. */
+async function inOrder<Item>(items: readonly Item[], read: (item: Item) => Promise<Item>): Promise<Item[]> {
+  const results: Item[] = [];
+  for (const item of items) results.push(await read(item));
+  return results;
+}
+
+/** Each of `given` is a public key, a file of keys, or `-`. No error repeats its text, which may be a private key. */
+export async function readSignerKeys(io: CtlIo, given: readonly string[]): Promise<readonly SignerKey[]> {
+  const found = new Map<string, SignerKey>();
+  if (given.some((word) => /^AAAA\S{40}/.test(word)))
+    throw usageError('put each key in quotes, with its type: "ssh-ed25519 AAAA…"');
+  for (const word of given) {
+    const isFile = !/\s/.test(word) || existsSync(expandHome(word, io.env));
+    const [name, text] = isFile ? [inputName(word), await readInput(io, word)] : ['the given key', word];
+    if (text.includes('PRIVATE KEY-----'))
+      throw usageError(`${name} is a private key: give the public one, from its .pub file`);
+    const { keys, problems } = parseAppSigners(text);
+    if (problems.length > 0 || keys.length === 0)
+      throw usageError(`${name}: ${problems[0] ?? 'it has no key'}`);
+    for (const key of keys) found.set(key.fingerprint, key);
+  }
+  return [...found.values()];
+}
+
+export function refusal(message: string, options?: ErrorOptions): CtlError {
+  return new CtlError(exitCodes.refused, 'requirements_invalid', message, options);
+}
+
+/** Ends the command with the message of an `Error` that `work` throws. */
+export async function refusing<Result>(work: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (cause) {
+    throw cause instanceof CtlError ? cause : refusal((cause as Error).message, { cause });
+  }
+}

@@ -1,0 +1,167 @@
+/** Signing on a laptop, trusting on a machine, and publishing signed apps, with the real ssh-keygen. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { readSignableApp } from '../../src/apps/index.ts';
+import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl, temporaryDirectory } from './ctl.ts';
+
+const definition = `app: shop
+user: root
+confirm: false
+params: [{name: port, pattern: '[0-9]+'}, {name: word}]
+render: [{target: /etc/shop.conf, template_file: shop.conf.yaml}]
+`;
+const template = 'port: {{port}}\npassword: {{word}}\n';
+let laptop: ReturnType<typeof temporaryDirectory>;
+let key: SigningKey;
+const at = (path: string) => join(laptop.path, path);
+const read = (path: string) => readFileSync(at(path), 'utf8');
+const write = (path: string, text: string) => writeFileSync(at(path), text);
+const sign = (...more: string[]) => ctl(['apps', 'sign', at('apps'), '--key', key.file, ...more]);
+const refused = (words: string, exitCode = 1) => ({
+  exitCode,
+  stderr: expect.stringMatching(words.replaceAll(' ', '\\s+')),
+});
+
+beforeEach(() => {
+  laptop = temporaryDirectory();
+  key = makeSigningKey(laptop.path);
+  mkdirSync(at('apps'));
+  write('apps/shop.yaml', definition);
+  write('apps/shop.conf.yaml', template);
+});
+afterEach(() => laptop.remove());
+
+// i[verify signing.sign] i[verify signing.signable]
+describe('apps sign', () => {
+  it('shows the lines that differ from what this key signed, and the params without a pattern', async () => {
+    expect((await sign()).stdout).toMatch(/\+app: shop\n.*any value: word\n/s);
+    expect((await sign()).stdout).toContain('unchanged');
+    write('apps/shop.conf.yaml', `${template}debug: on\n`);
+    expect((await sign('--dry-run')).stdout.match(/^[+-].*/gm)).toEqual(['+      debug: on']);
+    await sign('--key', makeSigningKey(laptop.path, 'other').file);
+    expect((await sign()).stdout).toMatch(/\+app: shop\n.*\+ +debug: on/s);
+  });
+
+  it('signs nothing when the person at the terminal declines', async () => {
+    const run = await ctl(['apps', 'sign', at('apps'), '--key', key.file], { terminal: true, stdin: 'n\n' });
+    expect(run).toMatchObject(refused('nothing was signed'));
+    expect(existsSync(at('apps/shop.yaml.signed'))).toBe(false);
+  });
+
+  it.each([
+    ['shop.conf.yaml', '../key', 'outside the directory'],
+    ['shop.conf.yaml', 'link', 'outside the directory'],
+    ['shop.conf.yaml', 'copy', 'holds a private key'],
+    ['user: root', '', 'has no `user`'],
+    ['confirm: false', 'confirm:', 'add `confirm`'],
+    ['user: root', 'user: root\ninstall: [id]', 'use `prepare`'],
+  ])('refuses a definition in which %j became %j', async (from, to, words) => {
+    symlinkSync(key.file, at('apps/link'));
+    write('apps/copy', read('key'));
+    write('apps/wrong.yaml', definition.replace(from, to));
+    expect(await sign()).toMatchObject(refused(words));
+    expect(existsSync(at('apps/shop.yaml.signed'))).toBe(false);
+  });
+
+  it('keeps every blank of a template', () => {
+    for (const text of ['', '\n', ' \n', '  a\n \n\tb \n\n', 'a', '\u001b[1m\n \nx\n', '---\n# a\n']) {
+      write('apps/shop.conf.yaml', text);
+      expect(parse(readSignableApp(at('apps/shop.yaml')).text).render[0].template).toBe(text);
+    }
+  });
+});
+
+// i[verify signing.trust]
+it('apps trust adds a key once, in a form that ssh-keygen reads, and keeps the other lines', async () => {
+  const trust = (word: string) =>
+    ctl(['apps', 'trust', word], { env: { SEEDLING_APP_SIGNERS: at('signers') } });
+  write('signers', '# serial 2');
+  expect((await trust(key.publicKey)).stdout).toContain('added');
+  expect((await trust(at('key.pub'))).exitCode).toBe(0);
+  expect(await trust(key.file)).toMatchObject(refused('is a private key', 2));
+  expect(read('signers')).toMatch(/^# serial 2\n.+\n$/);
+  write('signature', key.sign(''));
+  expect(
+    String(execFileSync('ssh-keygen', ['-Y', 'find-principals', '-f', at('signers'), '-s', at('signature')])),
+  ).toBe('grove-app\n');
+});
+
+describe('on the leader', () => {
+  let node: OperatorNode;
+  const run = (words: string, stdin = '') =>
+    ctl(['--data-dir', node.directory, ...words.split(' ')], { stdin });
+  const apply = () => run(`grove apply ${at('settings.yaml')}`);
+  beforeEach(async () => {
+    node = await startNode();
+    await run('grove init --label office');
+    write('settings.yaml', 'groups: {web: {set: {app-shop: {kind: app, file: apps/shop.yaml}}}}');
+  });
+  afterEach(() => node.stop());
+
+  // i[verify signing.publish]
+  it('a definition is refused unless it is signed, unchanged, and named like its param', async () => {
+    expect(await apply()).toMatchObject(refused('is not signed'));
+    await sign();
+    expect(await run(`set app-ship --file ${at('apps/shop.yaml')}`)).toMatchObject(
+      refused('must be called app-shop'),
+    );
+    write('apps/shop.conf.yaml', 'other\n');
+    expect(await apply()).toMatchObject(refused('has changed since'));
+    write('apps/shop.yaml.signed', read('apps/shop.yaml.signed').replace('root', 'www'));
+    expect(await apply()).toMatchObject(refused('does not match its signature'));
+    expect(await run('set app-shop -', read('apps/shop.yaml.signed'))).toMatchObject(
+      refused('does not match its signature'),
+    );
+    expect(node.control.version()).toMatchObject({ value: { seq: 1 } });
+  });
+
+  it('a checkout on Windows, an export and a pruning flat file leave an app as it is', async () => {
+    await sign();
+    await apply();
+    const signed = read('apps/shop.yaml.signed');
+    for (const file of ['shop.yaml', 'shop.yaml.signed', 'shop.conf.yaml'])
+      write(`apps/${file}`, `\ufeff${read(`apps/${file}`).replaceAll('\n', '\r\n')}`);
+    expect((await apply()).stdout).toContain('nothing differs');
+    rmSync(at('apps/shop.yaml'));
+    await run(`set app-shop --file ${at('apps/shop.yaml.signed')}`);
+    expect((await run('grove apply - --prune', (await run('grove export')).stdout)).stdout).toContain(
+      'nothing differs',
+    );
+    expect((await run('grove apply - --prune', 'GREETING=hello\n')).exitCode).toBe(0);
+    expect((await run('get app-shop')).stdout).toBe(signed);
+  });
+
+  // i[verify signing.shown]
+  it('lists show digest and signer, the history the changed lines, and undo brings the definition back', async () => {
+    const {
+      signer,
+      apps: [{ digest }],
+    } = JSON.parse((await sign('--json')).stdout);
+    await apply();
+    write('apps/shop.conf.yaml', `${template}debug: on\n`);
+    await sign();
+    expect((await apply()).stdout).toMatch(/\+ +debug: on/);
+    const history = (await run('history')).stdout;
+    expect(history).toMatch(/\+ +debug: on/);
+    expect(history).not.toContain('SIGNATURE');
+    await run('undo');
+    expect(JSON.parse((await run('--json params --all')).stdout)).toMatchObject([
+      { kind: 'app', digest, signer },
+    ]);
+    expect((await run('params --all')).stdout).toContain(`${digest.slice(0, 12)} by SHA256:`);
+  });
+
+  // i[verify signing.line]
+  it('the line for a new machine trusts the named keys without their comments, and joins', async () => {
+    write('signers', `${key.publicKey} "$(id)"\r\n`);
+    const { stdout, stderr } = await run(`grove token create --signer ${at('signers')}`);
+    expect(stderr).toContain(
+      `sudo seedling-ctl apps trust "${key.publicKey.replace(/ key$/, '')}" && sudo seedling-ctl grove join ${stdout}`,
+    );
+  });
+});
