@@ -127,6 +127,21 @@ export class DemoNode {
     throw new DemoError(`seedling-ctl ${words.join(' ')} failed on ${this.name}: ${refusal.trim()}`);
   }
 
+  /** Runs `seedling-ctl page` in this process until the demo ends, and resolves with the page's address. */
+  servePage(): Promise<string> {
+    const served = new Promise<string>((resolve, reject) => {
+      let said = '';
+      void runCtl(['--data-dir', this.dataDir, 'page'], {
+        stdout: { write: (address) => resolve(address.trim()) },
+        stderr: { write: (text) => (said = text) },
+        stdin: noInput(),
+        env: {},
+        signal: this.#options.signal,
+      }).then(() => reject(new DemoError(`seedling-ctl page failed on ${this.name}: ${said.trim()}`)));
+    });
+    return this.#inTime(served, 'has not served its page');
+  }
+
   #watched(): EventWatch {
     if (this.#watch === null) throw new Error(`${this.name} does not run`);
     return this.#watch;

@@ -11,6 +11,7 @@ export function invitationLines(
   { leader, second, third }: Cast,
   { path, isKept }: DemoDirectory,
   workingDirectory: string,
+  pageAddress?: string,
 ): readonly string[] {
   const script = relative(workingDirectory, program);
   const ctl = (dataDir: string, words: string) =>
@@ -27,9 +28,18 @@ export function invitationLines(
     ctl(second.dataDir, 'grove peers'),
     ctl(second.dataDir, 'events --follow'),
     '',
+    ...(pageAddress === undefined ? [] : pageLines(pageAddress)),
     isKept
       ? `Ctrl-C stops them. Their data and logs stay in ${path}.`
       : `Ctrl-C stops them and removes ${path}.`,
+  ];
+}
+
+function pageLines(address: string): readonly string[] {
+  return [
+    "Open the leader's page in a browser. Its tab Statecharts shows the actors live:",
+    `  ${address}`,
+    'The nodes go on making changes, and wait for a minute after each of yours.',
   ];
 }
 

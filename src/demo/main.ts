@@ -1,5 +1,5 @@
 /**
- * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running for the user.
+ * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with their page.
  * Every exit stops the nodes and removes the directory.
  */
 import { type DemoOptions, parseArguments } from './arguments.ts';
@@ -12,6 +12,7 @@ import { createLiveWatch } from './live-watch.ts';
 import { killAllNodes } from './node-process.ts';
 import { createReport, type Report, silentReport } from './report.ts';
 import { checkConverged, failureJson, nodeCount, successJson } from './result.ts';
+import { Scenes } from './scenes.ts';
 import { type Cast, tellStory } from './story.ts';
 
 const exitFailed = 1;
@@ -40,7 +41,7 @@ async function runDemo(options: DemoOptions): Promise<number> {
   const over = new AbortController();
   watchForInterruption((reason) => over.abort(reason));
   const report = options.json ? silentReport : createReport({ write, colours: wantsColours() });
-  const { cast, nodes, live } = makeNodes(options, directory, report, over);
+  const { cast, nodes, live, scenes } = makeNodes(options, directory, report, over);
   let isTold = false;
   try {
     const result = await tellStory(cast, report, options.publishes);
@@ -49,8 +50,12 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.json) write(`${successJson(result)}\n`);
     isTold = true;
     if (options.once) return 0;
+    // A script gets nodes that change only when it changes them.
+    if (options.json) return await untilOver(over.signal);
+    const page = await cast.leader.servePage();
     live.begin();
-    report.invitation(invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd()));
+    report.invitation(invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page));
+    await scenes.play();
     return await untilOver(over.signal);
   } catch (error) {
     if (error instanceof Interrupted) return error.exitCode;
@@ -67,7 +72,10 @@ async function runDemo(options: DemoOptions): Promise<number> {
 }
 
 function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report, over: AbortController) {
-  const live = createLiveWatch(nodeCount, report.seen);
+  const live = createLiveWatch(nodeCount, (seq, paramsChanged, ms) => {
+    scenes.waitForUser();
+    report.seen(seq, paramsChanged, ms);
+  });
   const make = (name: string) =>
     new DemoNode({
       name,
@@ -75,10 +83,13 @@ function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report
       stepMsMax: options.stepMsMax,
       signal: over.signal,
       died: (failure) => over.abort(failure),
-      onApplied: live.note,
+      onApplied: (node, applied) => {
+        if (!scenes.made(applied)) live.note(node, applied);
+      },
     });
   const cast: Cast = { leader: make('clinic-1'), second: make('clinic-2'), third: make('clinic-3') };
-  return { cast, nodes: [cast.leader, cast.second, cast.third], live };
+  const scenes: Scenes = new Scenes(cast, report, over.signal);
+  return { cast, nodes: [cast.leader, cast.second, cast.third], live, scenes };
 }
 
 /** Resolves with 0 when the user ends the demo; throws when a node dies. */

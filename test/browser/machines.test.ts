@@ -44,7 +44,9 @@ describe('the machines view', () => {
     browser,
   }) => {
     const { leader, member } = clinics;
+    await leader.ask('set', 'greeting', 'before the page opens');
     const page = await browser.open(leader, { view: 'machines', width: 1366, height: 768 });
+    await page.locator('.event', { hasText: 'tree to clinic-2: version' }).first().waitFor();
     await page.locator('.is-good[data-actor="supervisor"]').waitFor();
     await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
     await page.locator('.subjects label', { hasText: /Timers ([3-9]|\d\d)/ }).waitFor();
@@ -110,9 +112,10 @@ describe('the machines view', () => {
   // w[verify view.sequence]
   it('halts the sequence, scrubs it back, filters and exports it', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
+    await leader.ask('set', 'greeting', 'one', '--wait');
     const page = await browser.open(member, { view: 'machines' });
     await page.locator('[data-actor="supervisor"]').waitFor();
-    for (const value of ['one', 'two', 'three']) await leader.ask('grove', 'param', 'set', 'greeting', value);
+    for (const value of ['two', 'three']) await leader.ask('grove', 'param', 'set', 'greeting', value);
     await page.locator('.line-head.remote', { hasText: 'clinic-1' }).waitFor();
     await page.getByLabel('Event type contains').fill('version');
     await expect.poll(() => page.locator('.event').count()).toBeGreaterThanOrEqual(3);

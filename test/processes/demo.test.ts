@@ -13,6 +13,8 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../../src/operator/index.ts';
+import { ask, signIn } from '../inspector/http.ts';
+import { isLongRun } from '../long-run.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const nodeNames = ['clinic-1', 'clinic-2', 'clinic-3'];
@@ -188,7 +190,7 @@ describe('the demo, run by a person', () => {
     const commands = told.split('\n').filter((line) => line.startsWith('  node '));
     const [set = '', params = '', sign = '', peers = ''] = commands;
     for (const [command, shown] of [
-      [set, 'set greeting, version 10'],
+      [set, 'set greeting, version '],
       [params, 'ata mārie'],
       [sign, 'follows greeting'],
       [peers, 'clinic-3'],
@@ -196,7 +198,10 @@ describe('the demo, run by a person', () => {
       const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
       expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
     }
-    await demo.shows(/version 10 {2}greeting {2}all nodes have it/);
+    await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
+    const { origin, host, searchParams } = new URL(/http:\S+/.exec(told)?.[0] ?? '');
+    const page = { origin, host, token: searchParams.get('token') ?? '' };
+    expect((await ask(page, '/', { headers: await signIn(page) })).status).toBe(200);
 
     const pids = demo.pids();
     expect(pids.map(isRunning)).toEqual([true, true, true]);
@@ -206,6 +211,16 @@ describe('the demo, run by a person', () => {
     expect(pids.map(isRunning)).toEqual([false, false, false]);
     expect(readdirSync(temporary)).toEqual([]);
   });
+
+  it.runIf(isLongRun)(
+    'goes on with a trial in waves, a member that is off, and an undo',
+    { timeout: 240_000 },
+    async () => {
+      const told = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
+      expect(told).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
+      expect(told).not.toContain('skips this step');
+    },
+  );
 
   it('leaves no process and no directory when it is interrupted', async () => {
     const demo = startDemo(['--publishes', '10000']);

@@ -4,6 +4,7 @@
  */
 import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { members, standing } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText } from '../parts/time.tsx';
 import { columnsOf } from './columns.ts';
@@ -25,7 +26,9 @@ const filter = signal<SequenceFilter>(openFilter);
 export function SequenceView() {
   const timeline = useTimeline(drawEveryMs);
   const wanted = filter.value;
-  const model = useMemo(() => new SequenceRows(timeline, wanted), [timeline, wanted]);
+  // Rows hold the labels of members, which may arrive after the last publish has.
+  const names = timeline.isLive && standing.value !== null ? members.value : null;
+  const model = useMemo(() => new SequenceRows(timeline, wanted), [timeline, wanted, names]);
   model.update();
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
