@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { noticesOf } from '../../actors/notice-board.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import type { Json, SignedPayload } from '../../src/protocol/index.ts';
 import { type Identity, loadIdentity } from '../../src/transport/index.ts';
@@ -48,7 +49,15 @@ export class PreparedGrove {
     await this.setSecret('few', secretValues.few, '--for', 'reader');
     this.token = String((await leader.ask('grove', 'token', 'create', '--uses', '5')).token);
     await this.spread(['reader', 'member', ...played]);
-    await Promise.all(played.map((name) => this.named(name).node.close()));
+    await Promise.all(played.map((name) => this.stop(name)));
+  }
+
+  /** Waits for the member's report first, because a trial treats a member that never reported as following every param. */
+  async stop(name: string): Promise<void> {
+    const { node, fingerprint } = this.named(name);
+    const reports = () => noticesOf(this.named('leader').node.system.supervisor.system).reports;
+    await vi.waitFor(() => expect(reports()?.known.has(fingerprint)).toBe(true), patience);
+    await node.close();
   }
 
   async start(name: string, more: Partial<NodeOptions> = {}): Promise<RealNode> {

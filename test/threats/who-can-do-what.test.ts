@@ -146,7 +146,7 @@ describe('whoever has a token', () => {
     const guest = await grove.start('guest', { join: grove.token });
     await expect.poll(() => closedTo(guest)).toEqual(['few']);
     await expect(ping(guest.identity, leader)).rejects.toMatchObject(unauthorised);
-    await guest.node.close();
+    await grove.stop('guest');
     await grove.spread();
   });
 });
