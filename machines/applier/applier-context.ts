@@ -137,7 +137,20 @@ export function screenNext(context: ApplierContext): CandidateVerdict | null {
 }
 
 export function judge(context: ApplierContext, verified: CandidateVerified): Partial<ApplierContext> {
-  const { hash, canonicalBytes, signatureValid, lineBytes, patch, now, floorSeq, floorLine } = verified;
+  const { hash, lineBytes, patch, now, steadyNow = now } = verified;
+  return { hash, lineBytes, patch, now: steadyNow, verdict: verdictOn(context, verified) };
+}
+
+/** Several guards and an action ask about one event, and validating a large payload takes milliseconds. */
+let lastJudged: {
+  readonly context: ApplierContext;
+  readonly verified: CandidateVerified;
+  readonly verdict: VerifiedVerdict;
+} | null = null;
+
+export function verdictOn(context: ApplierContext, verified: CandidateVerified): VerifiedVerdict {
+  if (lastJudged?.context === context && lastJudged.verified === verified) return lastJudged.verdict;
+  const { hash, canonicalBytes, signatureValid, now, floorSeq, floorLine } = verified;
   const { payload } = candidateOf(context).message;
   const verdict = judgeVerified(
     holdingOf(context),
@@ -152,7 +165,8 @@ export function judge(context: ApplierContext, verified: CandidateVerified): Par
       acceptJump: candidateOf(context).acceptedBy !== undefined,
     },
   );
-  return { hash, lineBytes, patch, now: verified.steadyNow ?? now, verdict };
+  lastJudged = { context, verified, verdict };
+  return verdict;
 }
 
 /** What the tree hears of a genuine payload. */

@@ -19,6 +19,7 @@ import {
   parkedPayloadsMax,
 } from '../../src/protocol/index.ts';
 import { sendFrom, toLinksActor, toSupervisor, treeName } from '../actor-of-node.ts';
+import { expectType } from '../changes.ts';
 import { applierDelays } from '../delays.ts';
 import type { ApplierToSupervisor, SupervisorToApplier } from '../events.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
@@ -52,6 +53,7 @@ import {
   refuseInput,
   screenNext,
   storeInput,
+  verdictOn,
   verifiedOf,
   verifyInput,
   withRefused,
@@ -61,6 +63,7 @@ import {
   jumpMissing,
   jumpNotStored,
   jumpSettled,
+  screen,
   screenedOutcome,
   verdictOutcome,
 } from './applier-judgement.ts';
@@ -86,22 +89,33 @@ export const applierMachine = setup({
   guards: {
     hasCandidate: ({ context }) => context.queue.length > 0,
     isWorthVerifying: ({ context }) => screenNext(context)?.kind === 'verify',
-    applies: ({ context }) => context.verdict?.kind === 'apply',
+    arrivesWorthVerifying: ({ context, event }) =>
+      screen(context, expectType(event, 'candidate').message).kind === 'verify',
+    applies: (arrival) => verdictAt(arrival).kind === 'apply',
     hasNewer: ({ context }) => hasNewer(context),
     overtakes: ({ context, event }) =>
       event.type === 'standing.changed' &&
       (context.standing === null || isLater(event.standing.version, context.standing.version)),
-    isFork: ({ context }) => context.verdict?.kind === 'fork',
+    isFork: (arrival) => verdictAt(arrival).kind === 'fork',
     keepsTheirs: ({ context }) => context.verdict?.kind === 'fork' && context.verdict.keep === 'theirs',
-    isNewlyParked: ({ context }) =>
-      context.verdict?.kind === 'park' &&
-      !context.parked.includes(parkedKey(context.verdict.why, context.verdict.version.hash)),
-    isParked: ({ context }) => context.verdict?.kind === 'park',
+    isNewlyParked: (arrival) => {
+      const verdict = verdictAt(arrival);
+      return (
+        verdict.kind === 'park' &&
+        !arrival.context.parked.includes(parkedKey(verdict.why, verdict.version.hash))
+      );
+    },
+    isParked: (arrival) => verdictAt(arrival).kind === 'park',
     // Only what the leader really signed is remembered by its hash: a liar could name the hash of a good payload.
-    isRefusedContent: ({ context }) =>
-      context.verdict?.kind === 'refuse' && context.verdict.reason !== 'signature_invalid',
+    isRefusedContent: (arrival) => {
+      const verdict = verdictAt(arrival);
+      return verdict.kind === 'refuse' && verdict.reason !== 'signature_invalid';
+    },
     isKnownRefusal: ({ context, event }) =>
       event.type === 'candidate.verified' && isKnownRefusal(context, event),
+    /** The payload had waited for the disk or for the operator, or it settles a fork. */
+    endsTrouble: ({ context: { degraded, candidate, verdict } }) =>
+      degraded || candidate?.acceptedBy !== undefined || verdict?.kind === 'fork',
     wantsJump: ({ context }) => context.accepting !== null,
     readAny: ({ context, event }) =>
       context.standing !== null && event.type === 'parked.read' && event.candidates.length > 0,
@@ -263,6 +277,11 @@ export const applierMachine = setup({
         { guard: 'wantsJump', target: 'rereading' },
       ],
       on: {
+        candidate: {
+          guard: 'arrivesWorthVerifying',
+          target: 'verifying',
+          actions: ['queueCandidate', 'takeCandidate'],
+        },
         'parked.due': 'rereading',
         'clock.moved': 'rereading',
       },
@@ -289,19 +308,14 @@ export const applierMachine = setup({
       on: {
         'candidate.verified': [
           { guard: 'isKnownRefusal', target: 'idle', actions: 'answerIgnored' },
-          { target: 'judging', actions: 'judge' },
+          { guard: 'applies', target: 'storing', actions: 'judge' },
+          { guard: 'isFork', target: 'keepingEvidence', actions: 'judge' },
+          { guard: 'isNewlyParked', target: 'parking', actions: 'judge' },
+          { guard: 'isParked', target: 'idle', actions: ['judge', 'answerIgnored'] },
+          { guard: 'isRefusedContent', target: 'refusing', actions: 'judge' },
+          { target: 'idle', actions: ['judge', 'answerVerdict'] },
         ],
       },
-    },
-    judging: {
-      always: [
-        { guard: 'applies', target: 'storing' },
-        { guard: 'isFork', target: 'keepingEvidence' },
-        { guard: 'isNewlyParked', target: 'parking' },
-        { guard: 'isParked', target: 'idle', actions: 'answerIgnored' },
-        { guard: 'isRefusedContent', target: 'refusing' },
-        { target: 'idle', actions: 'answerVerdict' },
-      ],
     },
     storing: {
       // g[impl gossip.relay-before-store]
@@ -311,12 +325,16 @@ export const applierMachine = setup({
         { type: 'storePayload', params: ({ context }) => storeInput(context) },
       ],
       on: {
-        'payload.stored': {
-          target: 'idle',
-          // g[impl leader.fork]
-          // Reports the fork after the payload, because a leader publishes at once on top of the stored payload.
-          actions: ['noteRecovered', 'reportApplied', 'reportFork', 'takeStored', 'answerVerdict'],
-        },
+        'payload.stored': [
+          {
+            guard: 'endsTrouble',
+            target: 'idle',
+            // g[impl leader.fork]
+            // Reports the fork after the payload, because a leader publishes at once on top of the stored payload.
+            actions: ['noteRecovered', 'reportApplied', 'reportFork', 'takeStored', 'answerVerdict'],
+          },
+          { target: 'idle', actions: ['reportApplied', 'takeStored'] },
+        ],
         'store.failed': { target: 'degraded', actions: ['noteDegraded', 'reportFork'] },
       },
     },
@@ -372,6 +390,10 @@ export const applierMachine = setup({
     },
   },
 });
+
+function verdictAt({ context, event }: { readonly context: ApplierContext; readonly event: ApplierEvent }) {
+  return verdictOn(context, expectType(event, 'candidate.verified'));
+}
 
 /** `sendTo` would deliver the event after all actions of the transition, and so after the commit. */
 function forwardPayload({ self }: { readonly self: AnyActorRef }, verified: PayloadVerified): void {

@@ -51,10 +51,18 @@ export function replacedTable(connection: Connection, damage: DamageReport): Rep
     }
   }
 
+  /** The open rows are asked for after every payload, and in most groves there never is one. */
+  let mayHaveOpenRows = true;
+
   return {
-    replacedPayloads: () => damage.readable('grove_replaced', select.all(), ({ hash }) => hash, toRow),
+    replacedPayloads: () => {
+      const rows = mayHaveOpenRows ? select.all() : [];
+      mayHaveOpenRows = rows.length > 0;
+      return damage.readable('grove_replaced', rows, ({ hash }) => hash, toRow);
+    },
     isReplacedClosed: (hash) => selectClosed.get(hash) !== undefined,
     put: ({ undone, ...row }) => {
+      mayHaveOpenRows = true;
       insert.run({ ...row, undoneJson: undone === null ? null : JSON.stringify(undone) });
       prune.run(row.state, rowsMax[row.state]);
     },

@@ -1,6 +1,6 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import { closeCodes, joinBytes, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
+import { closeCodes, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -103,7 +103,7 @@ export class GroveLink implements Link {
   // t[impl link.send]
   send(line: Uint8Array): boolean {
     if (this.#closing || this.#end !== null) return false;
-    const bytes = joinBytes([line, newline]);
+    const bytes = Buffer.concat([line, newline]);
     const fits = this.#stream.bufferedBytes + bytes.length <= linkBufferedBytesMax;
     // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a time-out.
     if (line.length <= repeatedLineBytesMax && peekType(line) === 'version')

@@ -61,15 +61,25 @@ function parse(
   nonceAsDigits: boolean,
   limits: Limits,
 ): Verdict<JsonWithNonce, JsonRefusal> {
-  let text: string;
-  try {
-    text = decoder.decode(bytes);
-  } catch {
-    return refuse('invalid_utf8', 'the bytes are not UTF-8', null);
-  }
+  const text = decodeStrictly(bytes);
+  if (text === null) return refuse('invalid_utf8', 'the bytes are not UTF-8', null);
   if (text.charCodeAt(0) === 0xfeff)
     return refuse('byte_order_mark', 'the text begins with a byte order mark', 0);
   return new Reader(text, nonceAsDigits, limits.jsonValuesMax).read();
+}
+
+/** The same reader for text that `decodeStrictly` gave. */
+export function parseStrictText(text: string, limits: Limits): Verdict<JsonWithNonce, JsonRefusal> {
+  return new Reader(text, false, limits.jsonValuesMax).read();
+}
+
+/** Null for bytes that are not UTF-8. */
+export function decodeStrictly(bytes: Uint8Array): string | null {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return null;
+  }
 }
 
 function refuse(
