@@ -56,7 +56,7 @@ export class PreparedGrove {
   async stop(name: string): Promise<void> {
     const { node, fingerprint } = this.named(name);
     const reports = () => noticesOf(this.named('leader').node.system.supervisor.system).reports;
-    await vi.waitFor(() => expect(reports()?.known.has(fingerprint)).toBe(true), patience);
+    await vi.waitFor(() => expect(reports()?.known.get(fingerprint)).toBeDefined(), patience);
     await node.close();
   }
 
