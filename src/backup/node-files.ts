@@ -1,6 +1,6 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
 import { secretKeyFileName } from '../apps/index.ts';
-import { addressFileName, keysFileName } from '../operator/index.ts';
+import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
 import { databaseFiles } from '../store/index.ts';
 import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
@@ -19,6 +19,7 @@ export const smallFiles: readonly NodeFile[] = [
   { name: keysFileName, bytesMax: 262_144, modeMax: 0o644 },
   { name: 'seedling.yaml', bytesMax: 65_536, modeMax: 0o644 },
   { name: 'seedling.yml', bytesMax: 65_536, modeMax: 0o644 },
+  { name: listenEverywhereFileName, bytesMax: 4_096, modeMax: 0o644 },
   { name: keyFileName, bytesMax: 4_096, modeMax: 0o600 },
 ];
 

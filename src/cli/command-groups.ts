@@ -7,7 +7,7 @@ import type { Run } from './help.ts';
 import { listByTask } from './overview.ts';
 
 interface CommandGroup {
-  /** The parent command of this group. Absent: they stand by themselves. */
+  /** These commands also work with this word before them, as earlier releases spell them. */
   readonly below?: 'grove';
   readonly names: readonly string[];
   /** Resolves with the function that declares the commands. */
@@ -20,10 +20,6 @@ export const commandGroups: readonly CommandGroup[] = [
     names: ['set', 'get', 'unset', 'params'],
     load: async () => (await import('./commands/params.ts')).addDailyParamCommands,
   },
-  { names: ['members'], load: async () => (await import('./commands/grove.ts')).addMembersCommand },
-  { names: ['rollout'], load: async () => (await import('./commands/rollout.ts')).addRolloutCommand },
-  { names: ['history'], load: async () => (await import('./commands/history.ts')).addHistoryCommand },
-  { names: ['undo'], load: async () => (await import('./commands/undo.ts')).addUndoCommand },
   { names: ['retry'], load: async () => (await import('./commands/retry.ts')).addRetryCommand },
   { names: ['version'], load: async () => (await import('./commands/version.ts')).addVersionCommand },
   {
@@ -113,25 +109,33 @@ export const commandGroups: readonly CommandGroup[] = [
 export async function addCommands(program: Command, run: Run, argv: readonly string[]): Promise<void> {
   const [first, second] = commandWords(program, argv);
   if (first === undefined) return;
-  const [below, name = ''] = first === 'grove' ? [first, second] : [undefined, first];
-  const level = commandGroups.filter((group) => group.below === below);
-  const named = level.filter(({ names }) => names.includes(name));
-  await declare(program, run, named.length > 0 ? named : below === undefined ? commandGroups : level);
+  const [name = '', level] = first === 'grove' ? [second, groupsBelowGrove] : [first, commandGroups];
+  const named = level.find(({ names }) => names.includes(name));
+  if (first === 'grove') await declare(addGrove(program), run, named === undefined ? level : [named]);
+  else if (named === undefined) await addAllCommands(program, run);
+  else await declare(program, run, [named]);
 }
 
-export function addAllCommands(program: Command, run: Run): Promise<void> {
-  return declare(program, run, commandGroups);
+export async function addAllCommands(program: Command, run: Run): Promise<void> {
+  await declare(program, run, commandGroups);
+  await declare(addGrove(program), run, groupsBelowGrove);
 }
 
-async function declare(program: Command, run: Run, groups: readonly CommandGroup[]): Promise<void> {
-  let grove: Command | null = null;
-  const declarations = await Promise.all(groups.map((group) => group.load()));
-  for (const [index, { below }] of groups.entries()) {
-    if (below === 'grove')
-      grove ??= listByTask(
-        program.command('grove').description('the grove that this node is in, or is to join'),
-      );
-    declarations[index]?.(below === 'grove' && grove !== null ? grove : program, run);
+const groupsBelowGrove = commandGroups.filter(({ below }) => below === 'grove');
+
+function addGrove(program: Command): Command {
+  return listByTask(
+    program.command('grove').description('these commands also work without `grove` before them'),
+  );
+}
+
+/** Of two commands with one name the first is declared: `status` shows all that `grove status` does, and more. */
+async function declare(parent: Command, run: Run, groups: readonly CommandGroup[]): Promise<void> {
+  for (const addGroup of await Promise.all(groups.map((group) => group.load()))) {
+    const group = parent.createCommand().copyInheritedSettings(parent);
+    addGroup(group, run);
+    for (const command of group.commands)
+      if (!parent.commands.some((known) => known.name() === command.name())) parent.addCommand(command);
   }
 }
 

@@ -1,9 +1,8 @@
-/** The message for a mistyped command, with the nearest commands on any level: `invte` finds `grove invite`. */
+/** The message for a mistyped command, with the nearest commands on any level: `promot` finds `trial promote`. */
 import type { Command } from 'commander';
 import { editDistance } from '../text/index.ts';
 import { pathOf, positionAfter } from './command-line.ts';
 import { safe } from './output.ts';
-import { longSpellings } from './overview.ts';
 
 const suggestionsMax = 3;
 /** No command has a longer name. */
@@ -27,13 +26,12 @@ export function unknownCommand(program: Command, argv: readonly string[]): strin
 /** Of equally near commands, those directly below `parent` win, and then those with the fewest words. */
 function nearestTo(typed: string, parent: Command, program: Command): readonly Command[] {
   const editsMax = Math.max(1, Math.floor(typed.length / 3));
-  const long = Object.values(longSpellings);
   const ranked = commandsBelow(program).flatMap((command) => {
     const name = command.name();
     const path = pathOf(command);
     const isBegun = typed.length >= 3 && name.startsWith(typed);
     const edits = Math.min(editDistance(typed, name), isBegun ? editsMax : Number.POSITIVE_INFINITY);
-    if (edits > editsMax || (command.parent !== parent && long.includes(path))) return [];
+    if (edits > editsMax || (command.parent !== parent && /^(?:grove|param) /.test(path))) return [];
     return [{ command, rank: edits * 10 + (command.parent === parent ? 0 : path.split(' ').length) }];
   });
   const best = Math.min(...ranked.map(({ rank }) => rank));

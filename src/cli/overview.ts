@@ -3,7 +3,7 @@ import type { Command, Help } from 'commander';
 
 type Row = readonly [command: string, summary: string];
 
-/** The commands that stand both at the top and below `grove`, with their spelling there. */
+/** The daily commands, with their spelling below `grove`. */
 export const longSpellings: { readonly [command: string]: string } = {
   set: 'grove param set',
   get: 'grove param get',
@@ -36,23 +36,23 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
   [
     'Change settings safely',
     [
-      ['grove apply', 'publish a file of settings as one version'],
-      ['grove export', 'print the settings as such a file'],
-      ['grove trial', 'show, promote or abort a change made with --try-on'],
-      ['grove revert', 'go back to the values of an earlier version'],
-      ['grove group', 'list and change the groups of members'],
+      ['apply', 'publish a file of settings as one version'],
+      ['export', 'print the settings as such a file'],
+      ['trial', 'show, promote or abort a change made with --try-on'],
+      ['revert', 'go back to the values of an earlier version'],
+      ['group', 'list and change the groups of members'],
     ],
   ],
   [
     'Add and remove members',
     [
-      ['grove init', 'start a grove that this node leads'],
-      ['grove token', 'let new machines join by themselves'],
-      ['grove invite', 'invite one node by its fingerprint'],
-      ['grove join', 'join a grove with an invite'],
-      ['grove rename', 'give a member another label'],
-      ['grove revoke', 'revoke a member'],
-      ['grove leave', 'take this node out of its grove'],
+      ['init', 'start a grove that this node leads'],
+      ['token', 'let new machines join by themselves'],
+      ['invite', 'invite one node by its fingerprint'],
+      ['join', 'join a grove with a token or an invite'],
+      ['rename', 'give a member another label'],
+      ['revoke', 'revoke a member'],
+      ['leave', 'take this node out of its grove'],
       ['fingerprint', "print this node's fingerprint"],
     ],
   ],
@@ -60,9 +60,9 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
     'Configure programs on this machine',
     [
       ['apps', 'define, show and run the apps of this node'],
-      ['grove map', 'let an app param follow a param of the grove'],
-      ['grove unmap', 'stop following a param of the grove'],
-      ['grove mappings', 'list the app params that follow the grove'],
+      ['map', 'let an app param follow a param of the grove'],
+      ['unmap', 'stop following a param of the grove'],
+      ['mappings', 'list the app params that follow the grove'],
     ],
   ],
   [
@@ -70,14 +70,14 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
     [
       ['backup', 'write this node into one file'],
       ['restore', 'restore a node from a backup'],
-      ['grove standby', 'choose the members that may take over'],
-      ['grove recovery-key', 'make a key that recovers the grove without a standby'],
-      ['grove hand-over', 'make another member the leader'],
-      ['grove take-over', 'lead in place of a lost leader'],
-      ['grove found-again', 'start a new grove with the same settings'],
-      ['grove undone', 'list changes that a takeover or a restore lost'],
-      ['grove dismiss', 'accept the loss of such a change'],
-      ['grove accept-jump', 'accept a version that is far ahead'],
+      ['standby', 'choose the members that may take over'],
+      ['recovery-key', 'make a key that recovers the grove without a standby'],
+      ['hand-over', 'make another member the leader'],
+      ['take-over', 'lead in place of a lost leader'],
+      ['found-again', 'start a new grove with the same settings'],
+      ['undone', 'list changes that a takeover or a restore lost'],
+      ['dismiss', 'accept the loss of such a change'],
+      ['accept-jump', 'accept a version that is far ahead'],
     ],
   ],
   [
@@ -90,9 +90,8 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['reload', 'read the configuration again'],
       ['ping', 'check that the node answers'],
       ['version', 'print the versions of Grove and of the settings'],
-      ['grove status', "show this node's state in its grove"],
-      ['grove peers', "list this node's links, or add an address"],
-      ['grove payload', 'print a version as it was signed'],
+      ['peers', "list this node's links, or add an address"],
+      ['payload', 'print a version as it was signed'],
       ['inspect', 'print the address of the page that --inspect serves'],
       ['machines', "show the node's state machines"],
       ['debug', 'write a bundle for a bug report'],
@@ -110,8 +109,8 @@ export function listByTask(command: Command): Command {
 function overview(command: Command, help: Help): string {
   const isTop = command.parent === null;
   const inGrove = ([name, summary]: Row): readonly Row[] => {
-    const long = longSpellings[name] ?? name;
-    return long.startsWith('grove ') ? [[long.slice('grove '.length), summary]] : [];
+    const below = longSpellings[name]?.slice('grove '.length) ?? name;
+    return command.commands.some((known) => known.name() === below.split(' ')[0]) ? [[below, summary]] : [];
   };
   const options = help
     .visibleOptions(command)
@@ -124,9 +123,11 @@ function overview(command: Command, help: Help): string {
   const paragraphs = [
     `Usage: ${isTop ? 'seedling-ctl' : 'seedling-ctl grove'} [options] [command]`,
     command.description(),
-    ...sections.map(([title, rows]) =>
-      [`${title}:`, ...rows.map(([name, text]) => help.formatItem(name, width, text, help))].join('\n'),
-    ),
+    ...sections
+      .filter(([, rows]) => rows.length > 0)
+      .map(([title, rows]) =>
+        [`${title}:`, ...rows.map(([name, text]) => help.formatItem(name, width, text, help))].join('\n'),
+      ),
   ];
   return `${paragraphs.join('\n\n')}\n`;
 }

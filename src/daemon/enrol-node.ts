@@ -98,7 +98,8 @@ function wasMember({ invite }: EnrolmentToken, store: EnrolNodeOptions['store'])
   return invite.grove_id !== null && store.floor(invite.grove_id, invite.leader_fp) !== null;
 }
 
-function readToken(join: string): Verdict<EnrolmentToken, string> {
+/** `join` is a token, or the full path of a file with one. */
+export function readToken(join: string): Verdict<EnrolmentToken, string> {
   if (!join.startsWith('/')) return decodeEnrolmentToken(join);
   try {
     const token = decodeEnrolmentToken(readTextFile(join, tokenFileBytesMax));
@@ -108,14 +109,25 @@ function readToken(join: string): Verdict<EnrolmentToken, string> {
   }
 }
 
-async function joinWith(
+export type AskingNode = Pick<EnrolNodeOptions, 'endpoint' | 'signer' | 'store' | 'random'>;
+
+/** Asks the leader once to list this node. */
+export function askWithToken(
   token: EnrolmentToken,
-  { endpoint, signer, control, store, random, log }: EnrolNodeOptions,
-): Promise<Verdict<null, EnrolmentFailure>> {
+  { endpoint, signer, store, random }: AskingNode,
+): ReturnType<typeof askToEnrol> {
   // g[impl enrolment.copy]
   const machineId = () =>
     store.enrolments.ownMachine(Buffer.from(random.bytes(machineIdBytes)).toString('hex'));
-  const enrolled = await askToEnrol({ endpoint, token, host: hostname(), machineId, signer });
+  return askToEnrol({ endpoint, token, host: hostname(), machineId, signer });
+}
+
+async function joinWith(
+  token: EnrolmentToken,
+  options: EnrolNodeOptions,
+): Promise<Verdict<null, EnrolmentFailure>> {
+  const { endpoint, control, log } = options;
+  const enrolled = await askWithToken(token, options);
   if (!enrolled.ok) return enrolled;
   const { label, invite } = enrolled.value;
   const actor: RequestActor = { kind: 'node', id: endpoint.fingerprint, display: 'join' };

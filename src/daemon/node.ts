@@ -40,8 +40,10 @@ import { type AppPorts, createAppPorts } from './app-ports.ts';
 import { debugState } from './control/debug-state.ts';
 import { InvitedDials } from './control/invited-dials.ts';
 import { createNodeControl } from './control/node-control.ts';
+import { preparingJoins } from './control/prepare-joins.ts';
+import { DefaultListening } from './default-listening.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
-import { enrolNode } from './enrol-node.ts';
+import { enrolNode, readToken } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
 import { logEvents } from './log-events.ts';
 import {
@@ -55,7 +57,7 @@ import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
 import { keysProblems } from './problems/operator-keys.ts';
 import { UnlistedMembers } from './problems/unlisted-members.ts';
-import { describeSettings, listenDefault } from './settings-table.ts';
+import { describeSettings, listenDefault, listenUnset } from './settings-table.ts';
 import { systemClock, systemHost, systemRandom, uptimeMs } from './system-ports.ts';
 
 export { listenDefault };
@@ -68,7 +70,7 @@ export interface ReloadableNode {
 
 export interface NodeOptions {
   readonly dataDir: string;
-  /** `ip:port` or `[ip]:port`, port 0 for any. Default: loopback. */
+  /** `ip:port` or `[ip]:port`, port 0 for any. Default: loopback, until the node is told to join another machine. */
   readonly listen?: readonly string[];
   /** Addresses at which others reach this node through a router or proxy. */
   readonly advertise?: readonly string[];
@@ -110,7 +112,7 @@ export interface NodeOptions {
 
 export interface GroveNode {
   readonly fingerprint: string;
-  /** Bound addresses with real ports. */
+  /** Bound addresses with real ports, at the start. */
   readonly listening: readonly string[];
   readonly control: NodeControl;
   /** Groups, and values on their three levels. */
@@ -128,7 +130,7 @@ export interface GroveNode {
 // i[impl daemon.restart]
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do. */
 export async function startNode(options: NodeOptions): Promise<GroveNode> {
-  const { dataDir, log = silentNodeLog, listen = [listenDefault], quic = true, tcp = true } = options;
+  const { dataDir, log = silentNodeLog, listen = listenUnset, quic = true, tcp = true } = options;
   refuseUnsafeLinks(dataDir);
   const store = openStore({
     directory: dataDir,
@@ -151,12 +153,19 @@ export async function startNode(options: NodeOptions): Promise<GroveNode> {
       ...limits,
     });
     try {
+      const byDefault = listen === listenUnset ? await listenByDefault(options, store, endpoint) : null;
       reportMissing(endpoint, log);
       const libsodium = loadLibsodium();
       if (!libsodium.ok)
         log.debug({ detail: libsodium.reason }, 'no libsodium on this machine: signatures use OpenSSL');
       const instruments = await loadInspector(options);
-      const node = assemble({ ...options, log }, store, endpoint, createNodeSigner(identity), instruments);
+      const node = assemble(
+        { ...options, log, byDefault },
+        store,
+        endpoint,
+        createNodeSigner(identity),
+        instruments,
+      );
       return await withInspector(node, instruments, dataDir, log);
     } catch (error) {
       await endpoint.close();
@@ -166,6 +175,19 @@ export async function startNode(options: NodeOptions): Promise<GroveNode> {
     store.close();
     throw error;
   }
+}
+
+async function listenByDefault(
+  { dataDir, join }: NodeOptions,
+  store: NodeStore,
+  endpoint: Endpoint,
+): Promise<DefaultListening> {
+  const listening = new DefaultListening(dataDir, endpoint);
+  await listening.resume();
+  const token = join === undefined || store.membership() !== null ? null : readToken(join);
+  // `enrolNode` reports a token that cannot be read.
+  if (token?.ok) await listening.reach(token.value.invite);
+  return listening;
 }
 
 // t[impl carrier.told]
@@ -220,7 +242,7 @@ interface AssembledNode extends Omit<GroveNode, 'inspector' | 'metricsUrl'> {
 }
 
 function assemble(
-  options: NodeOptions & { readonly log: NodeLog },
+  options: NodeOptions & { readonly log: NodeLog; readonly byDefault: DefaultListening | null },
   store: NodeStore,
   endpoint: Endpoint,
   signer: ReturnType<typeof createNodeSigner>,
@@ -237,15 +259,16 @@ function assemble(
       connectionsMaxFor: (peer): number => inboundLinksMaxFor(peer, system.standing, options.inboundLinksMax),
     }),
   );
-  const { loopbackOnly, onLoopback } = reachOf(endpoint.listening, advertise);
+  // To the actors, a move of the endpoint is a change of the network: they tell the members the new addresses.
+  const host = { networkState: () => `${systemHost.networkState()}\n${endpoint.listening}` };
   const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
   // Some happen while it starts.
   const newestEvent = store.eventBounds()?.newest ?? '';
   const system = createSystem(
     options,
     [options.inspect, instruments?.inspect].filter((observer) => observer !== undefined),
-    { ...systemPorts, transport, store, signer, ...apps.ports },
-    onLoopback,
+    { ...systemPorts, host, transport, store, signer, ...apps.ports },
+    reachOf(endpoint.listening, advertise).onLoopback,
   );
   const definitions = new DefinitionsDirectory(signer.fingerprint, log, () => apps.system.installed());
   const withoutIpv4 = ipv4Problems(endpoint.listening);
@@ -262,18 +285,29 @@ function assemble(
     ...unlisted.problems({ system, ownFingerprint: signer.fingerprint }),
   ];
   const carrierOf = (linkId: string) => endpoint.carrierOf(linkId);
-  const own = {
+  const sources = {
+    system,
+    store,
+    clock: systemClock,
     ownFingerprint: signer.fingerprint,
     startedMs: systemClock.now(),
     dataDir,
-    loopbackOnly,
+    get loopbackOnly() {
+      return reachOf(endpoint.listening, advertise).loopbackOnly;
+    },
     partProblems,
     carrierOf,
     dial: transport.dial,
     kept: apps.kept,
     invitedDials: new InvitedDials(system, systemClock),
   };
-  const plainControl = apps.system.guard(createNodeControl({ system, store, clock: systemClock, ...own }));
+  const plainControl = preparingJoins(apps.system.guard(createNodeControl(sources)), {
+    endpoint,
+    signer,
+    store,
+    random: systemRandom,
+    reach: async (invite) => options.byDefault?.reach(invite),
+  });
   const control = instruments?.measure(plainControl) ?? plainControl;
   const keys = openKeys(dataDir, store, log);
   const feeds = offerFeeds(
@@ -325,7 +359,7 @@ function assemble(
     definitions.close();
     enrolment?.close();
     keySharing.close();
-    own.invitedDials.close();
+    sources.invitedDials.close();
     feeds.close();
     operators.close();
     keys.close();

@@ -19,6 +19,8 @@ import { logFormats, logLevels } from './log.ts';
 import { type InspectorSettings, inspectDefault, metricsDefault } from './node-inspector.ts';
 
 export const listenDefault = '127.0.0.1:7891';
+/** `listen` when no source sets it. Compared by identity: an operator who sets the same address wants the node to stay there. */
+export const listenUnset: readonly string[] = [listenDefault];
 
 export interface Setting {
   readonly flag: string;
@@ -93,10 +95,10 @@ function isPath(text: string): boolean {
 export const settingsTable = {
   listen: {
     flag: '--listen <addr:port>',
-    help: 'where to listen, may be repeated',
+    help: 'where to listen, may be repeated; without it, a node that joins another machine listens on all addresses',
     form: 'list',
     schema: addresses(listenSchema).min(1, 'names no address').readonly(),
-    default: [listenDefault],
+    default: listenUnset,
   },
   advertise: {
     flag: '--advertise <addr:port>',

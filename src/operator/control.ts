@@ -47,6 +47,8 @@ export type GroveCommand =
   | {
       readonly type: 'join';
       readonly invite: Invite;
+      /** The secret of an enrolment token, with which the node first asks the leader to list it. */
+      readonly secret?: string;
       readonly acceptRollback?: boolean;
       /** Leaves the present grove for it. */
       readonly instead?: boolean;

@@ -12,6 +12,8 @@ import { isService, startService, serviceDirectory as systemDirectory } from './
 const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
+/** Exists once a node without the setting `listen` was told to join another machine. */
+export const listenEverywhereFileName = 'listen-everywhere';
 export const fingerprintFileName = 'oi.fingerprint';
 export const localKeyFileName = 'local.key';
 /** The address of the inspector's page with its token, while the node serves it. */

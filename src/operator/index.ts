@@ -28,6 +28,7 @@ export {
   defaultDataDirectory,
   type Environment,
   inspectorUrlFileName,
+  listenEverywhereFileName,
   localKeyFileName,
   readInspectorUrl,
   readNodeAddresses,

@@ -19,7 +19,7 @@ export interface Carrier {
   readonly name: CarrierName;
   /** Takes connections at that address; with port 0 at a free port. Throws `ListenError`. */
   listen(wanted: ListenAddress): Promise<ListenAddress>;
-  /** Frees an address. */
+  /** Frees an address. Its connections go on if the carrier listens on the same port again. */
   release(listening: ListenAddress): Promise<void>;
   /** The set of registered protocols changed, and applies to all new handshakes. */
   protocolsChanged(): void;

@@ -3,7 +3,7 @@
  * carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
  */
 import type { DialFailure } from '../ports/transport.ts';
-import { closeCodes } from '../protocol/index.ts';
+import { assert, closeCodes } from '../protocol/index.ts';
 import type { Carrier } from './carrier.ts';
 import { Dialler, shuttingDown } from './dialler.ts';
 import { EndpointCore } from './endpoint-core.ts';
@@ -66,7 +66,7 @@ class SharedEndpoint implements Endpoint {
   readonly #dialler: Dialler;
   readonly #carriers: Carrier[] = [];
   readonly #listening: ListenAddress[] = [];
-  readonly #missing: MissingCarrier[] = [];
+  #missing: MissingCarrier[] = [];
   readonly #lookUps = new Set<(failure: DialFailure) => void>();
   readonly proxy: string | undefined;
   #closing: Promise<void> | null = null;
@@ -147,6 +147,21 @@ class SharedEndpoint implements Endpoint {
         this.#missing.push({ carrier: 'tcp', kind: 'port_taken', detail });
         return listening;
       }
+    }
+  }
+
+  async moveTo(wildcard: '0.0.0.0' | '[::]'): Promise<void> {
+    const [old, ...others] = this.#listening;
+    assert(old !== undefined && others.length === 0, 'an endpoint that moves has one address');
+    // The system binds no wildcard while another socket has its port.
+    await Promise.all(this.#carriers.map((carrier) => carrier.release(old)));
+    if (this.#closing !== null) return;
+    this.#missing = this.#missing.filter(({ kind }) => kind !== 'port_taken');
+    try {
+      this.#listening[0] = await this.#listen(parseListenAddress(`${wildcard}:${old.address.port}`));
+    } catch (error) {
+      await this.#listen(old);
+      throw error;
     }
   }
 

@@ -520,7 +520,9 @@ describe('help', () => {
       expect(exitCode).toBe(0);
       expect(stdout).toContain(`Usage: seedling-ctl ${name}`);
       expect(stdout).toMatch(
-        new RegExp(`Examples?:\\n(  .*\\n)*  .*seedling-ctl (--\\S+ (/\\S+ )?)*${name}`),
+        new RegExp(
+          `Examples?:\\n(  .*\\n)*  .*seedling-ctl (--\\S+ (/\\S+ )?)*(grove )?${name.replace(/^grove /, '')}`,
+        ),
       );
     },
   );

@@ -30,11 +30,13 @@ describe('the daily commands', () => {
     ['members'],
     ['rollout'],
     ['history'],
+    ['export'],
+    ['token', 'list'],
     ['unset', 'unknown'],
     ['set', 'no name', 'x'],
   ])('%s answers as its spelling below grove does', async (name, ...rest) => {
     const short = await run(name, ...rest);
-    expect(short).toEqual(await run(...(longSpellings[name] ?? '').split(' '), ...rest));
+    expect(short).toEqual(await run(...(longSpellings[name] ?? `grove ${name}`).split(' '), ...rest));
     expect(short.exitCode).toBe(name.endsWith('set') ? 1 : 0);
   });
 
@@ -55,15 +57,11 @@ describe('the daily commands', () => {
 
 describe('the help', () => {
   // i[verify ctl.overview]
-  it('has one row for every command of the program and of grove', async () => {
+  it('has one row for every command of the program', async () => {
     const silent = new PassThrough();
     const { commands } = await describeCtl({ stdout: silent, stderr: silent, stdin: silent, env: {} });
-    const declared = commands.flatMap((command) =>
-      command.name() === 'grove'
-        ? command.commands.map((below) => `grove ${below.name()}`)
-        : [command.name()],
-    );
-    const short = ['grove param', ...Object.values(longSpellings)];
+    const declared = commands.map((command) => command.name());
+    const short = ['grove', 'param'];
     const listed = tasks.flatMap(([, rows]) => rows.map(([name]) => name));
     expect(listed.sort()).toEqual(declared.filter((name) => !short.includes(name)).sort());
   });
@@ -87,8 +85,8 @@ describe('a mistyped command', () => {
     ['memebrs', 'members'],
     ['ste a b', 'set'],
     ['hist --limit 3', 'history'],
-    ['invte', 'grove invite'],
-    ['trial abort', 'grove trial abort'],
+    ['invte', 'invite'],
+    ['trail abort', 'trial abort'],
     ['grove trial promot', 'grove trial promote'],
     ['grove set a b', 'set'],
     ['apps LIST', 'apps list'],

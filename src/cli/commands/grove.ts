@@ -3,7 +3,14 @@
 import { hostname } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { AnswerOf, RequestOf } from '../../operator/index.ts';
-import { decodeInvite, encodeInvite, peerAddressProblem } from '../../protocol/index.ts';
+import {
+  decodeEnrolmentToken,
+  decodeInvite,
+  encodeEnrolmentToken,
+  encodeInvite,
+  hasEnrolmentToken,
+  peerAddressProblem,
+} from '../../protocol/index.ts';
 import { naturalOrder, plainLabel } from '../../text/index.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
@@ -141,16 +148,17 @@ function addMembershipCommands(grove: Command, run: Run): void {
 
   grove
     .command('join')
-    .description('join the grove that an invite names')
+    .description('join the grove that a token or an invite names')
     .argument(
-      '<invite...>',
-      'what grove invite printed, with whatever was copied around it; - reads it from standard input. Or the address of a member, its fingerprint and that of the leader. In the grove already, the node learns where members are now',
+      '<token|invite...>',
+      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or the address of a member, its fingerprint and that of the leader. In the grove already, the node learns where members are now',
     )
     .option('--instead', 'leave the present grove for it; when the join fails, the node goes back')
     .option('--accept-rollback', 'join even if the grove is behind what this node saw before it left')
     .addHelpText(
       'after',
       example(
+        'seedling-ctl join grovetoken1:Zm9v…',
         'seedling-ctl grove join grove1:eyJp…',
         'seedling-ctl grove join - < mail.txt',
         'seedling-ctl grove join 192.0.2.7:7891 3fa2…e9 3fa2…e9',
@@ -357,6 +365,11 @@ async function join(
 /** An invite is checked here, before a node is asked: a bad copy is a mistake of the person who pasted it. */
 function joinParams(words: readonly string[]): RequestOf<'/grove/join'> {
   const pasted = words.join(' ');
+  if (hasEnrolmentToken(pasted)) {
+    const token = decodeEnrolmentToken(pasted);
+    if (!token.ok) throw usageError(token.reason);
+    return { invite: encodeEnrolmentToken(token.value) };
+  }
   const decoded = decodeInvite(pasted);
   // Not what was pasted: an older node looks for nothing around an invite.
   if (decoded.ok) return { invite: encodeInvite(decoded.value) };

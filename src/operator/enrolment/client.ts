@@ -58,7 +58,7 @@ const gateIsShut = {
   reason: {
     kind: 'shut',
     message:
-      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl grove token create` on the leader, and start this node with the new token',
+      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl grove token create` on the leader, and join with the new token',
   },
 } as const;
 

@@ -1,6 +1,13 @@
 /** `/grove/…`: founding, joining and leaving a grove, and how it stands. */
 
-import { decodeInvite, type Invite, inviteFromParts, refuseField } from '../../protocol/index.ts';
+import {
+  decodeEnrolmentToken,
+  decodeInvite,
+  hasEnrolmentToken,
+  type Invite,
+  inviteFromParts,
+  refuseField,
+} from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { execute, joined, membership, numbered } from '../change.ts';
@@ -14,32 +21,40 @@ import { readMembers } from '../settings/read.ts';
 import { whoAsked } from '../who-asked.ts';
 
 const joinMethod = implement('/grove/join', async (call, params) => {
-  const invite = inviteOf(params);
-  if (!invite.ok) return invite;
+  const way = wayInOf(params);
+  if (!way.ok) return way;
   const rollback = params.accept_rollback === true ? { acceptRollback: true } : {};
   const instead = params.instead === true ? { instead: true } : {};
   const named = params.request_id === undefined ? {} : { requestId: params.request_id };
   const options = { ...rollback, ...instead, ...named };
-  return execute(call, { type: 'join', invite: invite.value, ...options }, joined);
+  return execute(call, { type: 'join', ...way.value, ...options }, joined);
 });
 
 // i[impl grove.join]
-/** The invite string, or the same said in three fields. */
-function inviteOf(params: ParamsOf<'/grove/join'>): Verdict<Invite, Refusal> {
+/** The text of a token or an invite, or an invite in three fields. */
+function wayInOf(params: ParamsOf<'/grove/join'>): Verdict<{ invite: Invite; secret?: string }, Refusal> {
   const { invite, address, inviter_fp, leader_fp } = params;
   if (invite !== undefined) {
     const other = Object.keys({ address, inviter_fp, leader_fp }).find((field) => field in params);
     if (other !== undefined) {
       return refuseField(other, 'not together with invite');
     }
+    if (hasEnrolmentToken(invite)) {
+      const token = decodeEnrolmentToken(invite);
+      return token.ok ? token : refuse('invalid_request', token.reason, { field: 'invite' });
+    }
     const decoded = decodeInvite(invite);
-    return decoded.ok ? decoded : refuse('invalid_request', decoded.reason.message, { field: 'invite' });
+    return decoded.ok
+      ? { ok: true, value: { invite: decoded.value } }
+      : refuse('invalid_request', decoded.reason.message, { field: 'invite' });
   }
   if (address === undefined) return missing('address');
   if (inviter_fp === undefined) return missing('inviter_fp');
   if (leader_fp === undefined) return missing('leader_fp');
   const parts = inviteFromParts(address, inviter_fp, leader_fp);
-  return parts.ok ? parts : refuse('invalid_request', parts.reason.message, { field: 'address' });
+  return parts.ok
+    ? { ok: true, value: { invite: parts.value } }
+    : refuse('invalid_request', parts.reason.message, { field: 'address' });
 }
 
 function missing(field: string): Refused {

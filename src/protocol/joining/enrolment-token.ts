@@ -46,6 +46,11 @@ export function decodeEnrolmentToken(text: string): Verdict<EnrolmentToken, stri
     : { ok: false, reason: 'there are two enrolment tokens in this: copy one of them' };
 }
 
+/** Whether a pasted text is meant as a token, even a damaged one. An invite in the same text wins. */
+export function hasEnrolmentToken(text: string): boolean {
+  return /grovetoken1:/i.test(compactPaste(text.slice(0, pastedCharactersMax))) && !decodeInvite(text).ok;
+}
+
 /** Reads the token at the beginning of `text`. Its invite ends with a JSON object, and other text may follow. */
 function readToken(text: string): Verdict<EnrolmentToken, string> {
   const head = text.slice(0, secretCharacters);

@@ -97,7 +97,7 @@ function withoutInvite(compact: string): InviteVerdict {
   if (/grovetoken\d+:/i.test(compact))
     return refuse(
       'not_an_invite',
-      'this is a token for a machine that is in no grove yet: write SEEDLING_JOIN=TOKEN into /etc/default/seedlingd and run `systemctl restart seedlingd`, or without the package, start its node with `seedlingd --join TOKEN`',
+      'this is a token, not an invite: a node of the same version takes it with `seedling-ctl join TOKEN` or `seedlingd --join TOKEN`',
     );
   return /grove\d+:/i.test(compact)
     ? refuse('other_version', 'the invite was made by another version of the program: upgrade this node')

@@ -36,6 +36,8 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   readonly #routes = new Map<string, QuicWire>();
   readonly #clientConfigs = new Map<string, NativeConfig>();
   #serverConfig: NativeConfig | null = null;
+  /** Its connections move to the next socket, if that has the same port. */
+  #released: UdpSocket | null = null;
 
   constructor(core: EndpointCore, gate: Gate) {
     this.#core = core;
@@ -49,13 +51,17 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   async listen(wanted: ListenAddress): Promise<ListenAddress> {
     const socket = await bindUdpSocket(wanted, this, this.#core.log);
     this.#sockets.set(socket.text, socket);
+    const released = this.#released;
+    this.#released = null;
+    if (released?.address.port === socket.address.port)
+      for (const wire of this.#routes.values()) wire.changeSocket(released, socket);
     return socket;
   }
 
   async release({ text }: ListenAddress): Promise<void> {
-    const socket = this.#sockets.get(text);
-    this.#sockets.delete(text);
-    await socket?.close();
+    // The closed socket stays in the table, because a dial that is under way may still name it.
+    this.#released = this.#sockets.get(text) ?? null;
+    await this.#released?.close();
   }
 
   protocolsChanged(): void {

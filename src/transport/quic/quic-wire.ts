@@ -41,7 +41,7 @@ const datagramOverheadBytes = 50;
 export class QuicWire implements Wire {
   readonly carrier = 'quic';
   readonly address: string;
-  readonly #options: QuicWireOptions;
+  #options: QuicWireOptions;
   readonly #native: NativeConnection;
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
@@ -69,6 +69,13 @@ export class QuicWire implements Wire {
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
     this.#long = new LongDatagrams(options.limits, () => options.native.stats().lostBytes);
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
+  }
+
+  /** A wire that uses the socket `from` goes on over `to`, which has the same port. The peer notices nothing. */
+  changeSocket(from: UdpSocket, to: UdpSocket): void {
+    const { socket, remote } = this.#options;
+    if (socket === from)
+      this.#options = { ...this.#options, socket: to, remote: to.remote(remote.host, remote.port) };
   }
 
   get heldBytes(): number {

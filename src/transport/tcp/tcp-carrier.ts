@@ -45,7 +45,8 @@ export class TcpCarrier implements Carrier {
   async release({ text }: ListenAddress): Promise<void> {
     const server = this.#servers.get(text);
     this.#servers.delete(text);
-    if (server !== undefined) await closed(server);
+    // The port is free at once. The callback of `close` would wait for the connections to end.
+    server?.close();
   }
 
   protocolsChanged(): void {

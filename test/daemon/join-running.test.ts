@@ -1,0 +1,77 @@
+/** `join TOKEN` on a running node, and where a node listens that has no setting for it. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { DefaultListening } from '../../src/daemon/default-listening.ts';
+import { startNode } from '../../src/daemon/node.ts';
+import { assert, inviteFromParts } from '../../src/protocol/index.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
+
+async function leaderWithToken(uses = 1) {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const { token } = await leader.json('token', 'create', '--uses', String(uses));
+  return { leader, token: token as string };
+}
+
+describe('join with a token', { timeout: 60_000 }, () => {
+  // i[verify grove.join-token]
+  it('joins a running node, may be repeated, and leaves a refused node running', async () => {
+    const { leader, token } = await leaderWithToken();
+    const [site, late] = [await operatedNode(), await operatedNode()];
+    expect((await site.attempt('join', token.slice(0, -9))).exitCode).toBe(2);
+    expect(await site.run('join', token)).toContain('joined grove');
+    expect(await site.json('grove', 'join', token)).toMatchObject({ already_member: true });
+    expect((await late.attempt('join', token)).exitCode).toBe(1);
+    expect(await late.json('grove', 'status')).toMatchObject({ is_member: false });
+    expect(await leader.json('members')).toHaveLength(2);
+  });
+
+  // i[verify grove.join-token]
+  it('takes a member of another grove only with --instead, and does not use the token before', async () => {
+    const { leader, token } = await leaderWithToken();
+    const [, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    expect((await site.attempt('join', token)).exitCode).toBe(1);
+    expect(await leader.json('members')).toHaveLength(1);
+    await site.run('join', token, '--instead');
+    await expectToFollow(leader, site);
+  });
+});
+
+describe('a node without the setting listen', { timeout: 60_000 }, () => {
+  function inviteAt(address: string) {
+    const invite = inviteFromParts(address, 'a'.repeat(64), 'a'.repeat(64));
+    assert(invite.ok, 'the invite is valid');
+    return invite.value;
+  }
+
+  // i[verify daemon.listen-default]
+  it.each([{ tcp: false }, { quic: false }])(
+    'moves to all addresses for another machine, keeps its connections, and stays there after a restart: %j',
+    async (carriers) => {
+      const { path: dataDir, remove } = temporaryDirectory();
+      onTestFinished(remove);
+      const start = async () => {
+        const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...carriers, reload });
+        onTestFinished(node.close);
+        const listening = new DefaultListening(dataDir, node.endpoint);
+        await listening.resume();
+        return { node, listening };
+      };
+      // Moves in the middle of a request, as a join does, but dials nobody.
+      const reload = async (): Promise<{ ok: true; value: string }> => {
+        await listening.reach(inviteAt('192.0.2.7:7891'));
+        return { ok: true, value: 'moved' };
+      };
+      const { node, listening } = await start();
+      await listening.reach(inviteAt('127.0.0.1:9'));
+      expect(node.endpoint.listening).toEqual(node.listening);
+
+      expect((await ctl(['--data-dir', dataDir, '--json', 'reload'])).stdout).toBe('"moved"\n');
+      const wildcard = /^(?:\[::\]|0\.0\.0\.0):/;
+      expect(node.endpoint.listening[0]?.replace(wildcard, '')).toBe(node.listening[0]?.split(':')[1]);
+      expect(node.control.status().problems.map(({ code }) => code)).not.toContain('loopback-only');
+
+      await node.close();
+      expect((await start()).node.endpoint.listening).toEqual([expect.stringMatching(wildcard)]);
+    },
+  );
+});
