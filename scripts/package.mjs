@@ -221,7 +221,7 @@ function buildDebian(place, tree, processor, binaries) {
     Architecture: architecture,
     Maintainer: maintainer,
     'Installed-Size': kilobytes,
-    Depends: ['passwd', ...systemLibraries(binaries)].join(', '),
+    Depends: ['passwd', 'openssh-client', ...systemLibraries(binaries)].join(', '),
     Section: 'net',
     Priority: 'optional',
     Description: `shares signed settings between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.`,

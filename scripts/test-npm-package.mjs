@@ -2,14 +2,18 @@
 /**
  * `npm run test:npm-package`: installs this commit from the file that `npm pack` makes, and from a git URL, each time as a plain
  * user in an empty home. The programs run, and `import { startNode } from 'grove-node'` starts a node. Run as root it becomes
- * the user nobody. Where no prebuilt better-sqlite3 can be fetched, npm compiles it.
+ * the user nobody. Where no prebuilt better-sqlite3 can be fetched, npm compiles it. Then the same user runs the README's
+ * commands for a fresh clone.
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { PageBlocks } from './package-tests/page-blocks.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const nobody = 65_534;
@@ -19,7 +23,9 @@ const place = mkdtempSync(join(tmpdir(), 'grove-npm-'));
 try {
   chmodSync(place, 0o755);
   tryInstallation('the file of npm pack', packed());
-  tryInstallation('a git URL', committed());
+  const url = committed();
+  tryInstallation('a git URL', url);
+  await tryClone(url);
 } finally {
   rmSync(place, { recursive: true, force: true });
 }
@@ -83,6 +89,39 @@ await node.close();
   console.log(
     `ok: installed from ${title}: the programs run, and a program that imports grove-node runs a node`,
   );
+}
+
+/** @param {string} url of the repository, with the commit after `#` */
+async function tryClone(url) {
+  const [start = '', ...others] = new PageBlocks('README.md').take('in a clone').trim().split('\n');
+  assert.deepEqual(others, ['npm test'], 'the only other command is the test suite');
+  const home = mkdtempSync(join(place, 'home-'));
+  giveToUser(home);
+  const user = {
+    env: { ...environment(home), npm_config_prefix: home },
+    ...(isRoot ? { uid: nobody, gid: nobody } : {}),
+  };
+  const clone = 'git clone --quiet --no-checkout "$0" grove; git -C grove checkout --quiet "$1"';
+  execFileSync('sh', ['-ec', clone, ...url.replace('git+', '').split('#')], { ...user, cwd: home });
+  const inClone = { ...user, cwd: join(home, 'grove') };
+  const demo = spawn('bash', ['-c', start], {
+    ...inClone,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const closed = once(demo, 'close');
+  let status = null;
+  for await (const line of createInterface({ input: demo.stdout })) {
+    const address = /http:\/\/127\.0\.0\.1:\S+/.exec(line)?.[0];
+    if (address === undefined || status !== null) continue;
+    // Ctrl-C signals the whole process group.
+    const interrupt = () => process.kill(-Number(demo.pid), 'SIGINT');
+    ({ status } = await fetch(address, { redirect: 'manual' }).finally(interrupt));
+  }
+  await closed;
+  assert.ok(status !== null && status < 400, `the page of npm start answers with ${status}`);
+  execFileSync('sh', ['-ec', 'npm link; ~/bin/seedling-ctl --version; ~/bin/seedlingd --version'], inClone);
+  console.log('ok: in a fresh clone, npm start serves the page and npm link installs the programs');
 }
 
 /** @param {string} path */

@@ -4,7 +4,7 @@
  * network of their own, so nothing reaches another machine, and port 7891 may be taken here.
  *
  * It needs root, and on Debian for x64:
- *   apt-get install debootstrap systemd-container iproute2 lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
+ *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
  * The first run fetches Debian and compiles SQLite; both are kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
@@ -20,12 +20,17 @@ import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
+import { tryReadme } from './package-tests/readme.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
+import { trySignedApps } from './package-tests/signed-apps.mjs';
+import { tryTutorial } from './package-tests/tutorial.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [PART...]
   --packages DIR   try these packages, and build none
   lint             lintian has no errors
   install          every command of docs/install.md, the unit and the sandbox
+  readme           the steps of the README for two machines
+  tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   recipes          the recipes for services, judged by those
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -36,6 +41,8 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
 const allParts = [
   'lint',
   'install',
+  'readme',
+  'tutorial',
   'recipes',
   'wireguard',
   'address',
@@ -70,7 +77,18 @@ else await test(options.isolated);
 function prepare() {
   if (process.getuid?.() !== 0) fail('run it as root: it boots machines in directories of its own');
   const hasArm = parts.includes('arm');
-  const programs = ['debootstrap', 'systemd-nspawn', 'dpkg-deb', 'unshare', 'nsenter', 'ip', 'lintian'];
+  const programs = [
+    'debootstrap',
+    'systemd-nspawn',
+    'dpkg-deb',
+    'unshare',
+    'nsenter',
+    'ip',
+    'nft',
+    'curl',
+    'dpkg-scanpackages',
+    'lintian',
+  ];
   const missing = [
     ...[...programs, ...(hasArm ? ['qemu-aarch64-static'] : [])].filter(
       (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
@@ -131,6 +149,8 @@ async function test(out) {
       say('lintian has no errors');
     },
     install: () => tryInstallPage(site, { deb, archive }),
+    readme: () => tryReadme(site, image),
+    tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
     recipes: () => tryRecipes(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
@@ -146,7 +166,7 @@ async function test(out) {
       console.log(`${part} passed in ${Math.round((performance.now() - startedMs) / 1_000)} s`);
     } catch (error) {
       for (const machine of site.machines) {
-        const { output } = await machine.attempt("journalctl -q -n 15 -u 'seedling*'");
+        const { output } = await machine.attempt("journalctl -q -n 15 -u 'seedling*' -u grove-upgrade");
         console.error(`the log of ${machine.name}:\n${output}`);
       }
       throw error;

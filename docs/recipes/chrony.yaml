@@ -1,7 +1,7 @@
 # The time server of every machine. A server that does not answer within two minutes is undone.
 #
 # On the leader:
-#   seedling-ctl grove param set ntp-server 192.0.2.1
+#   seedling-ctl set ntp-server 192.0.2.1
 # On each machine:
 #   sudo seedling-ctl apps apply chrony.yaml
 app: chrony

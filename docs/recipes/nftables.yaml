@@ -3,8 +3,8 @@
 #
 # Needs: a node that is linked with another member, and a rule below for every other service
 # On the leader:
-#   seedling-ctl grove param set admin-net 192.0.2.0/24
-#   seedling-ctl grove param set grove-net 192.0.2.0/24
+#   seedling-ctl set admin-net 192.0.2.0/24
+#   seedling-ctl set grove-net 192.0.2.0/24
 # On each machine:
 #   sudo seedling-ctl apps apply nftables.yaml
 app: firewall

@@ -1,15 +1,9 @@
 # The SSH keys with which administrators log in as root, one a line. A list with a damaged key is not put in force. The keys in
 # root's own authorized_keys go on working.
 #
-# On the leader:
-#   seedling-ctl grove param set admin-keys --kind multiline --file admin-keys.txt
-# On each machine:
-#   sudo seedling-ctl apps apply ssh-keys.yaml
+# Needs: your public keys below. They are not a param, because a stolen leader could then choose them.
 app: ssh-keys
 user: root
-params:
-  - {name: keys, kind: multiline, required: true}
-follow: {keys: admin-keys}
 prepare:
   command:
     - sh
@@ -19,7 +13,8 @@ prepare:
 render:
   # For another account, write its name in place of root.
   - target: /etc/ssh/admin-keys.root
-    template: "{{{keys}}}\n"
+    template: |
+      ssh-ed25519 KEY_OF_AN_ADMINISTRATOR ana@example.org
     # ssh-keygen passes over a line that is no key, so its lines are counted.
     check:
       - sh

@@ -3,12 +3,12 @@
 #
 # Needs: a server that knows each machine's public key, and a node that is linked with another member
 # On the leader:
-#   seedling-ctl grove param set vpn-endpoint 192.0.2.1:51820
-#   seedling-ctl grove param set vpn-server-key "$(cat server.pub)"
-#   seedling-ctl grove param set vpn-server-address 10.77.0.1
-#   seedling-ctl grove param set vpn-networks 10.77.0.0/24
-#   seedling-ctl grove param set vpn-address 10.77.0.3/32 --on clinic-3
-#   seedling-ctl grove param set vpn-key --kind password --file clinic-3.key --on clinic-3
+#   seedling-ctl set vpn-endpoint 192.0.2.1:51820
+#   seedling-ctl set vpn-server-key "$(cat server.pub)"
+#   seedling-ctl set vpn-server-address 10.77.0.1
+#   seedling-ctl set vpn-networks 10.77.0.0/24
+#   seedling-ctl set vpn-address 10.77.0.3/32 --on clinic-3
+#   seedling-ctl set vpn-key --kind password --file clinic-3.key --on clinic-3
 # On each machine:
 #   sudo seedling-ctl apps apply wireguard.yaml
 app: wireguard

@@ -3,7 +3,7 @@
  * namespace on one bridge. The caller has its own network and mounts, so nothing reaches another machine.
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -14,6 +14,7 @@ import {
   readFileSync,
   rmdirSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -24,6 +25,8 @@ export const environment = {
   HOME: '/root',
   DEBIAN_FRONTEND: 'noninteractive',
 };
+/** Of the user who types the commands of the README and the tutorial. */
+export const home = '/srv/ana';
 const commandMsMax = 300_000;
 const pollMs = 1_000;
 /** Version 2 alone, or beside the hierarchy in which systemd tracks processes. */
@@ -60,7 +63,8 @@ export class Site {
       '-t',
       'overlay',
       '-o',
-      `lowerdir=${lower},upperdir=${upper},workdir=${work}`,
+      // A machine's `sync` would otherwise wait for the whole disk of the real machine.
+      `volatile,lowerdir=${lower},upperdir=${upper},workdir=${work}`,
       'none',
       root,
     ]);
@@ -69,11 +73,12 @@ export class Site {
 
   /**
    * @param {string} name
-   * @param {number} number the end of its address in 192.0.2.0/24
+   * @param {number} number the end of its address, in 192.0.2.0/24 or in the network of its router
    * @param {string} [base]
+   * @param {Router} [router]
    */
-  async boot(name, number, base) {
-    const machine = new Machine(name, number, this.makeRoot(name, base));
+  async boot(name, number, base, router) {
+    const machine = new Machine(name, number, this.makeRoot(name, base), router);
     machine.write('/etc/hostname', `${name}\n`);
     machine.write('/etc/hosts', `127.0.0.1 localhost ${name}\n`);
     machine.write('/etc/machine-id', `${number.toString(16).padStart(32, 'a')}\n`);
@@ -111,6 +116,44 @@ export class Site {
   }
 }
 
+/** A NAT with random ports, between the bridge and a private network. It lets in only answers. */
+export class Router {
+  /** @param {number} number the end of its public address */
+  constructor(number) {
+    this.space = `router${number}`;
+    this.network = `10.0.${number}`;
+    this.bridge = `lan${number}`;
+    ip(`netns add ${this.space}`, `link add ${this.bridge} type bridge`, `link set ${this.bridge} up`);
+    for (const [side, bridge, address] of [
+      ['outer', 'site', `192.0.2.${number}`],
+      ['inner', this.bridge, `${this.network}.1`],
+    ])
+      ip(
+        `link add ${side}${number} type veth peer ${side} netns ${this.space}`,
+        `link set ${side}${number} master ${bridge} up`,
+        `-n ${this.space} address add ${address}/24 dev ${side}`,
+        `-n ${this.space} link set ${side} up`,
+      );
+    const rules = `table ip router {
+      chain leaving { type nat hook postrouting priority srcnat; oifname outer masquerade random; }
+      chain arriving { type filter hook prerouting priority filter; iifname outer ct state new drop; }
+    }`;
+    const setUp = 'echo 1 >/proc/sys/net/ipv4/ip_forward; nft "$0"';
+    execFileSync('nsenter', [`--net=/run/netns/${this.space}`, 'sh', '-ec', setUp, rules]);
+  }
+
+  /**
+   * The page that a browser in the private network gets, or the error.
+   *
+   * @param {string} url
+   */
+  fetch(url) {
+    const argv = [`--net=/run/netns/${this.space}`, 'curl', '-fsS', '--max-time', '10', url];
+    const { stdout, stderr } = spawnSync('nsenter', argv, { env: environment, encoding: 'utf8' });
+    return (stdout + stderr).trim();
+  }
+}
+
 export class Machine {
   /** @type {import('node:child_process').ChildProcess | null} */
   #nspawn = null;
@@ -121,11 +164,13 @@ export class Machine {
    * @param {string} name
    * @param {number} number
    * @param {string} root
+   * @param {Router} [router]
    */
-  constructor(name, number, root) {
+  constructor(name, number, root, router) {
     this.name = name;
     this.number = number;
-    this.address = `192.0.2.${number}`;
+    this.router = router;
+    this.address = `${router?.network ?? '192.0.2'}.${number}`;
     this.root = root;
   }
 
@@ -141,13 +186,14 @@ export class Machine {
     ip(
       `netns add ${space}`,
       `link add ${port} type veth peer eth0 address ${mac} netns ${space}`,
-      `link set ${port} master site up`,
+      `link set ${port} master ${this.router?.bridge ?? 'site'} up`,
     );
     ip(
       `-n ${space} address add ${this.address}/24 dev eth0`,
       `-n ${space} link set eth0 up`,
       `-n ${space} link set lo up`,
     );
+    if (this.router !== undefined) ip(`-n ${space} route add default via ${this.router.network}.1`);
     for (const cgroup of this.#cgroups) mkdirSync(cgroup);
     const enter = this.#cgroups.map((cgroup) => `echo $$ >${cgroup}/cgroup.procs`).join('; ');
     const options = [
@@ -238,6 +284,24 @@ export class Machine {
     const { status, stdout, output } = await this.attempt(script);
     assert.equal(status, 0, `${this.name}$ ${script}\n${output}`);
     return stdout;
+  }
+
+  /**
+   * Runs a script as the user `ana` in her home, and throws when it ends with another exit code.
+   *
+   * @param {string} script
+   */
+  async type(script, exitCode = 0) {
+    const quoted = `'${script.replaceAll("'", `'\\''`)}'`;
+    // Without a terminal, a question such as that for a passphrase gets an empty answer.
+    const ended = await this.attempt(`cd ~ana; setsid --wait runuser -u ana -- bash -ec ${quoted}`);
+    assert.equal(ended.status, exitCode, `${this.name}$ ${script}\n${ended.output}`);
+    return ended;
+  }
+
+  /** @param {string} path */
+  modifiedMs(path) {
+    return statSync(this.#outside(path)).mtimeMs;
   }
 
   /** @param {string} words of `seedling-ctl` */

@@ -40,6 +40,11 @@ export async function foundGrove(leader, members) {
   for (const member of members) await member.shows('seedling-ctl grove members', new RegExp(member.name));
 }
 
+/** @param {string} name */
+export function readRecipe(name) {
+  return readFileSync(new URL(name, recipes), 'utf8');
+}
+
 /**
  * Copies a recipe into `/root`, and returns the commands of its first lines.
  *
@@ -47,7 +52,7 @@ export async function foundGrove(leader, members) {
  * @param {string} name
  */
 export function copyRecipe(machine, name) {
-  const text = readFileSync(new URL(name, recipes), 'utf8');
+  const text = readRecipe(name);
   machine.write(`${name}`, text);
   const under = (/** @type {string} */ heading) =>
     new RegExp(`^# ${heading}:\\n((?:#   .*\\n)+)`, 'm').exec(text)?.[1]?.replaceAll(/^# +/gm, '') ??
@@ -162,10 +167,24 @@ WantedBy=multi-user.target\n`,
   );
   say("an app changes the node's own settings, and a wrong log level is refused before the restart");
 
+  await leader.run(`for name in ana ben; do ssh-keygen -q -t ed25519 -N '' -f $name; done`);
+  const [ana, ben] = [leader.read('ana.pub'), leader.read('ben.pub')];
+  await member.run(`seedling-ctl apps trust '${ana.trim()}'`);
+  /** @param {readonly string[]} keys @param {number} exitCode */
+  const publishKeys = async (keys, exitCode) => {
+    const lines = keys.map((key) => `      ${key.trim()}`).join('\n');
+    leader.write(
+      'ssh-keys.yaml',
+      readRecipe('ssh-keys.yaml').replace(/^.*KEY_OF_AN_ADMINISTRATOR.*$/m, lines),
+    );
+    await leader.run('seedling-ctl apps sign ssh-keys.yaml --key ana');
+    await publish('app-ssh-keys --kind app --file ssh-keys.yaml --on clinic-3', exitCode);
+  };
   await leader.run(
-    `for name in ana ben; do ssh-keygen -q -t ed25519 -N '' -f $name; done; cp ana.pub admin-keys.txt`,
+    'cp -r /usr/share/doc/grove-node/docs/recipes .; seedling-ctl apps sign recipes --key ana',
   );
-  await follow('ssh-keys.yaml');
+  say('every recipe can be signed');
+  await publishKeys([ana], 0);
   const login = async (/** @type {string} */ key) =>
     (
       await leader.attempt(
@@ -173,13 +192,11 @@ WantedBy=multi-user.target\n`,
       )
     ).stdout;
   assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
-  await leader.run('(cat ben.pub; cut -c1-40 ana.pub) >damaged.txt');
-  await publish('admin-keys --file damaged.txt --timeout 20', 4);
+  await publishKeys([ben, ana.slice(0, 40)], 4);
   assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
-  await leader.run('seedling-ctl grove param set admin-keys --file ben.pub');
-  await member.shows('seedling-ctl grove mappings | grep ssh-keys', /in-sync/);
+  await publishKeys([ben], 0);
   assert.deepEqual([await login('ana'), await login('ben')], ['', 'clinic-3']);
-  say('the keys that the leader names log in over SSH, and a list with a damaged key changes nothing');
+  say('the keys in the signed text log in over SSH, and a list with a damaged key changes nothing');
 
   await follow('nftables.yaml');
   await member.reboot();

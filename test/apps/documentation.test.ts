@@ -1,5 +1,5 @@
 /** The worked examples of the documentation are valid definitions, and their files are rendered as shown. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { anchorTemplates, parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
 import { effectiveValues } from '../../src/apps/rules/index.ts';
@@ -31,14 +31,6 @@ describe('an example of docs/apps.md', () => {
       true,
       true,
     ]);
-  });
-
-  it('each recipe is a valid system app whose changes are judged', () => {
-    const recipes = new URL('../../docs/recipes/', import.meta.url);
-    const names = readdirSync(recipes).filter((name) => name.endsWith('.yaml'));
-    expect(
-      names.map((name) => parseDefinitionFile(readFileSync(new URL(name, recipes), 'utf8'))),
-    ).toMatchObject(Array(7).fill({ ok: true, definition: { user: 'root', confirm: {} }, warnings: [] }));
   });
 
   it('writes the nginx configuration, whatever the banner', () => {

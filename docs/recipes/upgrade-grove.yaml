@@ -1,0 +1,172 @@
+# Upgrades Grove's Debian package. If the new node does not link in time, or the power fails, the earlier package and data
+# come back. It never installs a lower version.
+#
+# Needs: 600 MiB free in /var/lib, and your version, address and hashes below. They are not params, because a stolen
+# leader could then choose the package.
+app: upgrade-grove
+user: root
+prepare:
+  command:
+    - sh
+    - -c
+    - hash curl || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y curl ca-certificates)
+  timeout_ms: 300000
+render:
+  - target: /var/lib/grove-upgrade/wanted
+    template: |
+      version=0.3.1-1
+      architecture=$(dpkg --print-architecture)
+      url=https://packages.example.org/grove-node_${version}_$architecture.deb
+      case $architecture in
+        amd64) sha256=SHA256_FOR_AMD64 ;;
+        arm64) sha256=SHA256_FOR_ARM64 ;;
+      esac
+      link_within_seconds=600
+      link_for_seconds=30
+      is_installed() { dpkg --compare-versions "$(dpkg-query -Wf '${Version}' grove-node)" ge "$version"; }
+    # A failed check changes nothing and is retried, so a download that a bad line cuts off goes on later.
+    check:
+      command:
+        - sh
+        - -euc
+        - |
+          . "$0"
+          if is_installed; then exit; fi
+          install -d -m 700 /var/lib/grove-upgrade
+          cd /var/lib/grove-upgrade
+          is_whole() { echo "$sha256  $sha256.deb" | sha256sum --check --status 2>/dev/null; }
+          find . -maxdepth 1 -name '*.deb' ! -name "$sha256.deb" -delete
+          fetch() { curl -fsSL --speed-time 120 --max-filesize 300M -o "$sha256.deb" "$@" "$url"; }
+          # curl ends with 33 when the server cannot continue a download.
+          is_whole || fetch --continue-at - || { test $? = 33 && fetch; } || exit
+          is_whole || { rm "$sha256.deb"; echo "$url has another SHA-256"; exit 1; }
+          test "$(dpkg-deb -W "$sha256.deb" | xargs)" = "grove-node $version" || { echo "$url is not $version"; exit 1; }
+        - "{{file}}"
+      timeout_ms: 3600000
+  - target: /var/lib/grove-upgrade/upgrade.sh
+    template: |
+      # Runs in grove-upgrade.service, again after a failure or a boot, until the directory `running` is renamed.
+      # The first run upgrades, and ends at any failure. Every later run finds the file `step`, and goes back.
+      cd /var/lib/grove-upgrade/running
+      . ./wanted
+      export DEBIAN_FRONTEND=noninteractive
+      package_state() { dpkg-query -Wf '${db:Status-Status} ${Version}' grove-node; }
+      stop_node() { systemctl stop seedlingd.service seedling-helper.socket seedling-helper.service || ! systemctl -q is-active seedlingd; }
+      apt_install() { timeout 20m apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@" ./new.deb; }
+      note() { echo "$1" >step; sync; }
+
+      # apt keeps no copy of an installed package, so one is built from its files.
+      save_package() {
+        mkdir -p tree/DEBIAN
+        dpkg-query -L grove-node | sed -n 's|^/||p' | tar -cf files.tar -C / --no-recursion --ignore-failed-read -T -
+        tar -xf files.tar -C tree
+        rm files.tar
+        dpkg-query -s grove-node | grep -Ev '^(Status|Config-Version):' >tree/DEBIAN/control
+        for name in $(dpkg-query --control-list grove-node); do
+          cp -p "$(dpkg-query --control-path grove-node "$name")" tree/DEBIAN/"$name"
+        done
+        dpkg-deb -Znone --build tree earlier.deb
+        rm -r tree
+        package_state >earlier-state
+      }
+
+      # The new helper must work too, or no later upgrade could mend it: on_change makes the file `helper-works`.
+      await_link() {
+        good=0 before=
+        deadline=$(($(cut -d. -f1 /proc/uptime) + link_within_seconds))
+        while test $good -lt "$link_for_seconds"; do
+          test "$(cut -d. -f1 /proc/uptime)" -lt $deadline
+          sleep 5
+          now=$(systemctl show -P InvocationID seedlingd)
+          if test -e helper-works && test "$now" = "$before" &&
+            timeout 20 seedling-ctl --data-dir /var/lib/seedling --json grove status | grep -q '"connected_peers": *[1-9]'
+          then good=$((good + 5)); else good=0; fi
+          before=$now
+        done
+      }
+
+      upgrade() {
+        note 'while it fetched dependencies'
+        apt_install --download-only || { apt-get update; apt_install --download-only; }
+        note 'while it saved the earlier package'
+        save_package
+        note 'while it saved the data'
+        stop_node
+        tar -cf data.part -C /var/lib seedling/. seedling-helper/.
+        sync
+        mv data.part data.tar
+        rm -f helper-works
+        note 'while it installed the package'
+        apt_install
+        note 'while it waited for the new node to start and link'
+        systemctl start seedlingd
+        await_link
+        rm -f "../$sha256.deb"
+      }
+
+      # The data come first: dpkg starts the earlier node, which would refuse a migrated database.
+      go_back() {
+        stop_node
+        mkdir -p /var/lib/seedling /var/lib/seedling-helper
+        find /var/lib/seedling/ /var/lib/seedling-helper/ -mindepth 1 -delete
+        tar -xf data.tar -C /var/lib --keep-directory-symlink
+        test "$(package_state)" = "$(cat earlier-state)" || dpkg --install --force-depends earlier.deb
+      }
+
+      if test ! -e step; then
+        upgrade
+      else
+        rm -rf tree files.tar data.part
+        test ! -e data.tar || go_back
+        systemctl reset-failed seedlingd || true
+        systemctl start --no-block seedlingd
+      fi
+      sync
+      mv -T ../running ../ended
+      sync
+      rm -f ./*.deb data.tar
+# The helper stops with the node, so a unit does the work. The unit runs copies, which no undo takes away. This command is
+# cut off when the node stops. The next node, new or earlier, runs it again and so learns the result.
+on_change:
+  command:
+    - sh
+    - -euc
+    - |
+      test "$REASON" != undo || exit 0
+      cd /var/lib/grove-upgrade
+      . ./wanted
+      await_unit() {
+        test -e running || return 0
+        touch running/helper-works
+        systemctl start grove-upgrade
+        while test -e running; do sleep 1; done
+      }
+      await_unit
+      if ! is_installed && ! cmp -s wanted ended/wanted; then
+        cat >/etc/systemd/system/grove-upgrade.service <<END
+      [Unit]
+      Description=Upgrade of Grove, or its way back
+      ConditionPathExists=$PWD/running
+      StartLimitIntervalSec=0
+      [Service]
+      ExecStart=/bin/sh -eu $PWD/running/upgrade.sh
+      Restart=on-failure
+      RestartSec=10
+      [Install]
+      WantedBy=multi-user.target
+      END
+        systemctl enable --quiet grove-upgrade
+        rm -rf next ended
+        mkdir -m 700 next
+        cp wanted upgrade.sh next
+        ln "$sha256.deb" next/new.deb
+        sync
+        mv next running
+        await_unit
+      fi
+      is_installed || echo "the upgrade to $version failed $(cat ended/step): see journalctl -u grove-upgrade" >&2
+      rm -rf ended
+      is_installed
+  timeout_ms: 3600000
+confirm:
+  command: [sh, -ec, '. /var/lib/grove-upgrade/wanted; is_installed']

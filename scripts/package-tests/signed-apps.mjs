@@ -1,0 +1,175 @@
+/** Goes on with the tutorial's grove: a wrong command, a new signing key and upgrades of Grove, with no command on a site. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { home, say, until } from './machines.mjs';
+import { readRecipe } from './recipes.mjs';
+import { save, serves } from './tutorial.mjs';
+
+/** @typedef {import('./machines.mjs').Machine} Machine */
+/** @typedef {import('./tutorial.mjs').Fleet} Fleet */
+
+const onTrial = '--on sites --try-on site-1 --bake 5s --promote';
+
+/**
+ * @param {Fleet} fleet
+ * @param {string} deb
+ */
+export async function trySignedApps(fleet, deb) {
+  await fleet.office.type('sudo seedling-ctl unset greeting --on site-2 --wait');
+  await tryWrongCommand(fleet);
+  await tryNewKey(fleet);
+  await tryUpgrades(fleet, deb);
+}
+
+/** @param {Fleet} fleet */
+async function tryWrongCommand(fleet) {
+  const good = fleet.laptop.read(`${home}/fleet/web.yaml`);
+  const wrong = `${good}on_change: [sh, -c, 'touch /srv/ran; systemctl stop nginx; ngnix']\n`;
+  await publish(fleet, wrong, { key: 'daily', exitCode: 4 });
+  await serves(fleet, '<h2>Hi</h2>');
+  assert.deepEqual(
+    fleet.sites.map(({ root }) => existsSync(join(root, 'srv/ran'))),
+    [true, false],
+  );
+  await settles(fleet);
+  say('a definition with a wrong command is undone on one site, and never reaches the other');
+}
+
+/** @param {Fleet} fleet */
+async function tryNewKey(fleet) {
+  const { laptop, sites } = fleet;
+  await laptop.type("ssh-keygen -q -t ed25519 -N '' -f .ssh/grove-new");
+  const keyOf = (/** @type {string} */ name) =>
+    laptop.read(`${home}/.ssh/grove-${name}.pub`).split(' ')[1] ?? '';
+  /** @param {number} serial @param {string} daily */
+  const list = (serial, daily) =>
+    readRecipe('app-signers.yaml')
+      .replace('# serial 1', `# serial ${serial}`)
+      .replace('KEY_FROM_THE_SAFE', keyOf('safe'))
+      .replace('KEY_FOR_DAILY_USE', keyOf(daily));
+  const atOnce = { key: 'safe', flags: '--on sites' };
+  await publish(fleet, list(2, 'new'), atOnce);
+  await publish(fleet, list(1, 'daily'), { ...atOnce, exitCode: 4 });
+  for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('daily')));
+  await publish(fleet, list(2, 'new'), atOnce);
+
+  const web = laptop.read(`${home}/fleet/web.yaml`);
+  assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'daily', exitCode: 4 }), /trust/);
+  await serves(fleet, '<h2>Hi</h2>');
+  await settles(fleet);
+  await publish(fleet, web.replaceAll('h2>', 'h3>'));
+  await serves(fleet, '<h3>Hi</h3>');
+  say('a signing key is replaced: the sites take the new key, and refuse the old key and the old list');
+}
+
+/**
+ * @param {Fleet} fleet
+ * @param {string} deb
+ */
+async function tryUpgrades(fleet, deb) {
+  const { office, sites } = fleet;
+  const [tried] = sites;
+  const newer = servePackage(fleet, deb, 1);
+  const runsNewer = async (/** @type {string} */ greeting) => {
+    await settles(fleet);
+    for (const machine of sites) assert.equal(packageOf(machine), `installed ${newer.version}`);
+    await office.type(`sudo seedling-ctl set greeting ${greeting} --wait --all`);
+    await serves(fleet, `<h3>${greeting}</h3>`);
+  };
+  const before = packageOf(tried);
+  await publish(fleet, newer.recipe.replace(/[0-9a-f]{64}/, '0'.repeat(64)), { exitCode: 4 });
+  assert.equal(packageOf(tried), before);
+  await settles(fleet);
+  say('a package with another hash is not installed');
+
+  await publish(fleet, newer.recipe);
+  await runsNewer('Upgraded');
+  say('Grove is upgraded to a newer package, on one site first');
+
+  const damage = 'echo damaged >/var/lib/seedling/grove.db; rm -f /var/lib/seedling/oi.key';
+  const faults = {
+    'damages its data and does not start': { 'usr/bin/seedlingd': `${damage}; exit 1` },
+    'starts and does not link': { 'usr/bin/seedlingd': 'export SEEDLING_LISTEN=127.0.0.1:7891' },
+  };
+  for (const [index, [fault, lines]] of Object.entries(faults).entries()) {
+    const broken = servePackage(fleet, deb, 2 + index, lines);
+    await publish(fleet, broken.recipe, { exitCode: 4 });
+    await runsNewer(`Back${index}`);
+    assert.deepEqual(
+      sites.map((machine) => machine.read('/var/log/dpkg.log').includes(broken.version)),
+      [true, false],
+    );
+    say(`a site comes back by itself from a package that ${fault}`);
+  }
+
+  const slow = servePackage(fleet, deb, 4, {
+    'DEBIAN/postinst': `${damage}; touch /srv/installing; sleep 600`,
+  });
+  const cutPower = async () => {
+    await until('dpkg is at work', async () => existsSync(join(tried.root, 'srv/installing')));
+    await tried.cutPower();
+    assert.equal(packageOf(tried), `half-configured ${slow.version}`);
+    await tried.boot();
+  };
+  await Promise.all([publish(fleet, slow.recipe, { exitCode: 4 }), cutPower()]);
+  await runsNewer('Restarted');
+  say('a site comes back by itself from a power cut in the middle of dpkg');
+}
+
+/**
+ * Signs a definition on the laptop, publishes it on the leader, and returns what the wait for it printed.
+ *
+ * @param {Fleet} fleet
+ * @param {string} definition
+ */
+async function publish({ laptop, office }, definition, { key = 'new', flags = onTrial, exitCode = 0 } = {}) {
+  const app = /^app: (.*)$/m.exec(definition)?.[1];
+  await save(laptop, `${app}.yaml`, definition);
+  await laptop.type(`seedling-ctl apps sign ${app}.yaml --key .ssh/grove-${key}; scp ${app}.yaml* office:`);
+  const command = `sudo seedling-ctl set app-${app} --kind app --file ${app}.yaml ${flags} --wait`;
+  return (await office.type(command, exitCode)).output;
+}
+
+/** @param {Fleet} fleet */
+function settles({ office }) {
+  return office.shows('seedling-ctl rollout --wait --all && echo settled', /settled\n$/);
+}
+
+/**
+ * Serves the package under a higher version, and returns the recipe that installs it.
+ *
+ * @param {Fleet} fleet
+ * @param {string} deb
+ * @param {number} number is added to the version
+ * @param {{ readonly [script: string]: string }} [firstLines] to put at the start of the package's scripts
+ */
+function servePackage({ served }, deb, number, firstLines = {}) {
+  const tree = join(served, 'tree');
+  /** @param {string} path @param {RegExp} part @param {string} text */
+  const replace = (path, part, text) =>
+    writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(part, text));
+  const version = `${execFileSync('dpkg-deb', ['--field', deb, 'Version'], { encoding: 'utf8' }).trim()}.${number}`;
+  execFileSync('dpkg-deb', ['--raw-extract', deb, tree]);
+  replace('DEBIAN/control', /^Version: .*$/m, `Version: ${version}`);
+  for (const [script, line] of Object.entries(firstLines)) replace(script, /\n/, `\n${line}\n`);
+  const file = join(served, `grove-node_${version}_amd64.deb`);
+  execFileSync('dpkg-deb', ['--root-owner-group', '-Znone', '--build', tree, file], { stdio: 'pipe' });
+  rmSync(tree, { recursive: true });
+  const recipe = readRecipe('upgrade-grove.yaml')
+    .replace(/version=.*/, `version=${version}`)
+    .replace('https:', 'http:')
+    .replace('SHA256_FOR_AMD64', createHash('sha256').update(readFileSync(file)).digest('hex'))
+    .replace('link_within_seconds=600', 'link_within_seconds=60')
+    .replace('link_for_seconds=30', 'link_for_seconds=5');
+  return { version, recipe };
+}
+
+/** @param {Machine} machine */
+function packageOf({ root }) {
+  const query = [`--admindir=${root}/var/lib/dpkg`, '--status', 'grove-node'];
+  const status = execFileSync('dpkg-query', query, { encoding: 'utf8' });
+  return [/^Status: .* (.*)$/m, /^Version: (.*)$/m].map((field) => field.exec(status)?.[1]).join(' ');
+}

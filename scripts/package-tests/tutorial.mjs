@@ -1,0 +1,166 @@
+/**
+ * Runs docs/tutorial.md as it stands, as a user with sudo. The leader and each site are behind a NAT of their own.
+ * After the pasted line no command runs on a site: the test reads its disk, and asks its web server from its router.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { environment, home, Router, say, until } from './machines.mjs';
+import { PageBlocks } from './page-blocks.mjs';
+
+/** @typedef {import('./machines.mjs').Machine} Machine */
+/** @typedef {import('./machines.mjs').Site} Site */
+/** @typedef {Awaited<ReturnType<typeof bootFleet>>} Fleet */
+
+/**
+ * @param {Site} site
+ * @param {string} deb
+ */
+export async function tryTutorial(site, deb) {
+  const page = new PageBlocks('docs/tutorial.md');
+  const fleet = await bootFleet(site, deb);
+  const { laptop, office, hub, sites } = fleet;
+  const next = (/** @type {Machine} */ machine, exitCode = 0) =>
+    machine.type(page.take(`on ${machine.name}`), exitCode);
+
+  const install = page.take('on every machine');
+  await Promise.all(site.machines.map((machine) => machine.type(install)));
+  await next(laptop);
+  await next(office);
+  const fingerprint = find(/^[0-9a-f]{64}$/m, await next(hub));
+  const invited = await office.type(page.take('on office').replace('FINGERPRINT', fingerprint));
+  await hub.type(page.take('on hub').replace('INVITE', find(/grove1:\S+/, invited)));
+  say('a leader behind NAT adds a hub');
+
+  await next(laptop);
+  for (const file of ['fleet/web.yaml', 'fleet/settings.yaml']) await save(laptop, file, page.take(file));
+  await next(laptop);
+  const shown = page.take('on site-1 and site-2').trim();
+  const line = find(
+    new RegExp(shown.replace('join', '(?:grove )?join').replaceAll(/[A-Z_]{5,}/g, '.+')),
+    await next(office),
+  );
+  for (const machine of sites) {
+    assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
+    await machine.type(line);
+  }
+  await next(office);
+  assert.deepEqual(pagesOf(fleet), ['<h1>Hello</h1>', '<h1>Hello</h1>']);
+  say('after one pasted line, two sites behind NAT install nginx and serve the page');
+
+  await next(office);
+  assert.deepEqual(pagesOf(fleet), ['<h1>Good morning</h1>', '<h1>Good morning</h1>']);
+  await next(laptop);
+  const writtenMs = sites[1].modifiedMs('/etc/nginx/conf.d/web.conf');
+  assert.match((await next(office, 4)).output, /site-1/);
+  await serves(fleet, '<h1>Good morning</h1>');
+  assert.match(sites[0].read('/var/log/nginx/error.log'), /htlm/);
+  assert.equal(sites[1].modifiedMs('/etc/nginx/conf.d/web.conf'), writtenMs);
+  say('a bad release is undone on one site, and never reaches the other');
+
+  await next(laptop);
+  await Promise.all([next(office), serves(fleet, '<h2>Hello</h2>', '<h1>Good morning</h1>')]);
+  assert.deepEqual(pagesOf(fleet), ['<h2>Hello</h2>', '<h2>Hello</h2>']);
+  page.assertAllTaken();
+  say('a changed template is tried on one site and promoted');
+
+  await office.type(new PageBlocks('README.md').take('on the leader'));
+  assert.deepEqual(pagesOf(fleet), ['<h2>Hi</h2>', '<h2>Kia ora</h2>']);
+  say('the first commands of the README change the pages');
+  return fleet;
+}
+
+/**
+ * @param {Site} site
+ * @param {string} deb
+ */
+async function bootFleet(site, deb) {
+  const bare = makeLayerWithoutNginx(site);
+  const officeRouter = new Router(101);
+  const [laptop, office, hub, ...sites] = await Promise.all([
+    site.boot('laptop', 2, bare, officeRouter),
+    site.boot('office', 3, bare, officeRouter),
+    site.boot('hub', 7),
+    site.boot('site-1', 11, bare, new Router(111)),
+    site.boot('site-2', 12, bare, new Router(112)),
+  ]);
+  const served = join(hub.root, 'var/www/html');
+  writeRepository(served, site.debian);
+  for (const machine of site.machines) {
+    machine.write('/etc/apt/sources.list', 'deb [trusted=yes] http://packages.example.org/ ./\n');
+    machine.write('/etc/sudoers.d/ana', 'ana ALL=(ALL) NOPASSWD: ALL\n');
+    await machine.run(`useradd --create-home --home-dir ${home} --password '*' ana
+      echo ${hub.address} hub.example.org packages.example.org >>/etc/hosts`);
+    cpSync(deb, join(machine.root, home, basename(deb)));
+  }
+  await laptop.run(`echo ${office.address} office >>/etc/hosts`);
+  await laptop.type(
+    "mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan office >.ssh/known_hosts",
+  );
+  office.write(`${home}/.ssh/authorized_keys`, laptop.read(`${home}/.ssh/id_ed25519.pub`));
+  for (const { address } of [office, ...sites])
+    assert.notEqual((await hub.attempt(`ping -c 1 -W 1 ${address}`)).status, 0);
+  return { laptop, office, hub, sites, served };
+}
+
+/** @param {Site} site */
+function makeLayerWithoutNginx(site) {
+  const root = site.makeRoot('without-nginx');
+  execFileSync('chroot', [root, 'sh', '-ec', "apt-get purge --yes '*nginx*'; apt-get clean"], {
+    env: environment,
+    stdio: 'pipe',
+  });
+  execFileSync('umount', [root]);
+  return join(root, '../upper');
+}
+
+/**
+ * A repository for apt, with the packages of nginx that debootstrap has fetched.
+ *
+ * @param {string} directory
+ * @param {string} debian
+ */
+function writeRepository(directory, debian) {
+  const archives = join(debian, 'var/cache/apt/archives');
+  mkdirSync(directory, { recursive: true });
+  for (const name of readdirSync(archives).filter((file) => file.startsWith('nginx')))
+    cpSync(join(archives, name), join(directory, name));
+  const index = execFileSync('dpkg-scanpackages', ['.'], { cwd: directory, stdio: 'pipe' });
+  writeFileSync(join(directory, 'Packages'), index);
+}
+
+/**
+ * @param {Machine} machine
+ * @param {string} path in the user's home
+ * @param {string} text
+ */
+export function save(machine, path, text) {
+  return machine.type(`cat >${path} <<'END_OF_FILE'\n${text}END_OF_FILE`);
+}
+
+/**
+ * Waits until the two sites serve these pages.
+ *
+ * @param {Fleet} fleet
+ * @param {string} first
+ */
+export function serves(fleet, first, second = first) {
+  return until(
+    () => `the sites serve ${first} and ${second}, and not ${pagesOf(fleet).join(' and ')}`,
+    async () => pagesOf(fleet).join() === [first, second].join(),
+  );
+}
+
+/** @param {Fleet} fleet */
+function pagesOf({ sites }) {
+  return sites.map(({ router, address }) => router?.fetch(`http://${address}:8080/`));
+}
+
+/**
+ * @param {RegExp} pattern
+ * @param {{ readonly output: string }} printed
+ */
+function find(pattern, { output }) {
+  return pattern.exec(output)?.[0] ?? assert.fail(`${pattern} is not in:\n${output}`);
+}
