@@ -369,9 +369,9 @@ export interface NodeControl extends TrialControl {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /**
    * On the leader: members whose program knows no groups, own values or trials. Waits a few seconds for the first report of a
-   * linked member.
+   * linked member. With `app-kind`: those whose program knows no signed apps.
    */
-  olderMembers(): Promise<readonly NamedMember[]>;
+  olderMembers(feature?: 'levels' | 'app-kind'): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

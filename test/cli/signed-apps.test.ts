@@ -1,6 +1,6 @@
 /** Signing on a laptop, trusting on a machine, and publishing signed apps, with the real ssh-keygen. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -156,12 +156,18 @@ describe('on the leader', () => {
     expect((await run('params --all')).stdout).toContain(`${digest.slice(0, 12)} by SHA256:`);
   });
 
+  it('the example repository can be signed and applied', async () => {
+    cpSync(new URL('../../docs/example-repository', import.meta.url), laptop.path, { recursive: true });
+    await sign();
+    expect((await apply()).stdout).toMatch(/app-motd.*app-nginx.*published/s);
+  });
+
   // i[verify signing.line]
   it('the line for a new machine trusts the named keys without their comments, and joins', async () => {
     write('signers', `${key.publicKey} "$(id)"\r\n`);
     const { stdout, stderr } = await run(`grove token create --signer ${at('signers')}`);
     expect(stderr).toContain(
-      `sudo seedling-ctl apps trust "${key.publicKey.replace(/ key$/, '')}" && sudo seedling-ctl grove join ${stdout}`,
+      `sudo seedling-ctl apps trust "${key.publicKey.replace(/ key$/, '')}" && sudo seedling-ctl join ${stdout}`,
     );
   });
 });

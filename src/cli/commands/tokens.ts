@@ -31,7 +31,7 @@ export function addTokenCommands(grove: Command, run: Run): void {
       example(
         'seedling-ctl grove token create',
         'seedling-ctl grove token create --uses 50 --expires 2h --label-prefix clinic- --group north',
-        'seedling-ctl grove token create --group web --signer app-signers',
+        'seedling-ctl token create --group web --signer app-signers',
       ),
     )
     .action(run(create));

@@ -4,6 +4,8 @@ import type { ChangeControl, UnfollowedName } from '../../operator/change-contro
 import type { HistoryEntry } from '../../operator/index.ts';
 import {
   allValues,
+  appObstacle,
+  arrivingApps,
   type Concern,
   changedNames,
   concernsOf,
@@ -18,6 +20,7 @@ import {
   placeOf,
   type RelayState,
   retryOf,
+  willFollow,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
 import { editDistance, oneEditAway } from '../../text/index.ts';
@@ -111,13 +114,19 @@ function concerns(
   changes: readonly HistoryChange[],
 ): readonly Concern[] {
   const { known } = knownReports(parts);
-  if (!followsAnything(known) || after.leader_fp !== parts.ownFingerprint) return [];
+  if (
+    !(followsAnything(known) || changes.some((one) => 'kind' in one && one.kind === 'app')) ||
+    after.leader_fp !== parts.ownFingerprint
+  )
+    return [];
   const own = parts.store.apps.followedParams();
   // Most members run the same apps, so each different list is searched once for a name.
   const found = new Map<string, Map<string, boolean>>();
   return concernsOf({ before, after }, changes, (fingerprint, name) => {
-    if (fingerprint === parts.ownFingerprint) return own.includes(name);
     const report = known.get(fingerprint)?.report;
+    if (appObstacle(report) === null && willFollow(arrivingApps(before, after, fingerprint), name))
+      return true;
+    if (fingerprint === parts.ownFingerprint) return own.includes(name);
     if (report === undefined) return null;
     const { follows, hasAllFollows } = detailsOf(report);
     const byName = found.get(follows) ?? new Map<string, boolean>();

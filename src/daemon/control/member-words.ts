@@ -209,6 +209,15 @@ function describeFailing(
   const head = 'has the new version, but';
   const upgradeNeeded = problemTable['upgrade-needed'].ofMember(machine);
   if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
+  if (cause === 'no-app-kind')
+    return described(head, {
+      reason: 'its older program cannot run the signed apps that are assigned to it',
+      next: upgradeNeeded.next,
+    });
+  if (cause === 'no-signers') {
+    const next = say`${runOn(machine, 'apps trust', 'KEY')} as root, or exempt it with an empty value`;
+    return described(head, { reason: 'it has no signers, so it runs no signed app', next });
+  }
   if (cause === 'no-levels') {
     const reason = "its program knows no groups, own values or trials, and takes the grove's values";
     return described(head, { reason, next: upgradeNeeded.next });

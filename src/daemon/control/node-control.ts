@@ -94,7 +94,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     },
     preview: (change, secretValues = []) => system.preview(change, secretValues),
     openSecret: (payload, secret) => system.openSecret(payload, secret),
-    olderMembers: () => olderMembers(parts),
+    olderMembers: (feature) => olderMembers(parts, feature),
     execute: (command, actor) =>
       command.type === 'withdraw'
         ? named.withdraw(command.requestId)

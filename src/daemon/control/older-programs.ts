@@ -1,4 +1,4 @@
-/** Finds the members whose program knows no groups, own values or trials. */
+/** Finds the members whose program lacks a feature: levels, or the kind `app`. */
 import { verdictsOf } from '../../../actors/index.ts';
 import type { NamedMember } from '../../operator/index.ts';
 import { detailsOf, type JudgedMember } from '../../protocol/index.ts';
@@ -10,7 +10,10 @@ const lookEveryMs = 50;
 
 // i[impl settings.older-known]
 /** Empty on a node that does not lead. A script can name a member before the report that follows its join has arrived. */
-export async function olderMembers(parts: ControlSources): Promise<readonly NamedMember[]> {
+export async function olderMembers(
+  parts: ControlSources,
+  feature = 'levels',
+): Promise<readonly NamedMember[]> {
   if (parts.system.standing?.role !== 'leader') return [];
   let unreported = linkedWithoutReport(parts);
   for (
@@ -23,7 +26,7 @@ export async function olderMembers(parts: ControlSources): Promise<readonly Name
   }
   const older = new Set(unreported.filter((member) => !sendsReports(member)).map(({ fp }) => fp));
   for (const [fingerprint, { report }] of knownReports(parts).known) {
-    if (detailsOf(report).features?.includes('levels') !== true) older.add(fingerprint);
+    if (detailsOf(report).features?.includes(feature) !== true) older.add(fingerprint);
   }
   older.delete(parts.ownFingerprint);
   const members = older.size === 0 ? [] : (currentPayload(parts)?.members ?? []);

@@ -6,6 +6,7 @@ import {
   bakeLeftMs,
   ctlStep,
   diffPayloads,
+  endedApps,
   failsOtherwise,
   formatTimestamp,
   type JudgedMember,
@@ -236,12 +237,27 @@ function keptValuesNote(
   current: Payload,
 ): string | null {
   const chosen = new Set(trial.members);
-  const kept = judged
-    .filter(({ fp }) => chosen.has(fp))
-    .flatMap((member) => keptNames(member, payload, current).map((name) => ({ name, label: member.label })));
-  if (kept.length === 0) return null;
-  const all = (field: 'name' | 'label') => listText([...new Set(kept.map((one) => one[field]))].sort(), '');
-  return `There is no earlier value of ${all('name')} for ${all('label')}: apps that took the tried value keep it until you set another.`;
+  const testers = judged.filter(({ fp }) => chosen.has(fp));
+  const note = (namesOf: typeof keptNames, words: (names: string, labels: string) => string) => {
+    const kept = testers.flatMap((member) =>
+      namesOf(member, payload, current).map((name) => ({ name, label: member.label })),
+    );
+    const all = (field: 'name' | 'label') => listText([...new Set(kept.map((one) => one[field]))].sort(), '');
+    return kept.length === 0 ? [] : [words(all('name'), all('label'))];
+  };
+  const notes = [
+    ...note(
+      keptNames,
+      (names, labels) =>
+        `There is no earlier value of ${names} for ${labels}: apps that took the tried value keep it until you set another.`,
+    ),
+    ...note(
+      endedApps,
+      (names, labels) =>
+        `There is no earlier definition of ${names} for ${labels}: the packages and the confirmed files stay there.`,
+    ),
+  ];
+  return notes.length === 0 ? null : notes.join(' ');
 }
 
 /** As they stood when the trial ended, if this process has judged them. */

@@ -6,6 +6,7 @@ import {
   refuseWithSteps,
   say,
   step,
+  usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
 import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
@@ -78,7 +79,7 @@ async function aboutMember(
   const refusal =
     outdatedMembers(call, isForced, 'follow another leader') ??
     (isForced ? null : await refuseUnheard(call, asked, found.value)) ??
-    (await refuseWithoutLevels(call, asked, found.value, isForced));
+    (await refuseOlderProgram(call, asked, found.value, isForced));
   const changed = refusal ?? (await change(call, asked, options, numbered));
   const kept = grantsLead(asked) ? call.control.recoveryKey?.kept() : null;
   if (!changed.ok || kept == null) return changed;
@@ -107,7 +108,7 @@ async function refuseUnheard(
 
 // i[impl settings.older-leader]
 /** A valid token with groups counts as a use, because the next machine that comes with it makes the groups. */
-async function refuseWithoutLevels(
+async function refuseOlderProgram(
   { control, enrolment }: MethodCall,
   asked: Change,
   member: Named,
@@ -118,14 +119,16 @@ async function refuseWithoutLevels(
   const isAskedOfLeader =
     held.ok && held.value.leader_fp === control.ownFingerprint && fingerprint !== control.ownFingerprint;
   if (!grantsLead(asked) || !isAskedOfLeader) return null;
-  if (!usesLevels(held.value) && !enrolment.desk.hasTokenWithGroups) return null;
+  const hasApps = usesApps(held.value);
+  if (!hasApps && !usesLevels(held.value) && !enrolment.desk.hasTokenWithGroups) return null;
   const isKnown = isForced || (await control.isHeardSoon(fingerprint, { byReport: true }));
-  const older = await control.olderMembers();
-  if (older.some((known) => known.fingerprint === fingerprint)) return refuseOlderLeader(member);
+  const older = await control.olderMembers(hasApps ? 'app-kind' : 'levels');
+  if (older.some((known) => known.fingerprint === fingerprint))
+    return refuseOlderLeader(member, hasApps ? 'knows no signed apps' : undefined);
   if (isKnown) return null;
   return refuseWithSteps(
     'requirements_invalid',
-    say`${label} has not reported yet, so its program may be too old to lead a grove with groups, own values or a trial: wait until ${step('grove members')} shows it as up to date, or use --force`,
+    say`${label} has not reported yet, so its program may be too old to lead a grove with ${hasApps ? 'signed apps' : 'groups, own values or a trial'}: wait until ${step('grove members')} shows it as up to date, or use --force`,
     { never_heard: fingerprint, needs_force: true },
   );
 }

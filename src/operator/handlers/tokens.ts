@@ -1,7 +1,6 @@
 /** The methods `/grove/token/…`: tokens with which new machines join without a typed fingerprint. */
 
 import {
-  allValues,
   decodeEnrolmentToken,
   enrolmentTokenId,
   hashOfSecret,
@@ -9,6 +8,7 @@ import {
   newcomerProblem,
   parseAppSigners,
   refuseField,
+  usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
@@ -108,7 +108,7 @@ async function checkGroups(
 /** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */
 function signerNotes({ control }: MethodCall): readonly string[] {
   const held = control.version();
-  return held.ok && allValues(held.value).some(({ kind }) => kind === 'app')
+  return held.ok && usesApps(held.value)
     ? [
         'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.',
       ]

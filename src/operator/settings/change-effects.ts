@@ -8,6 +8,7 @@ import {
   listedValue,
   printable,
   readableValues,
+  willFollow,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Value } from '../../protocol/types.ts';
 import { naturalOrder, secretIn } from '../../text/index.ts';
@@ -31,7 +32,10 @@ export function unfollowedNames(
   );
   if (names.size === 0) return {};
   for (const { name } of [...allValues(before), ...(before.trial?.set ?? [])]) names.delete(name);
-  const unfollowed = control?.unfollowed([...names]) ?? [];
+  const apps = changes.flatMap((one) =>
+    one.change === 'param-set' && one.kind === 'app' ? [[one.name, one.new_value ?? ''] as const] : [],
+  );
+  const unfollowed = control?.unfollowed([...names].filter((name) => !willFollow(apps, name))) ?? [];
   return unfollowed.length === 0 ? {} : { unfollowed };
 }
 

@@ -62,10 +62,10 @@ export function olderProgramNotes(named: readonly NamedMember[]): readonly strin
 
 // i[impl settings.older-leader]
 /** No option overrides this: the older program refuses to draft on a payload with parts that it does not know. */
-export function refuseOlderLeader({ fingerprint, label }: NamedMember): Refused {
+export function refuseOlderLeader({ fingerprint, label }: NamedMember, lacks = lacking): Refused {
   return refuse(
     'requirements_invalid',
-    `the program on ${label} ${lacking}, so it could not lead this grove, which uses them: upgrade it first`,
+    `the program on ${label} ${lacks}, so it could not lead this grove, which uses them: upgrade it first`,
     { outdated: [fingerprint] },
   );
 }
@@ -94,7 +94,7 @@ function levelsGiven(change: HistoryChange): readonly string[] {
   return on === undefined ? [] : [on];
 }
 
-function labelsOf(members: readonly NamedMember[]): string {
+export function labelsOf(members: readonly NamedMember[]): string {
   return members
     .map(({ label }) => label)
     .sort()

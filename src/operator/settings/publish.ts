@@ -19,6 +19,7 @@ import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { regroupedNotes, unfollowedNames } from './change-effects.ts';
+import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
 import { refuseBadApps } from './signed-values.ts';
@@ -114,8 +115,9 @@ export async function publishChange(
 ): Promise<PublishVerdict> {
   const { control } = call;
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
+  const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
   const held = control.version();
-  const isGuarded = older.length > 0 && options.force !== true;
+  const isGuarded = older.length + withoutApps.length > 0 && options.force !== true;
   if (options.dry_run === true || isGuarded) {
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
@@ -124,7 +126,11 @@ export async function publishChange(
       after.value === null
         ? { changes: [] }
         : describe(call, wanted, held.value, after.value, older, options);
-    const refusal = isGuarded && after.value !== null ? refuseOlder(older, after.value, told.changes) : null;
+    const refusal =
+      isGuarded && after.value !== null
+        ? (refuseOlderApps(withoutApps, held.value, after.value) ??
+          refuseOlder(older, after.value, told.changes))
+        : null;
     if (refusal !== null) return refusal;
     if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
   }

@@ -11,10 +11,12 @@
  * What must always hold: a change is confirmed only while each of its values is in force and a member that gets the value has
  * confirmed it. If any of those members is known to follow the param, the confirmation has to come from one that follows it.
  */
+
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
 import { allValues, differenceOf, placeKey } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import type { Payload, Place, Version } from '../types.ts';
+import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
 import { detailsOf, failsApartFrom, listsName, type ReportDetails } from './report-details.ts';
@@ -130,7 +132,13 @@ function cohortsOf(change: AwaitedChange, now: GroveNow): readonly Cohort[] {
     const member = present.get(fp);
     const details = member?.evidence.heard ? detailsOf(member.evidence.heard.report) : null;
     const role = fp === now.payload.leader_fp ? 'leader' : roleOf(member);
-    const key = [likenessOf(fp), role, details?.follows, details?.hasAllFollows].join();
+    const key = [
+      likenessOf(fp),
+      role,
+      details?.follows,
+      details?.hasAllFollows,
+      member?.evidence.assigned,
+    ].join();
     const cohort: Cohort = cohorts.get(key) ?? {
       ...shareOf(fp),
       ...(role === 'revoked' && { names: [] }),
@@ -244,7 +252,8 @@ function witnessesOf({
 }
 
 /** Null when the members have not said. */
-function follows({ details }: Cohort, names: readonly string[]): boolean | null {
+function follows({ details, members }: Cohort, names: readonly string[]): boolean | null {
+  if (members[0]?.evidence.assigned?.some((name) => names.includes(name))) return true;
   if (details === null) return null;
   return names.some((name) => listsName(details.follows, name)) || (details.hasAllFollows ? false : null);
 }
@@ -259,7 +268,8 @@ function hasConfirmed(
   if (verdict.hasConfirmed) return true;
   const report = evidence.heard?.report;
   // Every other cause is a doubt about the report itself, such as a copied key or a program that does not understand the version.
-  const isDoubted = verdict.cause !== null && verdict.cause !== 'cut-off';
+  const isDoubted = verdict.cause !== null && verdict.cause !== 'cut-off' && !isAppObstacle(verdict.cause);
+  if (cannotRunAny(evidence, names)) return false;
   if (report === undefined || report.seq < seq || isDoubted || evidence.lacksKey) return false;
   const { features, waitingFollows } = detailsOf(report);
   if (features === null || report.problems.some((code) => blindingProblems.includes(code))) return false;

@@ -1,11 +1,14 @@
 /** Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the members. */
+
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import { isMesh } from '../dialling/index.ts';
+import { assignedApps, usesApps } from '../levels/assigned-apps.ts';
 import { membersAwaitingKeys } from '../levels/level-secrets.ts';
 import { usesLevels } from '../levels/places.ts';
 import { identityConflictMs } from '../limits.ts';
 import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type { Member, Payload, ReportFacts } from '../types.ts';
+import { withoutKindComplaint } from './app-readiness.ts';
 import { findCutOffs } from './cut-off.ts';
 import { type Loss, lossesOf } from './member-losses.ts';
 import {
@@ -60,6 +63,7 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
   const needsKey = secretsOf(payload).some((secret) => secret.for === undefined);
   const keys = needsKey ? groveKeyOf(payload)?.keys : undefined;
   const ofLevels = usesLevels(payload) ? levelNeedsOf(payload) : null;
+  const hasApps = usesApps(payload);
   const unheard = unheardPredecessor(grove);
   const presences = payload.members.map(({ fp, label }) => {
     const presence =
@@ -77,6 +81,8 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       hasConflict: conflicts.has(fp),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...presence,
+      ...(hasApps && { assigned: [...assignedApps(payload, fp).keys()] }),
+      ...(hasApps && !wanted.needsFeatures && { heard: withoutKindComplaint(presence.heard) }),
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),
     };
     const verdict = judgeMember(evidence, wanted, nowMs);

@@ -13,6 +13,7 @@
 
 import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
+import { appObstacle } from './app-readiness.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
 
@@ -48,6 +49,9 @@ export type VerdictCause =
   | 'upgrade-needed'
   /** The member's program takes the grove's values where a group, the member itself or a trial has others. */
   | 'no-levels'
+  /** A signed app is assigned to the member, whose program knows none, or whose machine trusts no signer. */
+  | 'no-app-kind'
+  | 'no-signers'
   /** The payload has a secret for this member, and no key to it yet. */
   | 'no-key'
   /** The last report is from another process than the one that is linked. */
@@ -100,6 +104,8 @@ export interface MemberEvidence {
   readonly lacksKey: boolean;
   /** Absent in a grove without groups, own values and a trial. `concerned`: the member needs a program that knows them. */
   readonly levels?: 'concerned' | 'unconcerned';
+  /** The params of the signed apps that are assigned to the member. Absent in a grove without signed apps. */
+  readonly assigned?: readonly string[];
 }
 
 export interface PublishedVersion {
@@ -160,7 +166,7 @@ function verdict(
 
 /** The member holds the newest payload. A program that sends no reports says nothing of its apps. */
 function judgeHolder(
-  { heard, lacksKey, levels }: MemberEvidence,
+  { heard, lacksKey, levels, assigned = [] }: MemberEvidence,
   wanted: Wanted,
   nowMs: number,
 ): MemberVerdict {
@@ -171,6 +177,9 @@ function judgeHolder(
   if (levels !== undefined && heard === null) return verdict('failing', sinceMs, 'upgrade-needed');
   if (levels === 'concerned' && heard !== null && !knowsLevels(heard.report))
     return verdict('failing', sinceMs, 'no-levels');
+  // i[impl signing.up-to-date]
+  const obstacle = assigned.length === 0 ? null : appObstacle(heard?.report);
+  if (obstacle !== null) return verdict('failing', sinceMs, obstacle);
   if (lacksKey) {
     // The leader publishes the key by itself, soon after the member's first report.
     const isDue = nowMs - (sinceMs ?? wanted.newest.publishedMs) < linkedWithinMs;

@@ -9,7 +9,7 @@ import { isObject } from '../payload/payload.ts';
 import type { Json, ReportFacts } from '../types.ts';
 
 /** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
-export const programFeatures: readonly string[] = ['details', 'levels', 'retry'];
+export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry'];
 
 /** Why one app does not run with the grove's values. */
 export interface AppTrouble {

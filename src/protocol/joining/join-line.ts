@@ -6,7 +6,7 @@ import type { SignerKey } from '../payload/signed-app.ts';
 export function joinLine(
   token: string,
   signers: readonly SignerKey[],
-  join = 'sudo seedling-ctl grove join',
+  join = 'sudo seedling-ctl join',
 ): string {
   const keys = signers.map(({ key }) => `"${key}"`).join(' ');
   // The token comes from the leader, and root's shell reads the line. A real token has none of these characters.

@@ -1,7 +1,10 @@
 /** How members stand after a trial has ended. `tried` is the last payload that had the trial. */
+import { cannotRunAny, isAppObstacle } from '../gossip/app-readiness.ts';
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
 import { countFollowers, detailsOf, failsApartFrom } from '../gossip/report-details.ts';
+import { arrivingApps, assignedApps } from '../levels/assigned-apps.ts';
 import { changedNames, readableValues, triedNames } from '../levels/member-values.ts';
+import { withoutTrial } from '../levels/places.ts';
 import type { Payload } from '../types.ts';
 
 // g[impl trial.other-failures]
@@ -10,9 +13,11 @@ export function failsOtherwise({ fp, evidence, verdict }: JudgedMember, tried: P
   const { trial, ...before } = tried;
   const report = evidence.heard?.report;
   if (trial === undefined || report === undefined) return false;
-  if (verdict.state !== 'failing' || verdict.cause !== null) return false;
+  if (verdict.state !== 'failing' || (verdict.cause !== null && !isAppObstacle(verdict.cause))) return false;
   if (report.apps.waiting > 0 || report.problems.includes('upgrade-needed')) return false;
-  return failsApartFrom(report, changedNames(before, { ...tried, trial: { ...trial, members: [fp] } }, fp));
+  const names = changedNames(before, { ...tried, trial: { ...trial, members: [fp] } }, fp);
+  if (cannotRunAny(evidence, names)) return false;
+  return (isAppObstacle(verdict.cause) && report.apps.failing === 0) || failsApartFrom(report, names);
 }
 
 // g[impl trial.kept-values]
@@ -26,6 +31,14 @@ export function keptNames(
   const followersOf = details?.hasAllFollows === true ? countFollowers([details]) : () => 1;
   const [during, after] = [readableValues(tried, fp), readableValues(current, fp)];
   return triedNames(tried, fp).filter(
-    (name) => during.has(name) && !after.has(name) && followersOf(name) > 0,
+    (name) =>
+      during.has(name) && during.get(name)?.kind !== 'app' && !after.has(name) && followersOf(name) > 0,
   );
+}
+
+// i[impl signing.trials]
+/** The params of the apps that a trial gave the member, and that ended with its abort. */
+export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload): readonly string[] {
+  const arrived = arrivingApps(withoutTrial(tried), tried, fp);
+  return [...arrived.keys()].filter((name) => !assignedApps(current, fp).has(name));
 }

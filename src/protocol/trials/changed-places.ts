@@ -2,8 +2,10 @@
  * Which members a change concerns, place by place. A place is a param on one level, and each changed place needs evidence of
  * its own: a member of the north that runs well says nothing of the value for the south.
  */
+import { appObstacle } from '../gossip/app-readiness.ts';
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
 import { detailsOf, listsName } from '../gossip/report-details.ts';
+import { arrivingApps, assignedApps, usesApps, willFollow } from '../levels/assigned-apps.ts';
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
 import {
   allValues,
@@ -14,12 +16,14 @@ import {
   placeOf,
   withoutTrial,
 } from '../levels/places.ts';
-import type { Payload, Place, Trial } from '../types.ts';
+import type { Payload, Place, ReportFacts, Trial } from '../types.ts';
 
 export interface ChangedPlaces {
   readonly all: readonly Place[];
   /** The entries of `all` that give this member another value. */
   readonly of: (fingerprint: string) => readonly Place[];
+  /** The two payloads. Absent unless one of them has signed apps. */
+  readonly withApps?: { readonly before: Payload; readonly after: Payload };
 }
 
 /** The places whose values in force differ between two payloads. */
@@ -59,6 +63,7 @@ function placesOf(before: Payload, after: Payload, change: Pick<Trial, 'set' | '
   const byLikeness = new Map<string, readonly Place[]>();
   return {
     all: inPlaceOrder([...set.values(), ...unset.values()]),
+    ...((usesApps(before) || usesApps(after)) && { withApps: { before, after } }),
     of: (fp) => {
       const likeness = `${likenessBefore(fp)} ${likenessAfter(fp)}`;
       const places = byLikeness.get(likeness) ?? causesFor(fp);
@@ -79,11 +84,31 @@ export function followedPlaces(
 ): readonly Place[] {
   if (verdict.state === 'invited' || verdict.cause === 'left') return [];
   const report = evidence.heard?.report;
-  if (report === undefined) return changed.of(fp);
+  const reported = reportedPlaces(report, changed.of(fp));
+  if (changed.withApps === undefined) return reported;
+  // i[impl signing.trials]
+  const { before, after } = changed.withApps;
+  const arriving = arrivingApps(before, after, fp);
+  const canRun = report === undefined || appObstacle(report) === null;
+  // An app that ends runs nothing, so no member could give evidence of it.
+  const isApp = (name: string) => arriving.has(name) || assignedApps(before, fp).has(name);
+  return changed
+    .of(fp)
+    .filter(
+      (place) =>
+        (canRun && willFollow(arriving, place.name)) || (!isApp(place.name) && reported.includes(place)),
+    );
+}
+
+function reportedPlaces(
+  report: Pick<ReportFacts, 'seq' | 'apps'> | undefined,
+  places: readonly Place[],
+): readonly Place[] {
+  if (report === undefined) return places;
   const { follows, hasAllFollows } = detailsOf(report);
-  if (hasAllFollows) return changed.of(fp).filter(({ name }) => listsName(follows, name));
+  if (hasAllFollows) return places.filter(({ name }) => listsName(follows, name));
   const { followed, waiting, failing } = report.apps;
-  return followed + waiting + failing === 0 ? [] : changed.of(fp);
+  return followed + waiting + failing === 0 ? [] : places;
 }
 
 export interface Coverage {

@@ -1,4 +1,5 @@
 /** How one member of a trial, a tester, stands at this moment. Times are milliseconds by the leader's monotonic clock. */
+import { appObstacle, cannotRunAny } from '../gossip/app-readiness.ts';
 import type { GroveVerdicts, JudgedMember } from '../gossip/grove-verdicts.ts';
 import { answerWithinMs, type MemberEvidence, type Wanted } from '../gossip/member-standing.ts';
 import { detailsOf, knowsLevels, type TriedApps } from '../gossip/report-details.ts';
@@ -86,6 +87,16 @@ function judgeOne(
       text: 'runs an older program, which takes no tried values',
       isDoubt: true,
     };
+  if (
+    report !== null &&
+    cannotRunAny(
+      evidence,
+      trial.set.map(({ name }) => name),
+    )
+  ) {
+    const why = appObstacle(report) === 'no-signers' ? 'trusts no signer' : 'runs an older program';
+    return { state: 'no-evidence', text: `${why}, so it takes no signed app`, isDoubt: true };
+  }
   const unanswered = wanted.versions.find(({ seq }) => seq >= trial.since && seq > (report?.seq ?? 0));
   if (unanswered !== undefined && nowMs - unanswered.publishedMs >= trialAnswerMs)
     return silent(verdict.state === 'behind' ? 'does not take the newest version' : 'does not answer');

@@ -1,0 +1,10 @@
+app: motd
+user: root
+params:
+  - { name: greeting, required: true, pattern: "[A-Za-z ,.!]+" }
+follow: { greeting: greeting }
+render:
+  - target: /etc/motd
+    template: |
+      {{greeting}}
+confirm: false

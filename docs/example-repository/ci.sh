@@ -1,0 +1,14 @@
+#!/bin/sh
+# Previews the settings for a pull request. With the argument `publish`, after the merge, it tries and promotes them.
+set -eu
+: "${SEEDLING_HOST:?}" "${SEEDLING_FINGERPRINT:?}" "${GROVE_KEY:?}"
+XDG_STATE_HOME=$(mktemp -d)
+export XDG_STATE_HOME
+trap 'rm -r "$XDG_STATE_HOME"' EXIT
+umask 077
+mkdir "$XDG_STATE_HOME/seedling"
+echo "$GROVE_KEY" | base64 -d > "$XDG_STATE_HOME/seedling/client.key"
+
+seedling-ctl apply settings.yaml --prune --dry-run
+[ "${1:-}" = publish ] || exit 0
+seedling-ctl apply settings.yaml --prune --try-on 2 --bake "${BAKE:-10m}" --promote --wait

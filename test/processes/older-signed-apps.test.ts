@@ -1,0 +1,83 @@
+/** Signed apps in a grove with real members of 0.1.0 and 0.2.0. `test/protocol/levels/assigned-apps.test.ts` has the rules alone. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { makeSigningKey } from '../apps/signing-key.ts';
+import { isLongRun } from '../long-run.ts';
+import { unpackReleased } from '../released/program.ts';
+import { formGrove } from './publishing.ts';
+import { createPlace, type Daemon, type Place } from './support.ts';
+
+let place: Place;
+beforeEach(() => {
+  place = createPlace();
+});
+afterEach(() => place.clear());
+
+const released = (release: 'ea6f906' | '961862f5') => ({
+  program: unpackReleased(place.directory(release), release),
+});
+
+// i[verify signing.older-refused] i[verify signing.older-judged]
+it.runIf(isLongRun)(
+  'released members are up to date without an assigned app, and never with one',
+  { timeout: 180_000 },
+  async () => {
+    const [leader, first, second] = await Promise.all([
+      place.start('leader', { env: { SEEDLING_APP_SIGNERS: place.directory('none') } }),
+      place.start('first', released('ea6f906')),
+      place.start('second', released('961862f5')),
+    ]);
+    await formGrove(place, leader, first, second);
+    const set = ['set', 'app-shop', makeSigningKey(place.path).sign('app: shop\nuser: root\n')];
+    const refusal = async (...words: string[]) =>
+      JSON.parse((await leader.ctl('--json', ...words)).stderr).error.message;
+    async function expectMember({ fingerprint }: Daemon, state: string, words = '') {
+      const { current_seq: seq } = (await leader.ask('grove', 'status')) as { current_seq: number };
+      const member = expect.objectContaining({
+        fingerprint,
+        seq,
+        state,
+        text: expect.stringContaining(words),
+      });
+      await expect
+        .poll(() => leader.ask('rollout'), { timeout: 30_000 })
+        .toMatchObject({ members: expect.arrayContaining([member]) });
+    }
+
+    await leader.ask('grove', 'standby', 'add', 'member 1');
+    expect(await refusal(...set, '--on', 'leader')).toContain('the standby member 1 could not take over');
+    await leader.ask('grove', 'standby', 'remove', 'member 1');
+    await leader.ask(...set, '--on', 'leader');
+    await expectMember(leader, 'failing', 'no signers');
+    for (const old of [first, second]) await expectMember(old, 'up-to-date');
+    await leader.ask('set', 'greeting', 'hello', '--wait');
+    expect(await refusal('grove', 'hand-over', 'member 1', '--force')).toContain('knows no signed apps');
+
+    expect(await refusal(...set)).toContain('member 0, member 1 would not run the app');
+    await leader.ask(...set, '--force');
+    for (const old of [first, second]) await expectMember(old, 'failing', 'older program cannot run');
+    await leader.ask('set', 'app-shop', '', '--on', 'member 1');
+    await expectMember(second, 'up-to-date');
+    expect(await refusal('unset', 'app-shop', '--on', 'member 1')).toContain(
+      'member 1 would not run the app',
+    );
+  },
+);
+
+it.runIf(isLongRun)(
+  'a grove without signed apps has the payload bytes of 0.2.0',
+  { timeout: 180_000 },
+  async () => {
+    const texts: string[] = [];
+    for (const options of [released('961862f5'), {}]) {
+      const leader = await place.start(`leader-${texts.length}`, options);
+      await leader.ask('grove', 'init', '--label', 'leader');
+      await leader.ask('grove', 'group', 'add', 'web', 'leader');
+      await leader.ask('set', 'app-name', 'shop');
+      await leader.ask('set', 'app-name', 'till', '--on', 'web');
+      const { payload } = (await leader.ask('grove', 'payload')) as { payload: object };
+      const text = JSON.stringify({ ...payload, grove_id: '', created_at: '' });
+      texts.push(text.replaceAll(leader.fingerprint, 'leader'));
+    }
+    expect(texts[1]).toBe(texts[0]);
+  },
+);

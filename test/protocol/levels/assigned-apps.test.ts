@@ -1,0 +1,126 @@
+/** How the leader judges members to which signed apps are assigned, and whom it has try one. */
+import { expect, it } from 'vitest';
+import { refuseOlderApps } from '../../../src/operator/settings/older-apps.ts';
+import {
+  ByFingerprint,
+  changedPlaces,
+  endedApps,
+  firstWave,
+  judgeChange,
+  judgeGrove,
+  nilUuid,
+  type Payload,
+} from '../../../src/protocol/index.ts';
+import { judgeTesters } from '../../../src/protocol/trials/judge-tester.ts';
+
+const current = ['details', 'levels', 'app-kind'];
+const programs = {
+  leader: { features: [...current, 'signed-apps'] },
+  north: { features: [...current, 'signed-apps'] },
+  south: { features: [...current, 'signed-apps'] },
+  bare: { features: current },
+  '0.2.0': { features: ['details', 'levels'], problems: ['upgrade-needed'] },
+  '0.1.0': {},
+};
+type Label = keyof typeof programs;
+const labels = Object.keys(programs) as Label[];
+const fp = (label: Label) => String(labels.indexOf(label)).repeat(64);
+const empty: Payload = {
+  grove_id: nilUuid,
+  seq: 2,
+  created_at: '2026-01-01T00:00:00Z',
+  leader_fp: fp('leader'),
+  members: labels.map((label) => ({ fp: fp(label), label })),
+  params: [],
+  secrets: [],
+};
+const app = { name: 'app-shop', kind: 'app', value: 'follow: {port: shop-port}\n' } as const;
+const port = { name: 'shop-port', kind: 'text', value: '80' } as const;
+const forAll: Payload = { ...empty, params: [app] };
+const trial = {
+  id: 2,
+  since: 2,
+  bake_secs: 0,
+  promotes: false,
+  members: [fp('north'), fp('bare')],
+  set: [app],
+  unset: [],
+};
+
+/** Every member is linked, holds the payload, and reports no trouble with an app. */
+function judge(payload: Payload) {
+  const newest = { seq: 2, hash: 'hash', publishedMs: 0, changed: [] };
+  const report = (label: Label) => ({
+    ...newest,
+    apps: { followed: 0, waiting: 0, failing: 0 },
+    problems: [],
+    lost: [],
+    ...programs[label],
+  });
+  const heard = (label: Label) => ({ report: report(label), heardMs: 0, sinceMs: 0 }) as never;
+  return judgeGrove({
+    ownFingerprint: fp('leader'),
+    payload,
+    wanted: { newest, versions: [newest], needsFeatures: false },
+    own: report('leader'),
+    relay: { known: ByFingerprint.of(labels.map((label) => [fp(label), heard(label)])), lost: [] },
+    links: new Map(labels.map((label) => [fp(label), { holds: newest, boot: null, sendsReports: true }])),
+    met: () => ({ seenMs: 0, hasJoined: true }),
+    conflicts: [],
+    startedMs: 0,
+    newLeaderMs: null,
+    nowMs: 0,
+  });
+}
+
+const notUpToDate = (payload: Payload) =>
+  judge(payload).members.flatMap(({ label, verdict }) =>
+    verdict.state === 'up-to-date' ? [] : `${label} ${verdict.cause}`,
+  );
+
+// i[verify signing.up-to-date] i[verify signing.older-judged]
+it('a member that cannot run signed apps fails only while one is assigned to it', () => {
+  expect(notUpToDate(forAll)).toEqual(['bare no-signers', '0.2.0 no-app-kind', '0.1.0 no-app-kind']);
+  expect(notUpToDate({ ...empty, values: [{ ...app, on: fp('north') }] })).toEqual([]);
+  const values = [fp('bare'), fp('0.2.0')].map((on) => ({ ...app, value: '', on }));
+  expect(notUpToDate({ ...forAll, values })).toEqual(['0.1.0 no-app-kind']);
+});
+
+it('a member without signers holds up the wait for its app, and not the wait for another param', () => {
+  const awaited = (before: Payload, after: Payload) =>
+    judgeChange(
+      { before, after },
+      { payload: after, hash: 'hash', members: judge(after).members, payloadOf: () => null },
+    ).awaited;
+  expect(awaited(empty, forAll)).toContain(fp('bare'));
+  expect(awaited(forAll, { ...forAll, params: [app, port] })).not.toContain(fp('bare'));
+});
+
+// i[verify signing.trials]
+it('members with signers try a new app and the values that it follows, and nobody tries its removal', () => {
+  const chosen = (before: Payload, after: Payload, count: number) =>
+    firstWave(
+      { members: judge(before).members, payload: before, changed: changedPlaces(before, after) },
+      count,
+    ).members;
+  expect(chosen(empty, forAll, 6)).toEqual([fp('north'), fp('south'), fp('leader')]);
+  expect(chosen(empty, { ...forAll, values: [{ ...port, on: fp('south') }] }, 1)).toEqual([fp('south')]);
+  expect(chosen(forAll, empty, 1)).toEqual([]);
+});
+
+it('a member without signers puts the trial of an app in doubt, and an abort ends only a new app', () => {
+  const tried = { ...empty, trial };
+  const testers = judgeTesters(trial, judge(tried), 0);
+  expect(testers[1]).toMatchObject({ label: 'bare', state: 'no-evidence', isDoubt: true });
+  expect(testers.flatMap((tester) => endedApps(tester, tried, empty))).toContain('app-shop');
+  expect(testers.flatMap((tester) => endedApps(tester, tried, forAll))).toEqual([]);
+});
+
+// i[verify signing.older-refused]
+it('an app is refused when the promotion of its trial would give it to an older program', () => {
+  const older = [{ fingerprint: fp('0.2.0'), label: 'old' }];
+  expect(refuseOlderApps(older, empty, { ...empty, trial })?.reason.message).toContain(
+    'old would not run the app',
+  );
+  expect(refuseOlderApps(older, forAll, { ...forAll, params: [app, port] })).toBeNull();
+});
