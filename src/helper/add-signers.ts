@@ -8,7 +8,7 @@ import { ownUsers } from './accounts.ts';
 import { makePublicDirectory } from './install-app.ts';
 import { pathProblem } from './trusted-paths.ts';
 
-/** Returns the fingerprints that were not listed yet. Throws an `Error` that says what to do. */
+/** Returns the fingerprints that were not listed yet. Throws an `Error` with advice for the operator. */
 export function addAppSigners(path: string, keys: readonly SignerKey[]): readonly string[] {
   const before = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';
   const listed = new Set(parseAppSigners(before).keys.map(({ fingerprint }) => fingerprint));

@@ -17,7 +17,9 @@ export function addTrustCommand(apps: Command, run: Run): void {
 // i[impl signing.trust]
 async function trust({ io, options, output }: CommandContext, given: readonly string[]): Promise<void> {
   if (options.host !== undefined)
-    throw usageError('only root on a machine says whom it trusts: run apps trust there, without --host');
+    throw usageError(
+      'only root on a machine says whom it trusts: run apps trust there, without --host and SEEDLING_HOST',
+    );
   const { appSignersPath, readAppSigners } = await import('../../apps/index.ts');
   const { addAppSigners } = await import('../../helper/index.ts');
   const file = appSignersPath(io.env);
