@@ -3,6 +3,7 @@ import type {
   AppActions,
   AppChanges,
   Clock,
+  DefinitionVerifier,
   GroveStore,
   HookRunner,
   Host,
@@ -25,6 +26,8 @@ export interface GrovePorts {
   readonly actions: AppActions;
   readonly changes: AppChanges;
   readonly secrets: SecretBox;
+  /** Absent: the node refuses every signed app. */
+  readonly verifier?: DefinitionVerifier;
 }
 
 /** Counts events that are too frequent to be reported one by one. */

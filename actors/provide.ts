@@ -1,4 +1,5 @@
 /** Provides the machines with their actors and actions. No other file does. */
+
 import type { AnyActorLogic } from 'xstate';
 import {
   actuatorMachine,
@@ -14,6 +15,7 @@ import {
   trialMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
+import { offerDefinitionsActor } from './apps/offers-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
 import { awaitLinkActor, probeChangeActor, recordVerdictActor } from './apps/probation-actor.ts';
 import { probesActor } from './apps/probes-actor.ts';
@@ -80,6 +82,7 @@ function provideSupervisor() {
   const paramActuator = actuatorMachine.provide({
     actors: {
       registry: actorOfEachNode(registryActor),
+      offerDefinitions: actorOfEachNode(offerDefinitionsActor),
       app: appMachine.provide({
         actors: {
           stopLeftovers: actorOfEachNode(stopLeftoversActor),

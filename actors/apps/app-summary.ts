@@ -1,14 +1,18 @@
 /** How the apps of a node stand, as names, numbers and codes that every member may read: never a value or an output. */
+
 import { missingValues } from '../../src/apps/rules/index.ts';
 import type { AppStore, GroveStore, MappingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
   type OwnDetails,
+  paramOfApp,
   reportProblemsMax,
   troubleParamsMax,
   troublesMax,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
+import { isAwaited } from './assigned-change.ts';
+import { checkedAssignments, refusedApps, takesMsOf } from './assigned-summary.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
   Pick<OwnDetails, 'troubles' | 'follows' | 'checked' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'>;
@@ -28,21 +32,29 @@ const onHold = 'on-hold';
 /** Runs after every payload, so it reads the definitions of waiting apps only. */
 export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked'>): AppsSummary {
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
-  if (apps.appsCount() === 0) return { ...withoutApps, problems: unique(setAside) };
+  if (apps.appsCount() === 0 && !apps.assignments?.hasAssigned())
+    return { ...withoutApps, problems: unique(setAside) };
   const followers = apps.followingApps();
-  const following = new Set(followers.map(({ app }) => app));
+  const assigned = apps.assignments?.all() ?? [];
+  const following = new Set([...followers, ...assigned].map(({ app }) => app));
+  // g[impl signed.waiting]
+  const awaited = assigned.filter(isAwaited).map(({ app }) => app);
   const safety = apps.safety();
   const failures = [
     ...safety.flatMap(({ app, isHeldByOperator }) => (isHeldByOperator ? [{ app, code: onHold }] : [])),
+    ...refusedApps(assigned),
     ...byApp(
       'param-missing',
-      apps.missingFollows().filter(({ app }) => following.has(app)),
+      apps.missingFollows().filter(({ app }) => following.has(app) && !awaited.includes(app)),
     ),
     ...failedApps(apps, safety),
-    ...byApp('mapping-incompatible', apps.misfits()),
+    ...byApp(
+      'mapping-incompatible',
+      apps.misfits().filter(({ app }) => !awaited.includes(app)),
+    ),
   ];
   const failing = new Set(failures.map(({ app }) => app));
-  const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps()]);
+  const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
   const differing = apps
     .differingApps()
     .flatMap((app): AppTrouble[] => (failing.has(app) ? [] : [{ app, code: 'file-differs' }]));
@@ -51,14 +63,14 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
   for (const app of [...new Set([...uninstalled, ...untold])].sort()) {
     if (failing.has(app)) continue;
     if (uninstalled.has(app)) unready.push({ app, code: 'not-installed' });
-    else if (lacksOwnValue(apps, app)) unready.push({ app, code: 'value-missing' });
+    else if (!awaited.includes(app) && lacksOwnValue(apps, app)) unready.push({ app, code: 'value-missing' });
   }
   for (const { app, isOnProbation } of safety)
     if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   const troubled = [...failing, ...differing.map(({ app }) => app)];
-  const checked = apps.checkedParams();
+  const checked = [...apps.checkedParams(), ...checkedAssignments(apps, assigned)];
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
     problems: unique([
@@ -66,19 +78,29 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
       ...[...failures, ...differing].map(({ code }) => (code === onHold ? 'app-held' : code)),
     ]),
     troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
-    follows: apps.followedParams(),
+    follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
     ...(checked.length === 0 ? {} : { checked }),
     ...(troubled.length > 0 && { failingFollows: followedBy(apps, troubled) }),
     ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
     takesSeconds: Math.ceil(
-      Math.max(0, ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs)) / 1_000,
+      Math.max(
+        takesMsOf(apps, assigned),
+        ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs),
+      ) / 1_000,
     ),
   };
 }
 
 function followedBy(apps: AppStore, names: readonly string[]): readonly string[] {
+  const assigned = (apps.assignments?.all() ?? []).filter(({ app }) => names.includes(app));
   return [
-    ...new Set(names.flatMap((app) => apps.mappingsOf(app)).map(({ groveParam }) => groveParam)),
+    ...new Set([
+      ...names.flatMap((app) => apps.mappingsOf(app)).map(({ groveParam }) => groveParam),
+      ...assigned.flatMap((one) => [
+        paramOfApp(one.app),
+        ...Object.values(one.is === 'accepted' ? (one.definition.follow ?? {}) : {}),
+      ]),
+    ]),
   ].sort();
 }
 
@@ -90,7 +112,17 @@ function untoldParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
     .filter(({ value, toldValue }) => value !== toldValue)
     .sort((left, right) => left.generation - right.generation)
     .flatMap(({ name }) => followed.get(name) ?? []);
-  return params.length === 0 ? {} : { params: params.slice(0, troubleParamsMax) };
+  const named = withDefinition(apps, app, params);
+  return named.length === 0 ? {} : { params: named };
+}
+
+/** The params for a trouble. A signed definition that has not worked yet comes first. */
+function withDefinition(apps: AppStore, app: string, params: readonly string[]): readonly string[] {
+  const row = apps.assignments?.of(app)?.is === 'taken' ? apps.app(app) : null;
+  const isUntold =
+    row !== null &&
+    (row.owed === 'definition' || !row.hasGoodValues || (row.lastGood ?? row).revision < row.revision);
+  return [...(isUntold ? [paramOfApp(app)] : []), ...params].slice(0, troubleParamsMax);
 }
 
 function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTrouble[] {
@@ -103,7 +135,11 @@ function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTroub
 export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
   const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
   const running = apps.running();
-  return apps.failingApps().map(({ app, held, installed, attempts, step, exitCode }): AppTrouble => {
+  // A failure says nothing about the signed definition that is about to replace the failed one.
+  const failed = apps
+    .failingApps()
+    .filter(({ app, step }) => step === 'undo' || !isAwaited(apps.assignments?.of(app)));
+  return failed.map(({ app, held, installed, attempts, step, exitCode }): AppTrouble => {
     const how = { app, ...(step === null ? {} : { step }), ...(exitCode === null ? {} : { exit: exitCode }) };
     const undone = undoneOf.get(app) ?? null;
     if (held) return { ...how, code: 'app-held' };
@@ -112,7 +148,7 @@ export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']
         ...how,
         code: 'app-rolled-back',
         step: undone.step,
-        params: undone.params.slice(0, troubleParamsMax),
+        params: withDefinition(apps, app, undone.params),
       };
     // An attempt that runs now has not failed yet.
     const count = Math.max(1, attempts - Number(running.has(app)));

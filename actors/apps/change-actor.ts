@@ -3,14 +3,18 @@
  * say what follows, and stores that in one step.
  */
 
-import { fromCallback } from 'xstate';
+import { type AnyActorRef, fromCallback } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
+import type { OffersDue } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
+import { actuatorName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
   type AppRequestChange,
   applyBrake,
+  beforeEnd,
+  beforeReturn,
   type Decision,
   decide,
   effectiveValues,
@@ -24,13 +28,21 @@ import {
   untoldChanges,
   withValues,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, NewOperation } from '../../src/ports/index.ts';
+import type { AppRow, Assignment, NewOperation } from '../../src/ports/index.ts';
 import { formatTimestamp, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { KeptAsk } from './app-resources.ts';
 import { courseOf, isSecret, lostSecret, readApp, sealValues, storedApp } from './app-values.ts';
+import {
+  assignedRefusal,
+  assignmentOf,
+  cannotBeTaken,
+  dueDefinition,
+  isAwaited,
+  triedDefinition,
+} from './assigned-change.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
@@ -38,6 +50,7 @@ import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-ap
 import { areFirstValues, takesChangeBack } from './urgent-values.ts';
 
 type NoEvent = { type: string };
+type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
 
 type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
@@ -46,7 +59,7 @@ type ChangeNeeds = Needs<
   Partial<Pick<NodeResources, 'reporter'>>;
 
 export function changeAppActor(parts: ChangeNeeds) {
-  return fromCallback<NoEvent, ChangeInput>(({ input, sendBack }) => {
+  return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
     const { apps } = parts.ports.store;
     const failed = (detail: string): ChangeDone => {
       parts.log.warn('an app could not be changed', { app: input.app, detail });
@@ -57,7 +70,12 @@ export function changeAppActor(parts: ChangeNeeds) {
         ) ?? 0) + 1;
       return { type: 'change.failed', attempts, refusal: { code: 'internal', message: detail }, events: [] };
     };
-    const done = whenStoreFails<ChangeDone>(() => change(parts, input, failed), failed);
+    const done = whenStoreFails<ChangeDone | Removed>(() => {
+      if (refuseOutdated(parts, input.app)) offerAgain(parts, self);
+      return change(parts, input, failed);
+    }, failed);
+    if (done.type === 'app.removed') return sendBack(done);
+    if (input.request?.what === 'apply') offerAgain(parts, self);
     const runs = done.type === 'change.made' && done.operation !== null;
     sendBack(
       whenStoreFails<ChangeDone>(
@@ -68,11 +86,32 @@ export function changeAppActor(parts: ChangeNeeds) {
   });
 }
 
-function change(parts: ChangeNeeds, input: ChangeInput, failed: (detail: string) => ChangeDone): ChangeDone {
+/** Whether an assigned definition can be taken depends on the node's other definitions. */
+function offerAgain({ ports }: Needs<never, 'store'>, self: AnyActorRef): void {
+  if (ports.store.apps.assignments?.hasAssigned())
+    sendFrom(self, self.system.get(actuatorName), { type: 'offers.due' } satisfies OffersDue);
+}
+
+/** While an accepted definition waited, another app may have taken one of its files. Returns whether it is refused now. */
+function refuseOutdated(parts: ChangeNeeds, app: string): boolean {
+  const { assignments } = parts.ports.store.apps;
+  const assignment = assignments?.hasAssigned() ? assignments.of(app) : null;
+  if (assignment?.is !== 'accepted') return false;
+  const begun = redefineApp(parts, storedApp(parts.ports, app), assignment.definition);
+  if (!begun.ok) assignments?.noteAnswer(assignment, cannotBeTaken(begun.reason));
+  return !begun.ok;
+}
+
+function change(
+  parts: ChangeNeeds,
+  input: ChangeInput,
+  failed: (detail: string) => ChangeDone,
+): ChangeDone | Removed {
   const { app, installAgain } = input;
   const request = input.request === null ? undefined : parts.asks.get(input.request.requestId);
   const decided = consider(parts, storedApp(parts.ports, app), request, installAgain);
   if (!decided.ok) return { type: 'change.refused', refusal: decided.reason };
+  if (decided.value === 'ends') return removeApp(parts, app, 'withdrawn', nodeActor(parts));
   const { row, wanted, plan, decision, hold } = decided.value;
   const { run, waitsFor } = decision;
   // Values that waited for the end of a hold have waited long enough.
@@ -95,6 +134,7 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   /** Empty when the decision takes no values. */
   readonly plan: AppPlan;
   readonly actor: RequestActor;
+  readonly assignment: Assignment | null;
 }
 
 /** Reads, and changes nothing. */
@@ -103,7 +143,7 @@ function consider(
   row: AppRow,
   request: KeptAsk | undefined,
   installAgain: boolean,
-): Verdict<Decided, Refusal> {
+): Verdict<Decided | 'ends', Refusal> {
   const { store, clock } = parts.ports;
   const app = row.definition.name;
   const ask = request?.ask ?? null;
@@ -112,33 +152,44 @@ function consider(
   const braked = { ...row, ...brake.value };
   const asked = ask === null ? null : changeOf(parts, ask, braked);
   if (asked !== null && !asked.ok) return asked;
-  const begun = ask?.what === 'apply' ? redefineApp(parts, braked, ask.definition) : asItIs(parts, braked);
+  const assignment = ask?.what === 'apply' ? null : assignmentOf(store.apps, row);
+  const assigned = dueDefinition(assignment, braked, ask);
+  const isEnding = assignment?.is === 'withdrawn' && ask === null && braked.hold === null;
+  const undo = isEnding ? beforeEnd(braked) : assigned && beforeReturn(braked, assigned);
+  if (isEnding && undo === null) return { ok: true, value: 'ends' };
+  const next = ask?.what === 'apply' ? ask.definition : assigned;
+  const isWithheld = assigned === null && isAwaited(assignment);
+  const begun =
+    next === null
+      ? ({ ok: true, value: asItIs(parts, braked, isWithheld) } as const)
+      : redefineApp(parts, braked, next);
   if (!begun.ok) return begun;
-  const { held: wanted, waiting, redefinition } = begun.value;
-  const planWith = (more: AppPlan['values']) =>
-    planChange(wanted, waiting, asked?.value ?? null, [...(redefinition?.stored ?? []), ...more]);
-  const first = planWith([]);
-  const standIns = first.ok ? standInsFor(parts, row, first.value) : [];
-  const planned = standIns.length === 0 ? first : planWith(standIns);
+  const planned = planOf(parts, row, begun.value, asked?.value ?? null);
   if (!planned.ok) return planned;
 
-  const { definition, installed } = wanted;
+  const { held, redefinition } = begun.value;
+  const { definition, installed } = held;
   const { values, generation } = planned.value;
   const hasSpread = definition.spread_ms !== undefined;
-  const decision = decide(
-    { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
-    {
-      ask: ask?.what ?? null,
-      plan: planned.value,
-      installAgain,
-      triedParams: triedParamsAfter(parts, row, wanted, planned.value),
-      isLastGood: hasSpread && isLastGood(parts, row, withValues(wanted, values, generation)),
-      isNewMachine: hasSpread && areFirstValues(parts, begun.value),
-      isTakenBack: hasSpread && takesChangeBack(parts, begun.value, planned.value),
-      isAfterPrepare:
-        definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
-    },
-  );
+  const decision =
+    undo ??
+    decide(
+      { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
+      {
+        ask: ask?.what ?? null,
+        plan: planned.value,
+        installAgain,
+        bringsDefinition: assigned !== null,
+        triedParams: isWithheld
+          ? row.triedParams
+          : triedParamsAfter(parts, row, held, planned.value, assignment),
+        isLastGood: hasSpread && isLastGood(parts, row, withValues(held, values, generation)),
+        isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun.value),
+        isTakenBack: hasSpread && takesChangeBack(parts, begun.value, planned.value),
+        isAfterPrepare:
+          definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
+      },
+    );
   const plan = decision.plan ?? {
     map: null,
     values: [],
@@ -147,12 +198,35 @@ function consider(
     progress: [],
     run: null,
   };
+  // An assigned definition goes on waiting when its values do.
+  const { held: wanted, ...taken } =
+    assigned !== null && decision.plan === null ? asItIs(parts, braked, true) : begun.value;
+  const isAssigning = assigned !== null || (row.owed === 'definition' && row.attempts === 0);
+  const assignedSeq = isAssigning && assignment !== null && 'seq' in assignment ? assignment.seq : 0;
   const actor =
-    request?.actor ?? (decision.run === 'undo' ? nodeActor(parts) : causeOf(parts, app, plan, installAgain));
+    request?.actor ??
+    (decision.run === 'undo' ? nodeActor(parts) : causeOf(parts, app, plan, installAgain, assignedSeq));
   return {
     ok: true,
-    value: { row, hold: braked.hold, wanted, waiting, redefinition, request, decision, plan, actor },
+    value: { ...taken, row, hold: braked.hold, wanted, request, decision, plan, actor, assignment },
   };
+}
+
+function planOf(
+  parts: ChangeNeeds,
+  row: AppRow,
+  { held, waiting, redefinition }: BegunChange,
+  asked: AppRequestChange | null,
+): Verdict<AppPlan, Refusal> {
+  const planWith = (more: AppPlan['values']) =>
+    planChange(held, waiting, asked, [
+      ...(redefinition?.stored ?? []),
+      ...(redefinition?.unset ?? []),
+      ...more,
+    ]);
+  const first = planWith([]);
+  const standIns = first.ok ? standInsFor(parts, row, first.value) : [];
+  return standIns.length === 0 ? first : planWith(standIns);
 }
 
 // g[impl change.tried]
@@ -175,16 +249,20 @@ function triedParamsAfter(
   row: AppRow,
   { mappings }: HeldApp,
   plan: AppPlan,
+  assignment: Assignment | null,
 ): readonly string[] {
   const names = reporter?.ownTrial()?.names;
   if (names === undefined && row.triedParams.length === 0) return [];
   const progress = [...plan.progress, ...ports.store.apps.mappingsOf(row.definition.name)];
-  return [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(({ appParam, groveParam }) => {
-    const fits = (progress.find((one) => one.appParam === appParam)?.misfit ?? null) === null;
-    const keepsTried =
-      row.triedParams.includes(appParam) && !plan.values.some(({ name }) => name === appParam);
-    return (fits ? names?.has(groveParam) : keepsTried) ? [appParam] : [];
-  });
+  const params = [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(
+    ({ appParam, groveParam }) => {
+      const fits = (progress.find((one) => one.appParam === appParam)?.misfit ?? null) === null;
+      const keepsTried =
+        row.triedParams.includes(appParam) && !plan.values.some(({ name }) => name === appParam);
+      return (fits ? names?.has(groveParam) : keepsTried) ? [appParam] : [];
+    },
+  );
+  return [...params, ...triedDefinition(assignment, row, names)];
 }
 
 function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitMs: number): ChangeDone {
@@ -206,13 +284,14 @@ function isGuarded({ check, confirm }: AppDefinition): boolean {
   return check !== undefined || confirm !== undefined;
 }
 
-function asItIs(parts: ChangeNeeds, row: AppRow): Verdict<BegunChange, Refusal> {
+/** `isWithheld`: the grove's values wait for a definition. */
+function asItIs(parts: ChangeNeeds, row: AppRow, isWithheld: boolean): BegunChange {
   const { apps } = parts.ports.store;
-  const waiting = pendingValues(parts, row.definition.name);
+  const waiting = isWithheld ? [] : pendingValues(parts, row.definition.name);
   const held = readApp(parts, row);
   // Outside a grove nothing is followed: whoever sets a value has it until the next grove brings one.
   const mappings = apps.groveId() === null ? [] : held.mappings;
-  return { ok: true, value: { held: { ...held, mappings }, waiting, redefinition: null } };
+  return { held: { ...held, mappings }, waiting, redefinition: null };
 }
 
 function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) => ChangeDone): ChangeDone {
@@ -226,7 +305,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
   const step = stepOf(parts, decided);
   // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
   const isRunOwed = request?.ask.what === 'run' && row.owed !== 'definition' && row.owed !== 'template';
-  const owed = isRunOwed ? 'run' : redefinition?.owed;
+  const owed = redefinition?.owed ?? (isRunOwed ? 'run' : null);
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const id = ports.store.apps.changeApp({
     app,
@@ -238,7 +317,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     told: plan.told,
     progress: plan.progress,
     operation,
-    ...(owed === undefined || owed === null ? {} : { owed }),
+    ...(owed === null ? {} : { owed }),
     ...(redefinition === null ? {} : { redefined: redefinition.redefined }),
     ...(step === null ? {} : { safety: step }),
     // After a power cut, only a stored operation shows that files may have to be put back.
@@ -258,11 +337,16 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     operation: operation === null || id === null ? null : { id, kind: operation.kind, ...marksOf(decided) },
     attempts: plan.told ? 0 : row.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
-    ...(request !== undefined &&
-      row.isRetryDue === true &&
-      decision.isRetryDue !== false && { leavesWork: true }),
+    ...(request !== undefined && leavesWork(decided) && { leavesWork: true }),
     events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
   };
+}
+
+function leavesWork({ row, decision, assignment, redefinition }: Decided): boolean {
+  return (
+    (row.isRetryDue === true && decision.isRetryDue !== false) ||
+    (isAwaited(assignment) && redefinition === null)
+  );
 }
 
 /** Null when the decision leaves the app's state as it is, so that a plain change of the grove needs no flush. */
@@ -319,6 +403,8 @@ function changeOf(
       return { ok: true, value: { kind: 'unset', name: ask.name } };
     case 'map': {
       const { apps } = ports.store;
+      const reason = assignedRefusal(apps, app);
+      if (reason !== null) return { ok: false, reason };
       if (apps.groveId() === null) {
         const message = 'this node is in no grove: run `grove init` or `grove join` first';
         return { ok: false, reason: { code: 'not_found', message } };
@@ -500,10 +586,16 @@ function answerOf(
 }
 
 /** Without a request: the grove, or whoever caused the run that is tried again. */
-function causeOf({ ports }: ChangeNeeds, app: string, plan: AppPlan, installAgain: boolean): RequestActor {
+function causeOf(
+  { ports }: ChangeNeeds,
+  app: string,
+  plan: AppPlan,
+  installAgain: boolean,
+  assignedSeq: number,
+): RequestActor {
   const { apps } = ports.store;
   const groveId = apps.groveId();
-  const seq = Math.max(0, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
+  const seq = Math.max(assignedSeq, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
   if (groveId !== null && seq > 0 && !installAgain) return groveActor(groveId, seq);
   const before = apps.operations(app, 1)[0]?.actor;
   return before ?? nodeActor({ ports });
@@ -526,46 +618,49 @@ function unusable(
   return failed(detail);
 }
 
+type RemoveNeeds = Needs<'asks' | 'pace' | 'log', 'store' | 'changes'>;
+
 // g[impl apps.remove]
 /** Takes an app away, with its values, operations and mappings. */
-export function removeAppActor({
-  ports,
-  asks,
-  pace,
-  log,
-}: Needs<'asks' | 'pace' | 'log', 'store' | 'changes'>) {
-  return fromCallback<NoEvent, RemoveInput>(({ input, sendBack }) => {
-    const { app, request } = input;
-    const by = asks.get(request.requestId)?.actor;
-    const actor = by === undefined ? {} : { actor: by };
+export function removeAppActor(parts: RemoveNeeds) {
+  return fromCallback<NoEvent, RemoveInput>(({ input: { app, request }, sendBack, self }) => {
     const done = whenStoreFails<RemoveDone>(
       () => {
-        const mappings = ports.store.apps.mappingsOf(app);
-        const { definition } = storedApp(ports, app);
-        ports.store.apps.removeApp(app);
-        pace.forget(app);
-        ports.changes.forget(
-          { id: 'forget', definition },
-          {
-            done: ({ failure }) => {
-              if (failure !== null)
-                log.warn('the journal of a removed app stays', { app, detail: failure.message });
-            },
-          },
-        );
-        const unmapped = mappings.map(({ appParam, groveParam }): GroveEvent => {
-          return {
-            type: 'grove.mapping-removed',
-            app,
-            app_param: appParam,
-            grove_param: groveParam,
-            ...actor,
-          };
-        });
-        return { type: 'app.removed', events: [...unmapped, { type: 'AppDeregistered', app, ...actor }] };
+        const refusal = assignedRefusal(parts.ports.store.apps, app);
+        if (refusal !== null) return { type: 'remove.failed', refusal };
+        return removeApp(parts, app, 'asked', parts.asks.get(request.requestId)?.actor);
       },
       (detail) => ({ type: 'remove.failed', refusal: { code: 'internal', message: detail } }),
     );
+    if (done.type === 'app.removed') offerAgain(parts, self);
     sendBack(done);
   });
+}
+
+function removeApp(
+  { ports, pace, log }: RemoveNeeds,
+  app: string,
+  why: 'asked' | 'withdrawn',
+  by: RequestActor | undefined,
+): Removed {
+  const { apps } = ports.store;
+  const mappings = apps.mappingsOf(app);
+  const { definition } = storedApp(ports, app);
+  if (why === 'asked') apps.removeApp(app);
+  else apps.assignments?.end(app);
+  pace.forget(app);
+  ports.changes.forget(
+    { id: 'forget', definition },
+    {
+      done: ({ failure }) => {
+        if (failure !== null)
+          log.warn('the journal of a removed app stays', { app, detail: failure.message });
+      },
+    },
+  );
+  const actor = by === undefined ? {} : { actor: by };
+  const unmapped = mappings.map(({ appParam, groveParam }): GroveEvent => {
+    return { type: 'grove.mapping-removed', app, app_param: appParam, grove_param: groveParam, ...actor };
+  });
+  return { type: 'app.removed', events: [...unmapped, { type: 'AppDeregistered', app, ...actor }] };
 }

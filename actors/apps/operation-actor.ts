@@ -278,7 +278,9 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   if (lost !== null) return lost;
   const news = { ...newsOf(held, newest), ...task };
   if (newest.reason !== 'undo') {
-    const isAfterFailure = newest.attempt > 1 || hasFailed(before);
+    // g[impl signed.every-step]
+    const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';
+    const isAfterFailure = newest.attempt > 1 || hasFailed(before) || isNewlySigned;
     return ports.changes.change(
       { ...news, operation: newest.kind, stamp: stampOf(row), isAfterFailure },
       handler,

@@ -6,6 +6,7 @@
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import {
   type AppDefinition,
+  type AppPlan,
   appValueProblem,
   changeDefinition,
   type DefinitionChange,
@@ -27,7 +28,13 @@ export interface BegunChange {
   readonly held: HeldApp;
   readonly waiting: readonly PendingMapping[];
   /** Null: the definition stays as it is. */
-  readonly redefinition: (DefinitionChange & { readonly redefined: AppRedefinition }) | null;
+  readonly redefinition:
+    | (DefinitionChange & {
+        readonly redefined: AppRedefinition;
+        /** Params that lose their value, which the app's commands are told. */
+        readonly unset?: AppPlan['values'];
+      })
+    | null;
 }
 
 export function redefineApp(
@@ -37,7 +44,10 @@ export function redefineApp(
 ): Verdict<BegunChange, Refusal> {
   const app = definition.name;
   const before = readApp(parts, row);
-  const changed = changeDefinition(before, definition);
+  const changed = changeDefinition(
+    definition.signed === undefined ? before : withOwnValues(before, definition),
+    definition,
+  );
   if (!changed.ok) return changed;
   const { fields, dropped, mapped, owed } = changed.value;
   const unmapped = changed.value.unmapped.map(({ appParam }) => appParam);
@@ -46,6 +56,11 @@ export function redefineApp(
     return { ok: true, value: { held: before, waiting: pending, redefinition: null } };
   const refusal = targetProblem(parts, definition) ?? mappingsProblem(parts, mapped.length - unmapped.length);
   if (refusal !== null) return { ok: false, reason: refusal };
+  // Nobody is on site to map a param again whose value did not fit the signed definition before.
+  const judgedAgain = (definition.signed === undefined ? [] : before.mappings).filter(
+    ({ appParam }) => !unmapped.includes(appParam) && !pending.some((one) => one.appParam === appParam),
+  );
+  const back = droppedValues(parts, row, definition, unmapped);
   const installed = row.installed || definition.install === null;
   const values = Object.entries(before.values).filter(([name]) => !dropped.includes(name));
   return {
@@ -62,10 +77,17 @@ export function redefineApp(
           ...mapped.map((mapping) => ({ ...mapping, appliedSeq: null })),
         ],
       },
-      waiting: [...pending, ...mapped.flatMap((mapping) => firstValue(parts, app, mapping))],
+      waiting: [
+        ...pending,
+        ...[...mapped, ...judgedAgain].flatMap((mapping) => firstValue(parts, app, mapping)),
+      ],
       redefinition: {
         ...changed.value,
-        stored: [...changed.value.stored, ...droppedValues(parts, row, definition)],
+        stored: [
+          ...changed.value.stored,
+          ...back.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }])),
+        ],
+        unset: back.filter(({ value }) => value === null),
         owed: installed ? owed : null,
         redefined: { definition, installed, dropped, unmapped, mapped },
       },
@@ -73,21 +95,38 @@ export function redefineApp(
   };
 }
 
+/** Without the values that came from the grove or will, so that none of them stands in the way of a signed definition. */
+function withOwnValues(app: HeldApp, { follow }: AppDefinition): HeldApp {
+  const followed = { ...app.definition.follow, ...follow };
+  const values = Object.entries(app.values).map(([name, held]) => [
+    name,
+    Object.hasOwn(followed, name) ? { ...held, value: null } : held,
+  ]);
+  return { ...app, values: Object.fromEntries(values) };
+}
+
 // g[impl change.last-good]
-/** The values that an unconfirmed definition has dropped, for a definition that has their params again. */
-function droppedValues(parts: RedefineNeeds, row: AppRow, { params, follow }: AppDefinition) {
+/**
+ * The values that an unconfirmed definition has dropped, for a definition that has their params again. A param of a signed app
+ * that stops following also loses the grove's value, so that old and new machines run the same.
+ */
+function droppedValues(
+  parts: RedefineNeeds,
+  row: AppRow,
+  { params, follow, signed }: AppDefinition,
+  unmapped: readonly string[],
+): AppPlan['values'] {
   const { lastGood } = row;
-  if (lastGood === null) return [];
-  const values = openCopy(parts, row, lastGood);
-  return params.flatMap((param) => {
+  const values = lastGood === null ? {} : openCopy(parts, row, lastGood);
+  return params.flatMap((param): AppPlan['values'] => {
     const { name, secret } = param;
+    if (follow?.[name] !== undefined) return [];
     const value = values[name] ?? null;
-    const isBack =
-      follow?.[name] === undefined && !row.definition.params.some((known) => known.name === name);
-    const wouldShow = lastGood.sealed.includes(name) && !secret;
-    return isBack && !wouldShow && value !== null && appValueProblem(param, value) === null
-      ? [{ name, value }]
-      : [];
+    const wouldShow = lastGood?.sealed.includes(name) && !secret;
+    const fits = !wouldShow && value !== null && appValueProblem(param, value) === null;
+    if (signed !== undefined && unmapped.includes(name))
+      return [{ name, value: fits && lastGood?.definition.follow?.[name] === undefined ? value : null }];
+    return fits && !row.definition.params.some((known) => known.name === name) ? [{ name, value }] : [];
   });
 }
 

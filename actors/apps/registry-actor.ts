@@ -13,7 +13,7 @@ import type {
 } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays, reportsName, sendFrom } from '../../machines/index.ts';
-import type { AppAsk } from '../../src/apps/rules/app-types.ts';
+import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
   afterDeadlyRun,
   afterNodeStart,
@@ -28,6 +28,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
 import { storedApp } from './app-values.ts';
+import { assignedRefusal, assignmentOf, isAwaited } from './assigned-change.ts';
 import { runKindOf, taskId } from './operation-actor.ts';
 import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
@@ -43,7 +44,7 @@ type Told = {
 
 type RegistryNeeds = Needs<
   'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'log',
-  'store' | 'clock' | 'signer' | 'secrets' | 'actions'
+  'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'
 >;
 
 /** Apps that are woken in one turn of the event loop, so that a payload for a thousand apps keeps no link waiting. */
@@ -69,13 +70,34 @@ export function registryActor(parts: RegistryNeeds) {
       tell({ type: 'pending.found', apps });
     }
 
+    const report = () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
+    const { assignments } = parts.ports.store.apps;
+    // g[impl signed.signers-change]
+    const offerAgain = () => {
+      if (assignments?.hasAssigned()) tell({ type: 'offers.due' });
+    };
+    const unwatchSigners = parts.ports.verifier?.watchSigners(() => {
+      offerAgain();
+      report();
+    });
+    /** Apps whose values may be waiting for a definition that a later version takes back. */
+    let awaited: readonly string[] = [];
+
+    function findAssigned(): void {
+      const found = assignments?.all().filter(isAwaited) ?? [];
+      for (const app of awaited) unwoken.set(app, []);
+      for (const { app, is } of found) if (is === 'withdrawn') unwoken.set(app, []);
+      awaited = found.map(({ app }) => app);
+      if (found.some(({ is }) => is === 'offered')) tell({ type: 'offers.due' });
+    }
+
     function begin(): void {
       const failure = whenStoreFails<string | null>(
         () => {
           const { apps, events } = readRegistry(parts);
           if (events.length > 0) tell({ type: 'app.happened', events });
           tell({ type: 'registry.read', apps });
-          const report = () => sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
+          offerAgain();
           const wakeApp = (app: string) => tell({ type: 'pending.found', apps: [{ app, params: [] }] });
           parts.files.begin(wakeApp, report);
           parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report, wakeApp });
@@ -91,6 +113,7 @@ export function registryActor(parts: RegistryNeeds) {
     receive((event) => {
       switch (event.type) {
         case 'pending.find':
+          findAssigned();
           for (const app of parts.ports.store.apps.dueRetries?.() ?? []) unwoken.set(app, []);
           for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
           wake();
@@ -120,6 +143,7 @@ export function registryActor(parts: RegistryNeeds) {
     return () => {
       clock.clearTimeout(timer);
       clock.clearTimeout(wakeTimer);
+      unwatchSigners?.();
       // The registry of a failed actuator may stop after its replacement has taken the watches over.
       if (newest !== self) return;
       parts.files.end();
@@ -165,7 +189,11 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
     return {
       ...seed,
       failed: isTriedAgain,
-      work: fresh.has(name) || (untold.has(name) && row.attempts === 0) || hasCourse(row),
+      work:
+        fresh.has(name) ||
+        (untold.has(name) && row.attempts === 0) ||
+        hasCourse(row) ||
+        isAwaited(assignmentOf(apps, row)),
     };
   });
   const events = ended.map((row) =>
@@ -220,7 +248,10 @@ function deadlyRun(apps: AppStore, operation: OperationRow): string | null {
 
 const commandCharactersMax = 200;
 
-function seedOf(row: NewAppRow & Pick<AppRow, 'phase'>, interrupted: readonly OperationRow[]): AppSeed {
+export function seedOf(
+  row: NewAppRow & Pick<AppRow, 'phase'>,
+  interrupted: readonly OperationRow[],
+): AppSeed {
   return {
     app: row.definition.name,
     installed: row.installed,
@@ -263,12 +294,7 @@ function create(
       ).reason,
     );
   }
-  if (store.apps.appsCount() >= appsMax) {
-    const message = `this node has ${appsMax} apps: remove one first`;
-    return refused({ code: 'requirements_invalid', message, details: { apps_max: appsMax } });
-  }
-  const follows = Object.entries(definition.follow ?? {});
-  const refusal = targetProblem(parts, definition) ?? mappingsProblem(parts, follows.length);
+  const refusal = creationProblem(parts, definition);
   if (refusal !== null) return refused(refusal);
   const row: NewAppRow = {
     definition,
@@ -281,23 +307,42 @@ function create(
     createdAt: formatTimestamp(clock.now()),
   };
   store.apps.createApp(row);
-  if (follows.length > 0) store.apps.markMissed();
+  if (Object.keys(definition.follow ?? {}).length > 0) store.apps.markMissed();
   const work = store.apps.pendingOf(app).length > 0 || definition.prepare !== undefined;
   const begun = { created: true, changed: [], schedule: work ? 'accepted' : 'not_scheduled' };
-  const mapped = follows.map(([app_param, grove_param]): GroveEvent => {
-    return { type: 'grove.mapping-created', app, app_param, grove_param, actor };
-  });
   return {
     verdict: { ok: true, value: { app, generation: 1, ...(what === 'apply' ? begun : {}) } },
-    events: [{ type: 'AppRegistered', app, generation: 1, actor }, ...mapped],
+    events: creationEvents(definition, actor),
     seed: { ...seedOf({ ...row, phase: settledPhase }, []), work },
     ...(what === 'apply' && !work ? { look: app } : {}),
   };
 }
 
+export function creationProblem(
+  parts: Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>,
+  definition: AppDefinition,
+): Refusal | null {
+  if (parts.ports.store.apps.appsCount() >= appsMax) {
+    const message = `this node has ${appsMax} apps: remove one first`;
+    return { code: 'requirements_invalid', message, details: { apps_max: appsMax } };
+  }
+  return (
+    targetProblem(parts, definition) ?? mappingsProblem(parts, Object.keys(definition.follow ?? {}).length)
+  );
+}
+
+export function creationEvents({ name: app, follow = {} }: AppDefinition, actor: RequestActor): GroveEvent[] {
+  const mapped = Object.entries(follow).map(([app_param, grove_param]): GroveEvent => {
+    return { type: 'grove.mapping-created', app, app_param, grove_param, actor };
+  });
+  return [{ type: 'AppRegistered', app, generation: 1, actor }, ...mapped];
+}
+
 // g[impl mapping.unmap]
 function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: RequestActor): Told {
   const { apps } = ports.store;
+  const refusal = assignedRefusal(apps, app);
+  if (refusal !== null) return refused(refusal);
   const mapping = apps.mappingsOf(app).find((known) => known.appParam === appParam);
   if (mapping === undefined || !apps.unmap(app, appParam)) {
     const message = `${appParam} of ${app} follows no grove param: see \`grove mappings\``;

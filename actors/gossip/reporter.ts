@@ -21,7 +21,7 @@ import { whenStoreFails } from '../store-failure.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
-  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>;
+  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer' | 'verifier'>;
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -167,7 +167,13 @@ export class Reporter {
       hash: version.hash,
       apps,
       problems: [...ofNode, ...problems].slice(0, reportProblemsMax),
-      details: { program, boot: supervisor().input.boot, conflicts: this.conflicts(), ...ofApps },
+      details: {
+        program,
+        boot: supervisor().input.boot,
+        conflicts: this.conflicts(),
+        ...(ports.verifier?.hasSigners() && { hasSigners: true }),
+        ...ofApps,
+      },
     };
   }
 }

@@ -4,7 +4,12 @@
  * values that keep failing by itself, because the leader may be off.
  */
 
-import { type AppFailure, afterBadVerdict, effectiveValues } from '../../src/apps/rules/index.ts';
+import {
+  type AppFailure,
+  afterBadVerdict,
+  definitionParam,
+  effectiveValues,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
 import { knownSecrets, readApp, stampOf } from '../apps/app-values.ts';
 import { noteChecks } from '../apps/note-checks.ts';
@@ -146,7 +151,8 @@ export class HealthWatch {
       const isUnaware = following
         ?.get(definition.name)
         ?.some(({ appParam }) => !triedParams.includes(appParam));
-      if (isUnaware ?? triedParams.length > 0) this.#listener?.wakeApp?.(definition.name);
+      const isRedefined = trial?.apps?.includes(definition.name) || triedParams.includes(definitionParam);
+      if (isRedefined || (isUnaware ?? triedParams.length > 0)) this.#listener?.wakeApp?.(definition.name);
     }
   }
 

@@ -1,7 +1,7 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
 import { isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
-import { type AppTrouble, triedNames } from '../../src/protocol/index.ts';
+import { type AppTrouble, allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 
 /** The part of a trial that concerns one member. */
@@ -13,23 +13,39 @@ export interface OwnTrial {
   readonly seq: number;
   /** Params whose value the trial changes for this member. */
   readonly names: ReadonlySet<string>;
+  /** Signed apps that the trial adds, changes or removes for this member. Absent: none. */
+  readonly apps?: readonly string[];
 }
 
 /** Null without a trial, and for a member outside it. */
 export function ownTrialIn(payload: Payload, fingerprint: string): OwnTrial | null {
   const { trial, seq } = payload;
   if (trial === undefined || !trial.members.includes(fingerprint)) return null;
-  return { id: trial.id, asked: trial.asked ?? null, seq, names: new Set(triedNames(payload, fingerprint)) };
+  const names = triedNames(payload, fingerprint);
+  const isOfKindApp = (name: string) =>
+    [...allValues(payload), ...trial.set].some((value) => value.name === name && value.kind === 'app');
+  const apps = names.flatMap((name) => {
+    const app = appOfParam(name);
+    return app !== null && isOfKindApp(name) ? [app] : [];
+  });
+  return {
+    id: trial.id,
+    asked: trial.asked ?? null,
+    seq,
+    names: new Set(names),
+    ...(apps.length > 0 && { apps }),
+  };
 }
 
-/** The mappings that follow a tried param, by app. */
+/** The mappings that follow a tried param, by app. An app with a tried definition has an entry, with all its mappings. */
 export function triedMappings(
   apps: AppStore,
-  { names }: OwnTrial,
+  { names, apps: redefined = [] }: OwnTrial,
 ): ReadonlyMap<string, readonly MappingRow[]> {
-  const byApp = new Map<string, MappingRow[]>();
+  const byApp = new Map<string, MappingRow[]>(redefined.map((app) => [app, []]));
   for (const mapping of apps.mappings())
-    if (names.has(mapping.groveParam)) byApp.set(mapping.app, [...(byApp.get(mapping.app) ?? []), mapping]);
+    if (names.has(mapping.groveParam) || redefined.includes(mapping.app))
+      byApp.set(mapping.app, [...(byApp.get(mapping.app) ?? []), mapping]);
   return byApp;
 }
 

@@ -1,7 +1,10 @@
 /** On a member of a trial: how the apps stand whose values the trial changes, apart from all other apps. */
+
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, type TriedApps, troubleParamsMax } from '../../src/protocol/index.ts';
 import { failedApps, lacksOwnValue } from '../apps/app-summary.ts';
+import { isAwaited } from '../apps/assigned-change.ts';
+import { refusedApps } from '../apps/assigned-summary.ts';
 import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs } from '../node-resources.ts';
 import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
@@ -17,6 +20,10 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const { apps } = needs.ports.store;
   const failures = new Map(failedApps(apps, apps.safety()).map((trouble) => [trouble.app, trouble]));
   const standings = [...triedMappings(apps, trial)].flatMap(([app, mappings]) => {
+    const ofDefinition = trial.apps?.includes(app)
+      ? standingOfDefinition(apps, app, failures.get(app))
+      : null;
+    if (ofDefinition !== null) return [ofDefinition];
     const row = apps.app(app);
     return row === null ? [] : [standingOf(needs, trial, { row, mappings, failure: failures.get(app) })];
   });
@@ -32,6 +39,26 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
     ...(failedChecks === 0 ? {} : { failures: failedChecks }),
     ...(trouble === undefined ? {} : { trouble }),
   };
+}
+
+// g[impl signed.tried]
+/** Null when the app has taken the tried definition and has not failed, so that it is judged like any other. */
+function standingOfDefinition(
+  apps: AppStore,
+  app: string,
+  failure: AppTrouble | undefined,
+): TriedStanding | null {
+  const assignment = apps.assignments?.of(app) ?? null;
+  // The trial removes the app, and it has ended.
+  if (assignment === null) return { is: 'followed' };
+  if (isAwaited(assignment))
+    return { is: 'waiting', trouble: { app, code: apps.app(app)?.hold ? 'on-hold' : 'changing' } };
+  const missing = apps.missingFollows().find((mapping) => mapping.app === app);
+  const trouble =
+    refusedApps([assignment])[0] ??
+    failure ??
+    (missing && { app, code: 'param-missing', params: [missing.groveParam] });
+  return trouble === undefined ? null : { is: 'failing', trouble };
 }
 
 interface TriedApp {

@@ -1,16 +1,18 @@
 /**
  * The param actuator: it runs a machine for each app of this node, routes requests to them, and after a payload with
- * changed params wakes the apps with waiting mappings. Slow apps do not delay others.
+ * changed params wakes the apps with waiting mappings. Slow apps do not delay others. It also has the signed
+ * definitions that the grove assigns verified, and offers refused ones again.
  */
 import { setup } from 'xstate';
 import { orphansOf, toSupervisor } from '../actor-of-node.ts';
-import { appDelays } from '../delays.ts';
+import { appDelays, retryDelay } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type {
   ActuatorToRegistry,
   ActuatorToSupervisor,
   AppGone,
   AppSeed,
+  OffersToActuator,
   RegistryToActuator,
   SupervisorToActuator,
 } from './app-events.ts';
@@ -23,12 +25,15 @@ export interface ActuatorContext {
   readonly broken: readonly string[];
   /** Requests handed to apps and not answered. */
   readonly asked: readonly { readonly app: string; readonly requestId: string }[];
+  /** Rounds of offers in a row that ended with a refusal. */
+  readonly refusedRounds?: number;
 }
 
 type AppBroke = { readonly type: `xstate.error.actor.app.${string}`; readonly actorId: string };
 type ActuatorEvent =
   | SupervisorToActuator
   | RegistryToActuator
+  | OffersToActuator
   | AppGone
   | AppBroke
   | { readonly type: 'app.restart'; readonly app: string };
@@ -44,17 +49,19 @@ const base = setup({
   },
   actors: {
     registry: unprovidedActor<Record<never, never>, ActuatorToRegistry>('registry'),
+    offerDefinitions: unprovidedActor<Record<never, never>>('offerDefinitions'),
     app: appMachine,
   },
   guards: {
     unmaps: ({ event }) => event.type === 'app.request' && event.what === 'unmap',
     isForRegistry: ({ event }) => event.type === 'app.request' && forRegistry.includes(event.what),
     isKnown: ({ context, event }) => event.type === 'app.request' && context.apps.includes(event.app),
-    hasApps: ({ context }) => context.apps.length > 0,
+    concernsApps: ({ context, event }) => context.apps.length > 0 || 'mayAssign' in event,
+    isAnyRefused: ({ event }) => event.type === 'offers.answered' && event.isAnyRefused,
     applies: ({ event }) => event.type === 'app.request' && event.what === 'apply',
     isBroken: ({ context, event }) => event.type === 'app.request' && context.broken.includes(event.app),
   },
-  delays: appDelays,
+  delays: { ...appDelays, offerRetry: ({ context }) => retryDelay(context.refusedRounds ?? 0) },
 });
 
 export const actuatorMachine = base
@@ -100,6 +107,8 @@ export const actuatorMachine = base
           verdict: { ok: false, reason: { code: 'operation_in_progress', message } },
         } satisfies ActuatorToSupervisor);
       }),
+      countRefusal: base.assign({ refusedRounds: ({ context }) => (context.refusedRounds ?? 0) + 1 }),
+      resetBackOff: base.assign({ refusedRounds: 0 }),
       findPending: base.sendTo('registry', { type: 'pending.find' }),
       // g[impl actuation.touched-only]
       passWork: base.enqueueActions(({ context, event, enqueue }) => {
@@ -173,12 +182,33 @@ export const actuatorMachine = base
             { actions: 'refuseUnknown' },
           ],
           'app.found': { actions: 'spawnApps' },
+          'offers.due': { target: '.offering', actions: 'resetBackOff' },
+        },
+        initial: 'nothingToOffer',
+        // g[impl signed.offered]
+        states: {
+          nothingToOffer: {},
+          offering: {
+            invoke: { src: 'offerDefinitions', id: 'offers', input: {} },
+            on: {
+              'offers.due': { actions: 'resetBackOff' },
+              'offers.answered': [
+                { guard: 'isAnyRefused', target: 'refused', actions: 'countRefusal' },
+                { target: 'nothingToOffer' },
+              ],
+            },
+          },
+          refused: {
+            after: { offerRetry: 'offering' },
+            // The leader's `retry` also arrives as this event.
+            on: { 'params.changed': { target: 'offering', actions: 'findPending' } },
+          },
         },
       },
     },
     on: {
       // An app that is read or restarted later looks for waiting changes itself.
-      'params.changed': { guard: 'hasApps', actions: 'findPending' },
+      'params.changed': { guard: 'concernsApps', actions: 'findPending' },
       'pending.found': { actions: 'passWork' },
       'app.gone': { actions: 'forgetApp' },
       'app.settled': { actions: 'passUp' },

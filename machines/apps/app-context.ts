@@ -52,7 +52,7 @@ export type ChangeDone = {
 } /** The change is stored. `operation` has to run next, unless it is null. */ & (
   | {
       readonly type: 'change.made';
-      /** The leader's retry still waits after this request, so another decision has to follow. */
+      /** The leader's retry or assignment still waits after this request, so another decision has to follow. */
       readonly leavesWork?: true;
       readonly operation: AppOperation | null;
       readonly attempts: number;

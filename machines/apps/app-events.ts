@@ -75,7 +75,12 @@ export type AppRequest = {
 
 // Supervisor → actuator.
 /** A payload changed params or asks for a retry: apps may have work. */
-export type ParamsChanged = { readonly type: 'params.changed'; readonly seq: number };
+export type ParamsChanged = {
+  readonly type: 'params.changed';
+  readonly seq: number;
+  /** One of them is named like the param of a signed app. */
+  readonly mayAssign?: true;
+};
 export type SupervisorToActuator = AppRequest | ParamsChanged;
 
 // Registry or app → actuator → supervisor.
@@ -104,7 +109,20 @@ export type PendingFound = {
 };
 /** The registry read an app for which the actuator has to start a machine, because the app is new or its machine failed. */
 export type AppFound = { readonly type: 'app.found'; readonly seed: AppSeed };
-export type RegistryToActuator = RegistryRead | PendingFound | AppFound | AppSettled | AppHappened;
+/** The grove assigns a definition that its app has not taken, and the verifier may have a new answer. */
+export type OffersDue = { readonly type: 'offers.due' };
+export type RegistryToActuator =
+  | OffersDue
+  | RegistryRead
+  | PendingFound
+  | AppFound
+  | AppSettled
+  | AppHappened;
+
+// Round of offers → actuator.
+/** The verifier has answered for every assigned definition. */
+export type OffersAnswered = { readonly type: 'offers.answered'; readonly isAnyRefused: boolean };
+export type OffersToActuator = OffersAnswered | PendingFound | AppFound | AppHappened;
 
 // Actuator → app (AppRequest too).
 /** Grove params that this app follows changed. */

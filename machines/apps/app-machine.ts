@@ -213,6 +213,8 @@ export const appMachine = base
             { guard: 'staysOnProbation', target: 'probation.newerValuesWait', actions: 'notePostponed' },
             { target: 'waiting', actions: 'notePostponed' },
           ],
+          // The grove no longer assigns this signed app.
+          'app.removed': { target: 'removed', actions: 'noteRemoved' },
           'change.refused': { target: 'resting', actions: 'noteRefused' },
           'change.failed': { target: 'resting', actions: 'noteChangeFailed' },
         },

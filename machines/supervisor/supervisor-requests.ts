@@ -1,6 +1,6 @@
 /** The supervisor and its operators: founding, leaving, requests about apps, and every request that a state refuses. */
 
-import { refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
+import { appOfParam, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AppHappened, AppRequest, AppSettled } from '../apps/app-events.ts';
 import type {
@@ -238,5 +238,7 @@ export function actuate({
 }: PayloadApplied | PayloadPublished): SupervisorStep {
   if (paramsChanged.length === 0 && retries === undefined) return nothing;
   const { seq } = standing.version;
-  return { changes: {}, effects: [{ do: 'paramActuator', event: { type: 'params.changed', seq } }] };
+  const mayAssign = paramsChanged.some((name) => appOfParam(name) !== null);
+  const event = { type: 'params.changed', seq, ...(mayAssign && { mayAssign }) } as const;
+  return { changes: {}, effects: [{ do: 'paramActuator', event }] };
 }

@@ -87,6 +87,8 @@ const path = text
   .refine((value) => value.startsWith('/'), showingValue('must be a full path, beginning with /'))
   .refine((value) => utf8Length(value) <= pathBytesMax, `is longer than ${pathBytesMax} bytes`);
 
+export const onlyWithField = path;
+
 const timeout = z
   .preprocess(
     numberIn,

@@ -13,6 +13,7 @@ import {
   kindField,
   nameField,
   onDriftField,
+  onlyWithField,
   patternField,
   renderField,
   restartField,
@@ -100,10 +101,11 @@ const filledSchema = z
       confirm: confirmField.optional(),
       rest: durationField.optional(),
       spread: durationField.optional(),
+      only_with: onlyWithField.optional(),
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest and spread',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest, spread and only_with',
     ),
   )
   .transform(
@@ -124,6 +126,7 @@ const filledSchema = z
       confirm,
       rest,
       spread,
+      only_with,
     }): AppDefinition => ({
       name: app,
       params,
@@ -141,6 +144,7 @@ const filledSchema = z
       ...(confirm === undefined ? {} : { confirm }),
       ...(rest === undefined ? {} : { rest_ms: rest }),
       ...(spread === undefined ? {} : { spread_ms: spread }),
+      ...(only_with === undefined ? {} : { only_with }),
     }),
   )
   .superRefine(checkTogether)
@@ -155,7 +159,7 @@ export const appDefinitionSchema = z.preprocess(withoutEmptyFields, filledSchema
 /** What `appDefinitionSchema` takes and gives back unchanged: fields in the order a person would write them. */
 export function definitionToJson(definition: AppDefinition): { readonly [key: string]: Json } {
   const { name, params, install, on_change, render, signal, restart, follow, on_drift } = definition;
-  const { user, prepare, on_first_undo, check, confirm, rest_ms, spread_ms } = definition;
+  const { user, prepare, on_first_undo, check, confirm, rest_ms, spread_ms, only_with } = definition;
   return {
     app: name,
     params: params.map((param) => ({ ...param })),
@@ -176,6 +180,7 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
     ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
     ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),
     ...(spread_ms === undefined ? {} : { spread: durationText(spread_ms) }),
+    ...(only_with === undefined ? {} : { only_with }),
   };
 }
 

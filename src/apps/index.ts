@@ -33,3 +33,4 @@ export { systemCalls } from './system-calls.ts';
 export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';
 export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';
 export { unreadVariables } from './unread-variables.ts';
+export { watchFiles } from './watch-files.ts';

@@ -19,7 +19,7 @@ import { systemClock } from './system-ports.ts';
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
-  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'changes' | 'secrets'>;
+  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'changes' | 'secrets' | 'verifier'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   readonly system: SystemApps;
@@ -50,12 +50,19 @@ export function createAppPorts(
     directory: dataDir,
     warn: (message, details) => log.warn(details, message),
   });
-  const system = new SystemApps({ local: changes, helper, fingerprint });
+  const system = new SystemApps({
+    local: changes,
+    helper,
+    fingerprint,
+    dataDir,
+    warn: (message) => log.warn({}, message),
+  });
   return {
     ports: {
       runner,
       actions: createAppActions(local),
       changes: system.changes,
+      verifier: system.verifier,
       secrets: openSecretBox(dataDir),
     },
     kept,

@@ -270,6 +270,7 @@ function assemble(
     { ...systemPorts, host, transport, store, signer, ...apps.ports },
     reachOf(endpoint.listening, advertise).onLoopback,
   );
+  apps.system.appsDir = options.appsDir ?? null;
   const definitions = new DefinitionsDirectory(signer.fingerprint, log, () => apps.system.installed());
   const withoutIpv4 = ipv4Problems(endpoint.listening);
   const networkDisk = networkDiskProblems(dataDir, log);
@@ -336,7 +337,10 @@ function assemble(
       debugState({ system, endpoint, configuration: describeSettings(options), hub }, seconds),
     reload: () =>
       options.reload?.({
-        applyDefinitions: (directory) => definitions.apply(directory, control.apps),
+        applyDefinitions: (directory) => {
+          apps.system.appsDir = directory;
+          return definitions.apply(directory, control.apps);
+        },
       }) ?? Promise.resolve(noConfiguration),
     reportFault: (method, error) => log.error({ method, err: error }, 'a request failed inside the node'),
   });

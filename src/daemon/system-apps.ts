@@ -2,24 +2,30 @@
  * System apps as the node sees them: it sends their changes to the helper, or carries them out itself when it has the rights,
  * and it takes no definition that the helper would not honour.
  */
+
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { definitionToJson } from '../apps/index.ts';
+import { appSignersPath, definitionToJson } from '../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import {
   createHelperClient,
   type HelperClient,
   helperDirectoryDefault,
   type InstalledApps,
+  InstalledAppsReader,
   judgeSystemApp,
+  offerRequestOf,
   type Perform,
   performOn,
   portOf,
+  requestOf,
+  SignedApps,
   UserChanges,
 } from '../helper/index.ts';
 import { type AppsControl, type NodeControl, packageRoot } from '../operator/index.ts';
-import type { AppChanges } from '../ports/index.ts';
+import type { AppChanges, DefinitionVerifier, Offer } from '../ports/index.ts';
 import type { Refusal } from '../protocol/types.ts';
+import { createDefinitionVerifier } from './definition-verifier.ts';
 import { inSandbox, isSandboxed, sandboxDoubts } from './sandbox.ts';
 
 export interface SystemAppsOptions {
@@ -28,17 +34,24 @@ export interface SystemAppsOptions {
   /** The helper's socket. Absent: the node has no helper. */
   readonly helper?: string | undefined;
   readonly fingerprint: string;
+  /** Where a node without a helper keeps its records of signed apps. */
+  readonly dataDir?: string;
+  readonly warn?: (message: string) => void;
 }
 
 export class SystemApps {
   /** The port for all apps of the node. */
   readonly changes: AppChanges;
+  readonly verifier: DefinitionVerifier;
+  /** The node's `apps_dir`, in which a node without a helper sets aside the file of an app that follows the grove. */
+  appsDir: string | null = null;
+  readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
   readonly #users: UserChanges;
   readonly #usersDirectory: string;
   readonly #isSandboxed = isSandboxed(process.env);
 
-  constructor({ local, helper, fingerprint }: SystemAppsOptions) {
+  constructor({ local, helper, fingerprint, dataDir, warn = () => {} }: SystemAppsOptions) {
     const own = performOn(local);
     this.#helper = helper === undefined ? null : createHelperClient(helper);
     // Not in the data directory, which is closed to other users.
@@ -52,7 +65,17 @@ export class SystemApps {
       environment: process.env,
     });
     const plain: Perform = this.#isSandboxed ? inSandbox(own) : own;
-    const system = (this.#helper ?? this.#users).perform;
+    this.#signed = new SignedApps({
+      directory: join(dataDir ?? this.#usersDirectory, 'signed-apps'),
+      environment: process.env,
+      perform: this.#users.perform,
+      warn,
+    });
+    this.verifier = createDefinitionVerifier(
+      this.#helper?.offer ?? this.#offerHere,
+      appSignersPath(process.env),
+    );
+    const system = this.#helper?.perform ?? this.#performHere;
     this.changes = portOf((call, hear) =>
       (call.request.definition.user === undefined ? plain : system)(call, hear),
     );
@@ -80,10 +103,23 @@ export class SystemApps {
     return { ...control, apps: guarded };
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#helper?.close();
-    return this.#users.close();
+    await Promise.all([this.#signed.close(), this.#users.close()]);
   }
+
+  readonly #performHere: Perform = (call, hear) =>
+    call.request.definition.signed === undefined
+      ? this.#users.perform(call, hear)
+      : this.#signed.take(requestOf(call), null, hear);
+
+  readonly #offerHere: Perform<Offer> = (offer, hear) => {
+    const { app, local } = offer;
+    const files =
+      local === null || this.appsDir === null ? [] : new InstalledAppsReader(this.appsDir).read().apps;
+    const path = files.find(({ definition }) => definition.name === app)?.path ?? null;
+    return this.#signed.take(offerRequestOf(offer), local && { path, definition: local }, hear);
+  };
 
   #judge(apps: AppsControl, app: string, ask: AppAsk): Refusal | null | Promise<Refusal | null> {
     if (ask.what !== 'create' && ask.what !== 'apply' && ask.what !== 'remove') return null;

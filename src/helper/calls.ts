@@ -12,11 +12,12 @@ import type {
   CompareRequest,
   Comparison,
   ConfirmRequest,
+  OfferRefusal,
   RunningTask,
   UndoRequest,
 } from '../ports/index.ts';
 import { printable } from '../protocol/index.ts';
-import type { Json } from '../protocol/types.ts';
+import type { Json, Verdict } from '../protocol/types.ts';
 
 export type Call =
   | { readonly method: 'change'; readonly request: ChangeRequest }
@@ -31,6 +32,7 @@ export type Answer =
   | { readonly type: 'ended'; readonly outcome: ChangeOutcome }
   | { readonly type: 'compared'; readonly comparison: Comparison }
   | ({ readonly type: 'described' } & DescribedApps)
+  | { readonly type: 'offered'; readonly verdict: Verdict<Json, OfferRefusal> }
   /** Nothing was run or written. */
   | { readonly type: 'refused'; readonly message: string }
   /** The other process ended during the call. */
@@ -96,6 +98,14 @@ export function portOf(perform: Perform): AppChanges {
         return null;
       }),
   };
+}
+
+/** No request to accept this successful change will follow, so it is the last good one already. */
+export function needsNoProbation(
+  { operation, definition }: ChangeRequest,
+  { isTouched }: ChangeOutcome,
+): boolean {
+  return operation === 'install' || !isTouched || definition.confirm === undefined;
 }
 
 /** Why an answer is not the one that the call expects. */

@@ -1,14 +1,17 @@
 /** The node's end of the helper's socket. */
+
 import { connect } from 'node:net';
 import { appDefinitionSchema } from '../apps/index.ts';
 import { fileReason } from '../files/index.ts';
+import type { Offer } from '../ports/index.ts';
 import { createCaller } from './call-stream.ts';
 import { type Answer, type Perform, problemOf } from './calls.ts';
 import type { InstalledApps } from './installed-apps.ts';
-import { requestOf } from './node-requests.ts';
+import { offerRequestOf, requestOf } from './node-requests.ts';
 
 export interface HelperClient {
   readonly perform: Perform;
+  readonly offer?: Perform<Offer>;
   /** What root has installed. A text says why the helper could not tell. */
   installed(): Promise<InstalledApps | string>;
   close(): void;
@@ -22,6 +25,7 @@ export function createHelperClient(socket: string): HelperClient {
   });
   return {
     perform: (call, hear) => caller.call(requestOf(call), hear),
+    offer: (offer, hear) => caller.call(offerRequestOf(offer), hear),
     installed: () =>
       new Promise((resolve) => {
         caller.call({ method: 'describe' }, (answer) => {

@@ -1,6 +1,6 @@
 /**
  * The helper: serves the node's requests for system apps, and trusts none of them. In its directory, `apps/APP.json` has
- * what it must remember of an app, and `users/USER` the journals and copies of that user's apps.
+ * what it must remember of an app, `signed/APP.json` the same for a signed app, and `users/USER` the journals and copies of that user's apps.
  */
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -12,9 +12,10 @@ import { fileReason, isCode, replaceFileDurably } from '../files/index.ts';
 import type { ChangeRequest, Comparison, RunningTask } from '../ports/index.ts';
 import { findAccount } from './accounts.ts';
 import { serveCalls } from './call-stream.ts';
-import { type Answer, type Call, type Hear, refuseCall } from './calls.ts';
+import { type Answer, type Call, type Hear, needsNoProbation, type Perform, refuseCall } from './calls.ts';
 import { InstalledAppsReader } from './installed-apps.ts';
 import { type AppRequest, callOf, digestOf, nodeRequestSchema } from './node-requests.ts';
+import { SignedApps } from './signed-apps.ts';
 import {
   type OwnChangesOptions,
   openOwnChanges,
@@ -46,6 +47,7 @@ export class Helper {
   readonly #installed: InstalledAppsReader;
   readonly #own: ReturnType<typeof openOwnChanges>;
   readonly #users: UserChanges;
+  readonly #signed: SignedApps;
   readonly #schema = nodeRequestSchema();
   /** Apps whose installation is under way. */
   readonly #installing = new Set<string>();
@@ -62,6 +64,11 @@ export class Helper {
     const shared = { ...options, node: 'helper' };
     this.#own = openOwnChanges({ ...shared, directory });
     this.#users = new UserChanges({ ...shared, directory: users, own: this.#own.perform });
+    this.#signed = new SignedApps({
+      ...options,
+      directory: join(options.directory, 'signed'),
+      perform: this.#perform,
+    });
   }
 
   serve(stream: Duplex): void {
@@ -70,7 +77,7 @@ export class Helper {
 
   /** Cancels what runs, and resolves when unchecked files are back. */
   async close(): Promise<void> {
-    await Promise.all([this.#own.close(), this.#users.close()]);
+    await Promise.all([this.#signed.close(), this.#own.close(), this.#users.close()]);
   }
 
   // i[impl helper.requests]
@@ -89,7 +96,12 @@ export class Helper {
       return { stop: () => {}, cancel: () => {} };
     }
     const { app } = request;
-    const definition = apps.find((one) => one.definition.name === app)?.definition;
+    const local = apps.find((one) => one.definition.name === app) ?? null;
+    if (request.method === 'offer') return this.#signed.take(request, local, hear);
+    // A request to forget a signed app must not delete the journal of an installed one.
+    if (request.signed !== undefined && (request.method !== 'forget' || local === null))
+      return this.#signed.take(request, local, hear);
+    const definition = local?.definition;
     try {
       const [doubt] = problems;
       // i[impl helper.forget]
@@ -131,6 +143,7 @@ export class Helper {
   #noteLastGood(lastGood: AppDefinition, when: 'always' | 'unless-known'): string | null {
     try {
       const record = this.#readRecord(lastGood.name);
+      if (when === 'always') this.#signed.retire(lastGood.name);
       const known = record?.lastGood;
       const isNews = known === undefined || (when === 'always' && digestOf(known) !== digestOf(lastGood));
       if (record?.isInstalled === true && isNews) this.#writeRecord(lastGood.name, { ...record, lastGood });
@@ -154,12 +167,15 @@ export class Helper {
       const problem = this.#noteLastGood(call.request.definition, 'always');
       if (problem !== null) return refuseCall(hear, problem);
     }
-    return this.#users.perform(call, (answer) =>
+    return this.#perform(call, hear);
+  }
+
+  readonly #perform: Perform = (call, hear) =>
+    this.#users.perform(call, (answer) =>
       hear(
         answer.type === 'compared' ? { ...answer, comparison: withoutContents(answer.comparison) } : answer,
       ),
     );
-  }
 
   // i[impl helper.install-once]
   /** A node that was restored on another machine takes the app for installed. */
@@ -194,9 +210,7 @@ export class Helper {
         ? installs && 'install ran before, and was left out'
         : this.#noteInstalled(app, user);
       const { outcome } = answer;
-      // No probation follows these, and so no request to accept them.
-      if (installs || !outcome.isTouched || request.definition.confirm === undefined)
-        this.#noteLastGood(request.definition, 'always');
+      if (needsNoProbation(request, outcome)) this.#noteLastGood(request.definition, 'always');
       return remark ? { ...answer, outcome: { ...outcome, remarks: [...outcome.remarks, remark] } } : answer;
     };
     if (installs) this.#installing.add(app);
@@ -230,6 +244,7 @@ export class Helper {
   #forgetRemoved({ id, app }: AppRequest, hear: Hear): RunningTask {
     const user = this.#readRecord(app)?.user ?? String(process.getuid?.());
     rmSync(this.#recordPath(app), { force: true });
+    this.#signed.retire(app);
     const definition = { ...appDefinitionSchema.parse({ app }), user };
     return this.#users.perform({ method: 'forget', request: { id, definition } }, hear);
   }

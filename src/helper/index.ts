@@ -1,7 +1,7 @@
 /** Exports of system apps: for the node, which calls the helper or needs none, and for the command line of root. */
 
 export { addAppSigners } from './add-signers.ts';
-export { type Call, type Hear, type Perform, performOn, portOf } from './calls.ts';
+export { type Answer, type Call, type Hear, type Perform, performOn, portOf, problemOf } from './calls.ts';
 export { Helper, helperDirectoryDefault } from './helper.ts';
 export { createHelperClient, type HelperClient } from './helper-client.ts';
 export {
@@ -12,4 +12,6 @@ export {
   uninstallApp,
 } from './install-app.ts';
 export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
+export { offerRequestOf, requestOf } from './node-requests.ts';
+export { SignedApps } from './signed-apps.ts';
 export { judgeSystemApp, UserChanges } from './user-changes.ts';

@@ -1,7 +1,8 @@
 /**
  * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
  * a template, a command or a variable. The helper makes a call of it with a definition that root installed: the present
- * one, or for an undo and a comparison the last good one, which the request names by its digest.
+ * one, or for an undo and a comparison the last good one, which the request names by its digest. A request for a
+ * signed app brings the signed text instead, which the helper verifies.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -11,12 +12,13 @@ import {
   type AppValues,
   appParamsMax,
   appValueProblem,
+  definitionFileBytesMax,
   definitionText,
   type HookReason,
   leftSecretsMax,
   replacedSecretsMax,
 } from '../apps/rules/index.ts';
-import type { ChangeNews } from '../ports/index.ts';
+import type { ChangeNews, Offer } from '../ports/index.ts';
 import type { Call } from './calls.ts';
 
 const reasons: { readonly [Reason in HookReason]: Reason } = {
@@ -33,7 +35,9 @@ const reasons: { readonly [Reason in HookReason]: Reason } = {
 };
 
 export function nodeRequestSchema() {
+  const signed = z.string().max(definitionFileBytesMax);
   const task = {
+    signed: signed.optional(),
     id: z.string().regex(/^[A-Za-z0-9_-]{1,48}$/),
     app: nameField,
     knownSecrets: z
@@ -55,6 +59,7 @@ export function nodeRequestSchema() {
   };
   return z.discriminatedUnion('method', [
     z.strictObject({ method: z.literal('describe') }),
+    z.strictObject({ method: z.literal('offer'), app: nameField, signed, local: digest.unwrap().nullable() }),
     z.strictObject({
       method: z.literal('change'),
       ...task,
@@ -71,16 +76,27 @@ export function nodeRequestSchema() {
 }
 
 export type NodeRequest = z.infer<ReturnType<typeof nodeRequestSchema>>;
-export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' }>;
+export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' | 'offer' }>;
+export type OfferRequest = Extract<NodeRequest, { readonly method: 'offer' }>;
+
+export function offerRequestOf({ app, value, local }: Offer): OfferRequest {
+  return { method: 'offer', app, signed: value, local: local && digestOf(local) };
+}
 
 export function digestOf(definition: AppDefinition): string {
   return createHash('sha256').update(definitionText(definition)).digest('hex');
 }
 
+// g[impl signed.restore]
 /** In the node: leaves out what the helper does not take. */
 export function requestOf(call: Call): AppRequest {
   const { id, definition, knownSecrets = [] } = call.request;
-  const task = { id, app: definition.name, knownSecrets: [...knownSecrets] };
+  const task = {
+    id,
+    app: definition.name,
+    knownSecrets: [...knownSecrets],
+    ...(definition.signed && { signed: definition.signed.value }),
+  };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
   const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
     reason,

@@ -42,7 +42,7 @@ export interface ChangeNews {
 export interface ChangeRequest extends AppTask, ChangeNews {
   readonly values: AppValues;
   readonly operation: 'install' | 'on_change';
-  /** The change before failed or was cut short, so every step runs although no file differs. */
+  /** The change before failed or was cut short, or a signed definition is new, so every step runs although no file differs. */
   readonly isAfterFailure: boolean;
 }
 

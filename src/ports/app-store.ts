@@ -3,9 +3,11 @@
  * and a call that throws a `StoreError` changed nothing. Secret values are encrypted by the caller, and the store
  * cannot tell them from others.
  */
+
 import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
 import type { AppFacts, AppFailure, AppPlan, AppSafety, PhaseChange } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
+import type { AssignmentStore } from './signed-apps.ts';
 
 export interface AppRow extends AppFacts {
   readonly createdAt: string;
@@ -204,6 +206,8 @@ export interface OperationEnd {
 }
 
 export interface AppStore {
+  /** A store that was written for 0.2.0 lacks it. */
+  readonly assignments?: AssignmentStore;
   /** Ascending by name. */
   apps(): readonly AppRow[];
   app(name: string): AppRow | null;

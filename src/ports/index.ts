@@ -10,6 +10,7 @@ export type * from './host.ts';
 export type * from './random.ts';
 export type * from './replaced-store.ts';
 export type * from './secret-box.ts';
+export type * from './signed-apps.ts';
 export type * from './signer.ts';
 export type * from './store.ts';
 export type * from './transport.ts';

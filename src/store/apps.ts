@@ -17,9 +17,11 @@ import type {
   FilesState,
   NewAppRow,
 } from '../ports/app-store.ts';
+import type { AssignedText } from '../ports/signed-apps.ts';
 import { assert } from '../protocol/index.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
 import { resumedSql, safetyTable, safetyWriter, stoppedSql } from './app-safety.ts';
+import { assignmentsTable } from './assignments.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { leftSecretsTable, leftSecretsWriter } from './left-secrets.ts';
@@ -62,12 +64,19 @@ type AppReads =
   | 'followingCount'
   | 'followingApps';
 
+/** The answer to an offer holds only for the app as it was then. */
+const forgetOfferSql = 'DELETE FROM app_offers WHERE app_name = ?';
+
 // g[impl apps.store]
-export function appsTable(connections: Connections, mappings: MappingsTable): AppStore {
+export function appsTable(
+  connections: Connections,
+  mappings: MappingsTable,
+  assigned: () => readonly AssignedText[] = () => [],
+): AppStore {
   const { durable, relaxed } = connections;
   const insert = durable.prepare(
-    `INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, last_error, created_at)
-     VALUES (@name, @definitionJson, @installed, @generation, @toldGeneration, @attempts, @lastError, @createdAt)`,
+    `INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, last_error, created_at, signed_value)
+     VALUES (@name, @definitionJson, @installed, @generation, @toldGeneration, @attempts, @lastError, @createdAt, @signedValue)`,
   );
   const remove = durable.prepare('DELETE FROM apps WHERE name = ?');
   const removeMappings = durable.prepare('DELETE FROM grove_param_mappings WHERE app_name = ?');
@@ -87,6 +96,18 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     writeProgress({ app: definition.name, map: null, progress: [], mapped });
   };
   const leaveSecrets = leftSecretsWriter(durable);
+  const forgetOffer = durable.prepare(forgetOfferSql);
+  const insertApp = (row: NewAppRow) => {
+    insert.run(toColumns(row));
+    follow(row);
+    assert((count.get()?.apps ?? 0) <= appsMax, `a node has at most ${appsMax} apps`);
+  };
+  const deleteApp = (name: string) => {
+    leaveSecrets(name, []);
+    removeMappings.run(name);
+    forgetOffer.run(name);
+    remove.run(name);
+  };
   const changeDurably = changeWriter(durable);
   const changeRelaxed = changeWriter(relaxed);
   const { clear: _clear, markChanged: _markChanged, ...mappingReads } = mappings;
@@ -99,20 +120,14 @@ export function appsTable(connections: Connections, mappings: MappingsTable): Ap
     ...leftSecretsTable(durable),
     ...mappingReads,
     ...filesTable(relaxed),
-    createApp: (row) => {
-      durable.write(() => {
-        insert.run(toColumns(row));
-        follow(row);
-        assert((count.get()?.apps ?? 0) <= appsMax, `a node has at most ${appsMax} apps`);
-      });
-    },
-    removeApp: (name) => {
-      durable.write(() => {
-        leaveSecrets(name, []);
-        removeMappings.run(name);
-        remove.run(name);
-      });
-    },
+    assignments: assignmentsTable(durable, {
+      assigned,
+      insertApp,
+      deleteApp,
+      markMissed: mappings.markMissed,
+    }),
+    createApp: (row) => durable.write(() => insertApp(row)),
+    removeApp: (name) => durable.write(() => deleteApp(name)),
     changeApp: (change) => (change.durable ? changeDurably(change) : changeRelaxed(change)),
     noteFailure: (app, detail) => {
       noteFailure.run(detail, app);
@@ -234,9 +249,10 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 function redefinitionWriter(connection: Writer): (change: AppChange) => void {
   const define = connection.prepare(
     `UPDATE apps SET definition_json = @definitionJson, installed = @installed, revision = revision + 1,
-       inherited = NULL
+       inherited = NULL, signed_value = @definitionJson ->> '$.signed.value'
      WHERE name = @app`,
   );
+  const forgetOffer = connection.prepare(forgetOfferSql);
   const drop = connection.prepare('DELETE FROM app_params WHERE app_name = ? AND name = ?');
   const files = connection.prepare<{ readonly target: string }>(
     'SELECT target FROM app_files WHERE app_name = ?',
@@ -250,6 +266,7 @@ function redefinitionWriter(connection: Writer): (change: AppChange) => void {
     const targets = definition.render.map(({ target }) => target);
     leaveSecrets(app, targets);
     define.run({ app, definitionJson: JSON.stringify(definition), installed: installed ? 1 : 0 });
+    forgetOffer.run(app);
     for (const name of dropped) drop.run(app, name);
     for (const { target } of files.all(app)) if (!targets.includes(target)) forgetFile.run(app, target);
   };
@@ -313,6 +330,7 @@ function toColumns(row: NewAppRow) {
     attempts: row.attempts,
     lastError: row.lastError,
     createdAt: row.createdAt,
+    signedValue: row.definition.signed?.value ?? null,
   };
 }
 

@@ -249,7 +249,7 @@ function assemble(
     audit: audit.audit,
     appendAudit: audit.appendAudit,
     damaged: damage.damaged,
-    apps: appsTable(connections, mappings),
+    apps: appsTable(connections, mappings, tables.params.assigned),
     operatorKeys: operatorKeysTable(durable),
     enrolments: enrolmentTables(durable),
     image: () => durable.image(),

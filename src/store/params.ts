@@ -1,10 +1,14 @@
 /** `grove_params` and `grove_facts`: what apps follow of the current payload, each row with the number at which it last changed. */
+import type { AssignedText } from '../ports/signed-apps.ts';
 import type { ParamRow } from '../ports/store.ts';
+import { appOfParam } from '../protocol/index.ts';
 import type { Param } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
 
 export interface ParamsTable {
   params(): readonly ParamRow[];
+  /** The params of the kind `app`, without the empty ones. */
+  readonly assigned?: () => readonly AssignedText[];
   /** Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names. */
   project(params: readonly Param[], seq: number): readonly string[];
   /** What was projected last may have been taken back: read the rows anew. */
@@ -25,6 +29,8 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
 
   /** The rows by their names, as they stand in the table; null when not known. */
   let known: Map<string, ParamRow> | null = null;
+  /** Null when a param of the kind `app` may have changed. */
+  let assigned: readonly AssignedText[] | null = null;
 
   function rows(): Map<string, ParamRow> {
     known ??= new Map(select.all().map((row) => [row.name, row]));
@@ -33,6 +39,10 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
 
   return {
     params: () => [...rows().values()].map((row) => ({ ...row })),
+    assigned: () => {
+      assigned ??= [...rows().values()].flatMap(assignedIn);
+      return assigned;
+    },
     // g[impl store.version-seq]
     project: (params, seq) => {
       const before = rows();
@@ -47,18 +57,27 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
         upsert.run(name, kind, value, seq);
         after.set(name, { name, kind, value, version_seq: seq });
         changed.push(name);
+        if (kind === 'app' || row?.kind === 'app') assigned = null;
       }
       const gone = [...before.keys()].filter((name) => !after.has(name));
       for (const name of gone) remove.run(name);
       known = after;
+      if (gone.length > 0) assigned = null;
       return [...changed, ...gone];
     },
     reread: () => {
       known = null;
+      assigned = null;
     },
     clear: () => {
       clear.run();
       known = null;
+      assigned = null;
     },
   };
+}
+
+function assignedIn({ name, kind, value, version_seq: seq }: ParamRow): AssignedText[] {
+  const app = kind === 'app' && value !== '' ? appOfParam(name) : null;
+  return app === null ? [] : [{ app, value, seq }];
 }

@@ -15,10 +15,12 @@ export function helperPlace() {
   const place = temporaryDirectory();
   const [apps, work] = [join(place, 'apps'), join(place, 'work')];
   for (const directory of [apps, work]) mkdirSync(directory, { mode: 0o755 });
+  const signers = join(place, 'app-signers');
   let helpers = 0;
   return {
     apps,
     work,
+    signers,
     /** As root does by hand. */
     install(definition: { readonly [field: string]: unknown }): void {
       writeFileSync(join(apps, `${definition['app']}.json`), JSON.stringify(definition), { mode: 0o644 });
@@ -30,7 +32,7 @@ export function helperPlace() {
         directory: join(place, 'state'),
         program: 'no worker is started',
         clock: systemClock,
-        environment: {},
+        environment: { SEEDLING_APP_SIGNERS: signers },
         warn: () => {},
       });
       const sockets: Socket[] = [];

@@ -17,6 +17,7 @@
  * The functions are pure. The actors in `actors/apps` gather the facts, store the answer in one transaction, and carry it
  * out. The app's machine keeps only the timers, and the order of one thing at a time.
  */
+
 import {
   formatTimestamp,
   parseTimestamp,
@@ -33,6 +34,7 @@ import {
   type AppHold,
   type AppPhase,
   type ChangeSubject,
+  definitionParam,
   isAbout,
   isGoingBack,
   type JudgedChange,
@@ -44,7 +46,8 @@ import {
   settledPhase,
 } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
-import type { AppAsk } from './app-types.ts';
+import type { AppAsk, AppDefinition } from './app-types.ts';
+import { hasSameDigest } from './definition-change.ts';
 
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
@@ -52,6 +55,8 @@ export const cancelledDetail = 'cancelled by an operator';
 export const unknownsMax = 3;
 /** Starts of the node within one probation, or within one change, that make the change bad. */
 const startsMax = 2;
+/** Failed undos of its first change after which a withdrawn app ends all the same. */
+const firstUndoFailuresMax = 3;
 const failureCharactersMax = 1_024;
 
 export type AppRunKind = 'prepare' | 'install' | 'change' | 'undo';
@@ -74,6 +79,8 @@ export interface Occasion {
   readonly isTakenBack: boolean;
   /** The app's newest operation ran `prepare`. */
   readonly isAfterPrepare: boolean;
+  /** The grove brings another signed definition, which is stored with the plan. */
+  readonly bringsDefinition?: boolean;
 }
 
 export interface Decision extends Pick<PhaseChange, 'phase' | 'failure' | 'triedParams' | 'isRetryDue'> {
@@ -123,7 +130,7 @@ export function decide(app: AppFacts, occasion: Occasion): Decision {
   // An unchanged definition, as `apps_dir` applies it at every start, leaves the retry waiting.
   if (occasion.ask === 'apply' && plain.run === null) return plain;
   // The operator on site has the last word, and newer values are a new try already.
-  const isReplaced = occasion.ask !== null || (plain.run !== null && occasion.plan.values.length > 0);
+  const isReplaced = occasion.ask !== null || (plain.run !== null && bringsNews(occasion));
   if (isReplaced || !hasSomethingToRetry(app)) return { ...plain, isRetryDue: false };
   const retried = decideAsAsked(app, { ...occasion, ask: 'retry' });
   // After an undo the service works, so a whole fleet must not restart it at once.
@@ -138,7 +145,7 @@ export function hasSomethingToRetry({ hold, lastError, phase }: AppFacts): boole
 }
 
 function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
-  const { ask, triedParams } = occasion;
+  const { ask, triedParams, bringsDefinition = false } = occasion;
   const phase = resumed(app.phase);
   const bringsNothing = ask === null || ask === 'hold' || ask === 'resume';
   if (ask === 'cancel') return { phase: app.phase, failure: cancellation, plan: null, run: null };
@@ -149,7 +156,7 @@ function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
     return { phase: { is: 'promoted' }, triedParams: [], plan: null, run: null };
 
   const run = nextRun(app, occasion);
-  if (run === 'prepare' && ask === null) {
+  if (run === 'prepare' && ask === null && !bringsDefinition) {
     // A failing `prepare` keeps all values waiting, and must not keep an aborted one in force.
     return phase.is === 'baking' && replacesTried(app, occasion)
       ? { phase: undoing(app, failureOf(app), false), plan: null, run: 'undo' }
@@ -157,9 +164,16 @@ function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
   }
   const told = occasion.plan.told && !isGoingBack(phase) && !needsPrepare(app);
   const plan = { ...occasion.plan, told, run: run === 'change' ? occasion.plan.run : null };
-  const taken = { plan, run, triedParams, ...(run === 'change' ? waitOf(app, occasion) : {}) };
+  const taken = {
+    plan,
+    run,
+    triedParams,
+    ...((run === 'change' || run === 'prepare') && waitOf(app, occasion)),
+    // The failure of the definition before says nothing about this one.
+    ...(bringsDefinition && { failure: null }),
+  };
   if (told) return { ...taken, phase: phase.is === 'baking' ? phase : settledPhase };
-  if (run === null && isStranded(app, plan))
+  if (run === null && isStranded(app, occasion))
     return { ...taken, run: 'undo', phase: undoing({ ...app, generation: plan.generation }, withdrawal) };
   const isSuperseded =
     phase.is === 'undone' && (insists(ask) || !isAbout(phase.change, subjectOf(app, plan)));
@@ -169,9 +183,10 @@ function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
   return { ...taken, phase: run === null ? app.phase : phase };
 }
 
-function nextRun(app: AppFacts, { ask, plan, installAgain, isAfterPrepare }: Occasion): AppRunKind | null {
+function nextRun(app: AppFacts, occasion: Occasion): AppRunKind | null {
+  const { ask, plan, installAgain, isAfterPrepare } = occasion;
   // g[impl actuation.held]
-  const staysStopped = app.phase.is === 'stopped' && ask === null && plan.values.length === 0;
+  const staysStopped = app.phase.is === 'stopped' && ask === null && !bringsNews(occasion);
   if (app.hold !== null || staysStopped) return null;
   const phase = resumed(app.phase);
   if (ask === 'install') return 'install';
@@ -187,8 +202,12 @@ function nextRun(app: AppFacts, { ask, plan, installAgain, isAfterPrepare }: Occ
 
 // g[impl change.tried]
 /** Unconfirmed values are in force and no longer wanted, and the wanted ones lack a required value, so no change will replace them. */
-function isStranded({ phase, hold, definition, toldGeneration }: AppFacts, { generation }: AppPlan): boolean {
+function isStranded(
+  { phase, hold, definition, toldGeneration }: AppFacts,
+  { plan: { generation }, bringsDefinition }: Occasion,
+): boolean {
   if (hold !== null || definition.confirm === undefined) return false;
+  if (bringsDefinition) return ['baking', 'changing', 'probation'].includes(phase.is);
   if (phase.is === 'baking') return generation > toldGeneration;
   return (phase.is === 'changing' || phase.is === 'probation') && generation > phase.change.generation;
 }
@@ -216,17 +235,22 @@ function isKnown(phase: AppPhase, subject: ChangeSubject): boolean {
  * waiting would only keep it out of service.
  */
 function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
-  const { ask, plan, isLastGood, isNewMachine, isTakenBack } = occasion;
+  const { ask, isLastGood, isNewMachine, isTakenBack } = occasion;
   if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
   // While newer values wait, nothing else runs: no repair, no run after a restore, and no change that a crash cut short.
   const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || app.owed === 'run';
   const works = app.hasGoodValues && !isNewMachine && !needsRun;
-  const isSpread = plan.values.length > 0 && works && !isLastGood && !isTakenBack;
+  const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
 }
 
+function bringsNews({ plan, bringsDefinition = false }: Occasion): boolean {
+  return bringsDefinition || plan.values.length > 0;
+}
+
 /** No payload names an abort: a member sees its tried value give way to another. */
-function replacesTried({ triedParams }: AppFacts, { plan }: Occasion): boolean {
+function replacesTried({ triedParams }: AppFacts, { plan, bringsDefinition }: Occasion): boolean {
+  if (bringsDefinition && triedParams.includes(definitionParam)) return true;
   return plan.values.some(({ name }) => triedParams.includes(name));
 }
 
@@ -238,6 +262,42 @@ function isPromoted(app: AppFacts, occasion: Occasion): boolean {
     app.toldGeneration >= app.generation && app.owed !== 'definition' && app.owed !== 'template';
   const isStillTried = app.triedParams.some((name) => occasion.triedParams.includes(name));
   return isInForce && !isStillTried && !replacesTried(app, occasion);
+}
+
+// g[impl signed.removal]
+/** The grove no longer assigns this app. Returns the undo that has to come first; null when the app can end. */
+export function beforeEnd(app: AppFacts): Decision | null {
+  const phase = resumed(app.phase);
+  if (phase.is !== 'undoing') return undoUnconfirmed(app);
+  // The undo of a first change runs the commands of that very change, which may never work.
+  const isHopeless =
+    app.phase.is === 'stopped' || (!app.hasGoodValues && phase.failures >= firstUndoFailuresMax);
+  return isHopeless ? null : { phase, plan: null, run: 'undo' };
+}
+
+// g[impl signed.tried]
+/** The grove goes back to the last good definition. Only an undo takes away the files that an unconfirmed one has added. */
+export function beforeReturn(app: AppFacts, next: AppDefinition): Decision | null {
+  const isReturn = app.lastGood !== null && hasSameDigest(app.lastGood.definition, next);
+  const leavesFile = app.definition.render.some(
+    ({ target }) => !next.render.some((file) => file.target === target),
+  );
+  return isReturn && leavesFile ? undoUnconfirmed(app) : null;
+}
+
+/** A new app that has passed its probation in a trial counts as confirmed: it has no earlier state that worked. */
+function undoUnconfirmed(app: AppFacts): Decision | null {
+  const phase = resumed(app.phase);
+  const isUnconfirmed =
+    phase.is === 'changing' ||
+    (phase.is === 'probation' && !phase.isRepair) ||
+    (phase.is === 'baking' && app.hasGoodValues && app.definition.confirm !== undefined);
+  const cause = {
+    step: 'undo',
+    message: 'the grove took an unconfirmed change back',
+    exitCode: null,
+  } as const;
+  return isUnconfirmed ? { phase: undoing(app, cause, false), plan: null, run: 'undo' } : null;
 }
 
 // g[impl change.newer-values] g[impl change.repair]
@@ -308,7 +368,8 @@ function afterPrepare(app: AppFacts, { failure, attempt }: RunEnding): PhaseChan
   const { phase } = app;
   if (failure !== null) {
     // The new definition has ended the probation, and an unconfirmed change must not stay in force unwatched.
-    const isUnwatched = phase.is === 'probation' || phase.is === 'changing';
+    const isAborted = phase.is === 'baking' && app.triedParams.length === 0;
+    const isUnwatched = phase.is === 'probation' || phase.is === 'changing' || isAborted;
     return { phase: isUnwatched ? undoing(app, failure, false) : phase, failure };
   }
   return {

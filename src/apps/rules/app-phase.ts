@@ -38,6 +38,9 @@ export type AppPhase =
 
 export const settledPhase: AppPhase = { is: 'settled' };
 
+/** Stands for a signed definition among `triedParams`. No param can have this name. */
+export const definitionParam = '(definition)';
+
 /** An operator's brake, in any phase. `until`: RFC 3339 UTC; null for a hold that only an operator ends. */
 export interface AppHold {
   readonly until: string | null;

@@ -105,6 +105,10 @@ export interface AppDefinition {
   readonly rest_ms?: number;
   /** The members of a grove take a new value at different moments within this time. */
   readonly spread_ms?: number;
+  /** A machine takes the signed definition only when root has made this file. */
+  readonly only_with?: string;
+  /** Of a definition that the grove assigned: the verified value of its param. No file can set it. */
+  readonly signed?: { readonly value: string; readonly digest: string; readonly signer: string };
 }
 
 /** The step at which a change failed. */

@@ -1,6 +1,7 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
 import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { type AppFacts, isUnderWay } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, AppValues, OwedReason } from './app-types.ts';
@@ -104,6 +105,8 @@ const fieldsInOrder = [
   'confirm',
   'rest_ms',
   'spread_ms',
+  'only_with',
+  'signed',
 ] as const;
 
 function changedFields(before: AppDefinition, after: AppDefinition): string[] {
@@ -119,20 +122,40 @@ function owedFor(
   after: AppDefinition,
   values: { readonly [name: string]: HeldValue },
 ): OwedReason | null {
-  if (!isSame(before.on_change, after.on_change)) return 'definition';
+  // g[impl signed.every-step]
+  if (after.signed !== undefined || !isSame(before.on_change, after.on_change)) return 'definition';
   if (!hasSameValues(effectiveValues(before, values), effectiveValues(after, values))) return 'definition';
   return isSame(before.render, after.render) ? null : 'template';
 }
 
-/** Both write the same files and run the same commands for a change. Their probation and pace may differ. */
+/** Both write the same files and run the same commands for a change. The probation and pace of local apps may differ. */
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
   const steps = ['render', 'check', 'on_change', 'signal', 'restart', 'user'] as const;
-  return steps.every((field) => isSame(one[field], other[field]));
+  return hasSameDigest(one, other) && steps.every((field) => isSame(one[field], other[field]));
 }
 
 /** Both have the same params, files and `on_change`, so that applying one after the other runs nothing. */
 export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
-  return (['params', 'render', 'on_change'] as const).every((field) => isSame(one[field], other[field]));
+  return (
+    hasSameDigest(one, other) &&
+    (['params', 'render', 'on_change'] as const).every((field) => isSame(one[field], other[field]))
+  );
+}
+
+/** True for two local definitions. Each signed text is a change of its own, which runs and is judged. */
+export function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
+  return one.signed?.digest === other.signed?.digest;
+}
+
+/** The refusal of a signed definition that differs from the local app of its name. */
+export const localAppWins = {
+  ok: false,
+  reason: { code: 'app-is-local', message: 'gives way to a local app of the same name' },
+} as const;
+
+/** Whether an equal signed definition may replace this local one now: no undo can need an earlier local definition. */
+export function canFollowGrove({ definition, lastGood, phase }: AppFacts): boolean {
+  return !isUnderWay(phase) && (lastGood === null || hasSameContent(lastGood.definition, definition));
 }
 
 /** A param without a value counts like one that does not exist. */

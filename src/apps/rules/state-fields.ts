@@ -8,6 +8,7 @@ export const appStateFields = [
   'difference',
   'operations',
   'hold',
+  'signed',
 ] as const;
 export const paramStateFields = [
   'value',

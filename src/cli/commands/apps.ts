@@ -219,6 +219,12 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     fields([
       ['app', app.app],
       ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
+      ...(app.signed === undefined
+        ? []
+        : ([
+            ['digest', app.signed.digest],
+            ['signer', app.signed.signer],
+          ] as const)),
       ['generation', app.generation],
       ['created', app.created_at],
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),

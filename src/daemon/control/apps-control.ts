@@ -122,7 +122,10 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
       return { ok: true, value: mappingsOf(store, ownSources(parts)) };
     },
     ask: async (app, ask, actor) => {
-      const outcome = await request(app, ask, actor);
+      // g[impl signed.own-values]
+      const hasEnded =
+        ask.what === 'remove' && apps.app(app) === null && apps.assignments?.dropLeftValues(app);
+      const outcome: SettledRequest = hasEnded ? { ok: true, value: {} } : await request(app, ask, actor);
       // i[impl apps.audit]
       if (outcome.ok) {
         const at = formatTimestamp(clock.now());

@@ -96,7 +96,10 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const holds = rows.flatMap(({ definition: { name }, hold }) =>
     hold === null ? [] : [problemOf('app-held', { app: name, until: hold.until })],
   );
-  return [failing, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap((some) =>
+  const refused = (apps.assignments?.all() ?? []).flatMap((one) =>
+    one.is === 'refused' ? [problemOf(one.refusal.code, { app: one.app, error: one.refusal.message })] : [],
+  );
+  return [refused, failing, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap((some) =>
     some.slice(0, appProblemsMax),
   );
 }

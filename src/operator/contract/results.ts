@@ -295,6 +295,8 @@ export interface AppPreviewed extends AppPreviewView, Warned {}
 /** It also has the other fields of the app's definition, in the form that `/apps/create` takes. */
 export interface ShownApp extends Omit<AppView, 'definition'> {
   readonly app: string;
+  /** Of an app that the grove assigned. */
+  readonly signed?: { readonly digest: string; readonly signer: string };
 }
 
 export interface Mapped extends Scheduled {

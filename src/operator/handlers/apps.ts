@@ -154,6 +154,9 @@ function viewOf({ definition, params, operations, ...state }: AppView): ShownApp
     app: definition.name,
     params,
     ...state,
+    ...(definition.signed && {
+      signed: { digest: definition.signed.digest, signer: definition.signed.signer },
+    }),
     operations: operations.slice(0, operationsShownMax),
   };
 }

@@ -56,6 +56,8 @@ export function witnessPrefixOf(fingerprint: string): string {
 /** What a node has to say, before it is cut to the size of a report. */
 export interface OwnDetails {
   readonly program: string;
+  /** Root lists a signer of apps on this machine. */
+  readonly hasSigners?: boolean;
   /** The boot number of the process. */
   readonly boot: string;
   readonly witness?: Witness | undefined;
@@ -112,7 +114,8 @@ const digestCharacters = 5;
 /** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
-  const fields: { [field: string]: Json } = { boot, features: programFeatures, program };
+  const features = own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures;
+  const fields: { [field: string]: Json } = { boot, features, program };
   if (own.witness !== undefined) fields.witness = `${own.witness.prefix}:${own.witness.boot}`;
   if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));

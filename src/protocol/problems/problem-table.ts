@@ -64,6 +64,19 @@ type Following = { readonly app: string; readonly appParam: string };
 const namedMax = 10;
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
+/** The entry for one reason why a member does not take a signed definition. */
+function refusedApp(title: string, why: string, remedy: (app: string) => Wording) {
+  return {
+    gravity: 'warning',
+    title,
+    words: ({ app, error }: AppFailure) =>
+      say`app-${app} ${error}. It is offered again by itself: ${remedy(app)}`,
+    memberIs: 'failing',
+    ofMember: () => ({ reason: `an app does not run as assigned: ${why}`, next: remedy('NAME') }),
+    ofApp: ({ app }) => ({ reason: `${app} does not run as assigned: ${why}`, next: remedy(app) }),
+  } as const satisfies ProblemEntry;
+}
+
 export const problemTable = {
   // Versions that a node cannot take or use
   'store-degraded': {
@@ -288,6 +301,31 @@ export const problemTable = {
     words: ({ path, why }: { path: string; why: string }) =>
       say`${path} was not applied, and its app goes on as it was: ${why}`,
   },
+  'app-no-signers': refusedApp(
+    'This machine trusts no signer of apps',
+    'the machine trusts no signer',
+    () => say`as root on the machine, ${run(step('apps trust'))} with the key`,
+  ),
+  'app-untrusted-key': refusedApp(
+    'An app is signed by a key that is not trusted',
+    'it is signed by a key that the machine does not trust',
+    () => say`sign it with a key in the machine's /etc/seedling/app-signers`,
+  ),
+  'app-not-for-machine': refusedApp(
+    'An app is not meant for this machine',
+    'it is not meant for this machine',
+    (app) => say`give the member an empty value of app-${app}, or as root make the file that only_with names`,
+  ),
+  'app-is-local': refusedApp(
+    'A local app has the name of an assigned one',
+    'a local app has its name',
+    (app) => say`sign the definition that the machine runs, or remove the local app ${app} there`,
+  ),
+  'app-refused': refusedApp(
+    'An assigned app was refused',
+    'its signed definition was refused',
+    () => say`mend the cause that the machine's status names, or publish another definition`,
+  ),
   'param-unfit': {
     gravity: 'warning',
     title: 'A param does not fit its kind',

@@ -14,7 +14,9 @@ import {
 
 /** The apps' actors do nothing, because the model only compares events. */
 const silent = fromCallback(() => undefined);
-const machine = actuatorMachine.provide({ actors: { registry: silent, app: silent } as never });
+const machine = actuatorMachine.provide({
+  actors: { registry: silent, offerDefinitions: silent, app: silent } as never,
+});
 type ActuatorMachine = typeof machine;
 
 const refusal = { code: 'requirements_invalid', message: 'no' } as const;
@@ -38,6 +40,9 @@ function seedOf(app: string): AppSeed {
 
 function alphabet(moment: Moment<ActuatorMachine, ActuatorMemory>): readonly Possible<ActuatorMachine>[] {
   const { memory, reach } = moment;
+  // Requests take the same way during offers, so the graph explores offers without them, and walks mix the two.
+  if (reach !== 'walk' && memory.offers !== 'none') return aboutOffers(memory);
+  const mayOffer = reach === 'walk' || memory.apps.length + memory.broken.length + memory.asked.length === 0;
   const askedMax = reach === 'walk' ? 6 : 2;
   const requests = memory.asked.length < askedMax ? ask(memory, reach === 'walk') : [];
   const told = possible('something happened', {
@@ -45,7 +50,26 @@ function alphabet(moment: Moment<ActuatorMachine, ActuatorMemory>): readonly Pos
     events: [{ type: 'AppDeregistered', app: 'web' }],
   });
   const changed = possible('params changed', { type: 'params.changed', seq: 5 });
-  return [...requests, told, changed, ...fromRegistry(memory), ...fromApps(memory)];
+  return [
+    ...requests,
+    told,
+    changed,
+    ...fromRegistry(memory),
+    ...fromApps(memory),
+    ...(mayOffer ? aboutOffers(memory) : []),
+  ];
+}
+
+function aboutOffers({ read, offers, refusals }: ActuatorMemory): readonly Possible<ActuatorMachine>[] {
+  if (!read) return [];
+  const answers = offers === 'open' ? [false, ...(refusals < 3 ? [true] : [])] : [];
+  return [
+    possible('an app may be assigned', { type: 'params.changed', seq: 5, mayAssign: true }),
+    possible('offers are due', { type: 'offers.due' }),
+    ...answers.map((isAnyRefused) =>
+      possible(`refused: ${isAnyRefused}`, { type: 'offers.answered', isAnyRefused }),
+    ),
+  ];
 }
 
 function ask({ asked }: ActuatorMemory, isWalk: boolean): readonly Possible<ActuatorMachine>[] {
@@ -116,7 +140,7 @@ export const actuatorModel: Model<ActuatorMachine, ActuatorMemory> = {
   starts: [{ name: 'a node that starts', input: {} }],
   alphabet,
   view: ({ context, value }) => ({
-    read: value === 'ready',
+    read: value !== 'reading',
     apps: context.apps.toSorted(),
     broken: context.broken.toSorted(),
     asked: context.asked,

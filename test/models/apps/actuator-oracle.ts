@@ -6,6 +6,7 @@
 import type {
   AppGone,
   AppSeed,
+  OffersAnswered,
   RegistryToActuator,
   SupervisorToActuator,
 } from '../../../machines/apps/app-events.ts';
@@ -24,6 +25,9 @@ export interface ActuatorMemory {
   /** Apps that the registry has to look up, and whether it has to search for waiting mappings. */
   readonly looking: readonly string[];
   readonly finding: boolean;
+  /** Signed definitions are with the verifier, or wait for their back-off after so many refusals. */
+  readonly offers: 'none' | 'open' | 'refused';
+  readonly refusals: number;
 }
 
 export interface Asked {
@@ -36,6 +40,7 @@ export type ActuatorEvent =
   | SupervisorToActuator
   | RegistryToActuator
   | AppGone
+  | OffersAnswered
   | { readonly type: `xstate.error.actor.app.${string}`; readonly actorId: string }
   | { readonly type: 'app.restart'; readonly app: string };
 
@@ -65,6 +70,8 @@ export function beginActuator({ rows, after }: Surrounded): ActuatorMemory {
     asked: [],
     looking: [],
     finding: false,
+    offers: 'none',
+    refusals: 0,
   };
   const begun = rows.filter((row) => 'spawn' in row).length;
   demand(begun === 1, 'it begins with its registry');
@@ -85,24 +92,35 @@ export function judgeActuator(
     'to' in row && row.to.startsWith('app.') ? [`${row.to.slice(4)} ${shortOf(row.event)}`] : [],
   );
   demand(same(passed, due.apps), `passes [${passed}], should pass [${due.apps ?? ''}]`);
-  const begun = rows.flatMap((row) => ('spawn' in row ? [row.input] : []));
+  const begun = rows.flatMap((row) => ('spawn' in row && 'app' in (row.input as object) ? [row.input] : []));
   demand(
     JSON.stringify(begun) === JSON.stringify(due.begins ?? []),
     `begins ${JSON.stringify(begun)}, should begin ${JSON.stringify(due.begins ?? [])}`,
   );
   judgeActors(due.memory, after);
-  judgeRestart(event, rows);
+  judgeDelays(event, rows, before);
   return due.memory;
 }
 
 function hear(memory: ActuatorMemory, event: ActuatorEvent): Due {
   const { apps, broken, asked } = memory;
+  if (event.type.startsWith('xstate.after.')) return { memory: { ...memory, offers: 'open' } };
   switch (event.type) {
+    case 'offers.due':
+      return { memory: { ...memory, offers: 'open', refusals: 0 } };
+    case 'offers.answered':
+      return {
+        memory: event.isAnyRefused
+          ? { ...memory, offers: 'refused', refusals: memory.refusals + 1 }
+          : { ...memory, offers: 'none', refusals: 0 },
+      };
     case 'app.request':
       return request(memory, event);
     case 'params.changed':
+      if (memory.offers === 'refused')
+        return { memory: { ...memory, finding: true, offers: 'open' }, registry: ['pending.find'] };
       // Without apps nothing can wait.
-      return apps.length === 0
+      return apps.length === 0 && !event.mayAssign
         ? { memory }
         : { memory: { ...memory, finding: true }, registry: ['pending.find'] };
     case 'pending.found': {
@@ -185,18 +203,26 @@ function askedOf({ asked }: ActuatorMemory, app: string) {
 }
 
 /** The registry, and one machine for each app that has not failed. */
-function judgeActors({ apps, broken, looking }: ActuatorMemory, after: Happening<never>['after']): void {
+function judgeActors(
+  { apps, broken, looking, offers }: ActuatorMemory,
+  after: Happening<never>['after'],
+): void {
   const alive = after.children.map(({ id }) => id).toSorted();
-  const due = ['registry', ...apps.map((app) => `app.${app}`)].toSorted();
+  const due = [
+    'registry',
+    ...(offers === 'open' ? ['offers'] : []),
+    ...apps.map((app) => `app.${app}`),
+  ].toSorted();
   demand(alive.join() === due.join(), `${alive} at work, should be ${due}`);
-  const planned = after.planned.map(({ event }) => (event as { app?: string }).app).toSorted();
+  const planned = after.planned.flatMap(({ event }) => (event as { app?: string }).app ?? []).toSorted();
   const awaited = broken.filter((app) => !looking.includes(app));
   demand(planned.join() === awaited.join(), `looks again for [${planned}], should for [${awaited}]`);
 }
 
-function judgeRestart(event: ActuatorEvent, rows: readonly Row[]): void {
-  const delays = rows.flatMap((row) => ('raise' in row ? [row.delay] : []));
-  const due = event.type.startsWith('xstate.error.') ? [restartMs] : [];
+function judgeDelays(event: ActuatorEvent, rows: readonly Row[], { refusals }: ActuatorMemory): void {
+  const delays = rows.flatMap((row) => ('delay' in row ? [row.delay] : []));
+  const backOff = event.type === 'offers.answered' && event.isAnyRefused ? [1_000 * 2 ** refusals] : [];
+  const due = event.type.startsWith('xstate.error.') ? [restartMs] : backOff;
   demand(delays.join() === due.join(), `plans after [${delays}], should after [${due}]`);
 }
 

@@ -90,6 +90,9 @@ function answers(
     } as const;
     return [
       made('made', null, 0),
+      ...(memory.request === null
+        ? [possible('no longer assigned', { type: 'app.removed', events: [told] })]
+        : []),
       ...runs.map((operation) => made(`made, ${operation.kind} is to run`, operation, tries + 1)),
       possible('refused', { type: 'change.refused', refusal }),
       ...(tries < 2 || isWalk ? [possible('cannot be stored', failed)] : []),

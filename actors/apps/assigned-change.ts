@@ -1,0 +1,61 @@
+/**
+ * What the grove's assignment means for the next change of a signed app.
+ *
+ * The definition is one more value that the app follows. A version may change it together with values that only the new
+ * definition understands, so all values wait while a definition does, and the two are stored in one step.
+ */
+import { type AppAsk, type AppDefinition, definitionParam } from '../../src/apps/rules/index.ts';
+import type { AppRow, AppStore, Assignment, OfferAnswer } from '../../src/ports/index.ts';
+import { paramOfApp } from '../../src/protocol/index.ts';
+import type { Refusal } from '../../src/protocol/types.ts';
+
+/** Null for a local app, which no assignment changes, and outside a grove. */
+export function assignmentOf(apps: AppStore, { definition }: AppRow): Assignment | null {
+  return definition.signed === undefined ? null : (apps.assignments?.of(definition.name) ?? null);
+}
+
+/** The app has yet to take another definition, or to end. */
+export function isAwaited(assignment: Assignment | null | undefined): boolean {
+  return assignment != null && assignment.is !== 'taken' && assignment.is !== 'refused';
+}
+
+// g[impl signed.one-step]
+/** The definition that this decision takes. A request about one value does not cut the wait of a definition short. */
+export function dueDefinition(
+  assignment: Assignment | null,
+  { hold }: AppRow,
+  ask: AppAsk | null,
+): AppDefinition | null {
+  const mayRun = hold === null && (ask === null || ['resume', 'retry', 'run'].includes(ask.what));
+  return mayRun && assignment?.is === 'accepted' ? assignment.definition : null;
+}
+
+// g[impl signed.tried]
+/** `[definitionParam]` when the app's definition after this decision is one of a trial. A refused one leaves that as it was. */
+export function triedDefinition(
+  assignment: Assignment | null,
+  row: AppRow,
+  tried: ReadonlySet<string> | undefined,
+): readonly string[] {
+  if (assignment === null) return [];
+  const isTried =
+    assignment.is === 'refused'
+      ? row.triedParams.includes(definitionParam)
+      : tried?.has(paramOfApp(assignment.app));
+  return isTried ? [definitionParam] : [];
+}
+
+// g[impl signed.on-site]
+/** Refuses to remove an assigned app, or to change what it follows. */
+export function assignedRefusal(apps: AppStore, app: string): Refusal | null {
+  const row = apps.app(app);
+  const assignment = row && assignmentOf(apps, row);
+  if (assignment === null || assignment.is === 'withdrawn') return null;
+  const param = paramOfApp(app);
+  const message = `${app} is assigned by the grove: change ${param} on the leader, or run \`apps hold ${app}\` here`;
+  return { code: 'requirements_invalid', message, details: { app, grove_param: param } };
+}
+
+export function cannotBeTaken({ message }: Refusal): OfferAnswer {
+  return { ok: false, reason: { code: 'app-refused', message: `cannot be taken: ${message}` } };
+}

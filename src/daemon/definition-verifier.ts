@@ -1,0 +1,62 @@
+/** The daemon's port for signed definitions: it passes offers on, and watches root's list of signers. */
+import { accessSync, constants } from 'node:fs';
+import { dirname } from 'node:path';
+import { appDefinitionSchema, readAppSigners, watchFiles } from '../apps/index.ts';
+import { isCode } from '../files/index.ts';
+import { type Answer, type Perform, problemOf } from '../helper/index.ts';
+import type { DefinitionVerifier, Offer, OfferAnswer } from '../ports/index.ts';
+import { readSignedApp } from '../protocol/index.ts';
+
+// g[impl signed.signers-change]
+export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {
+  let hasSigners = listsSigners(signersPath);
+  return {
+    hasSigners: () => hasSigners,
+    offer: (offer, done) =>
+      ask(offer, (answer) => {
+        // The system may have no watch left for the list.
+        hasSigners = listsSigners(signersPath);
+        done(answerOf(offer, answer));
+        return null;
+      }).cancel,
+    watchSigners(changed) {
+      const directory = dirname(signersPath);
+      const watch = () =>
+        watchFiles([signersPath, directory], (path) => {
+          // `apps trust` makes the directory when it is missing.
+          if (path === directory) {
+            unwatch();
+            unwatch = watch();
+          }
+          hasSigners = listsSigners(signersPath);
+          changed();
+        });
+      let unwatch = watch();
+      hasSigners = listsSigners(signersPath);
+      return () => unwatch();
+    },
+  };
+}
+
+/** A list that only root can read counts: the helper judges it. */
+function listsSigners(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK);
+  } catch (error) {
+    return isCode(error, 'EACCES');
+  }
+  return readAppSigners(path).keys.length > 0;
+}
+
+function answerOf({ value }: Offer, answer: Answer): OfferAnswer {
+  const verdict = answer.type === 'offered' ? answer.verdict : null;
+  if (verdict?.ok === false) return verdict;
+  const [parsed, read] = [appDefinitionSchema.safeParse(verdict?.value), readSignedApp(value)];
+  if (!parsed.success || !read.ok)
+    return {
+      ok: false,
+      reason: { code: 'app-refused', message: `cannot be verified: ${problemOf(answer)}` },
+    };
+  const { digest, signer } = read.value;
+  return { ok: true, value: { ...parsed.data, signed: { value, digest, signer } } };
+}

@@ -1,0 +1,297 @@
+/** Signed apps on a real node, with real keys and commands. The node leads its own grove. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { reportedApps } from '../../actors/apps/app-summary.ts';
+import { oncePerNode } from '../../actors/per-node.ts';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { startNode } from '../../src/daemon/node.ts';
+import { type Answer, createHelperClient } from '../../src/helper/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { ctl } from '../cli/ctl.ts';
+import { helperPlace, ownUser } from './helper-fixture.ts';
+
+let place: ReturnType<typeof helperPlace>;
+let key: SigningKey;
+let other: SigningKey;
+const path = (name: string) => join(place.work, name);
+const read = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), 'utf8') : '');
+const runs = () => read('runs').split('\n').filter(Boolean);
+const trust = ({ publicKey }: SigningKey) => writeFileSync(place.signers, publicKey, { mode: 0o644 });
+const shell = (script: string) => ({ command: ['/bin/sh', '-c', script], working_directory: place.work });
+const soon = <Value>(look: () => Value) => expect.poll(look, { timeout: 20_000, interval: 20 });
+
+/** Each run adds the app's file to `runs`. */
+function web(word: string, more: object = {}) {
+  return {
+    app: 'web',
+    user: ownUser,
+    params: [{ name: 'size', default_value: '0' }],
+    follow: { size: 'size' },
+    render: [{ target: path('web.conf'), template: `${word} {{size}}\n` }],
+    on_change: shell('cat web.conf >> runs'),
+    confirm: true,
+    ...more,
+  };
+}
+const textOf = (definition: object) => `${JSON.stringify(definition)}\n`;
+const signed = (word: string, more: object = {}) => key.sign(textOf(web(word, more)));
+
+beforeEach(() => {
+  place = helperPlace();
+  [key, other] = [makeSigningKey(place.work), makeSigningKey(place.work, 'other')];
+  vi.stubEnv('SEEDLING_APP_SIGNERS', place.signers);
+  return () => void vi.unstubAllEnvs();
+});
+
+describe('the helper', () => {
+  function connect() {
+    const client = createHelperClient(place.start());
+    onTestFinished(client.close);
+    const last = (resolve: (answer: Answer) => void) => (answer: Answer) => {
+      if (answer.type !== 'begins') resolve(answer);
+      return null;
+    };
+    const task = (value: string) => ({
+      id: 'op-1',
+      definition: { ...appDefinitionSchema.parse(web('unread')), signed: { value, digest: '', signer: '' } },
+      ...({
+        values: {},
+        reason: 'run',
+        groveSeq: null,
+        changes: [],
+        stamp: null,
+        step: 'accept',
+        operation: 'on_change',
+        isAfterFailure: false,
+      } as const),
+    });
+    return {
+      offer: (value: string) =>
+        new Promise<Answer>((resolve) => client.offer?.({ app: 'web', value, local: null }, last(resolve))),
+      ask: (method: 'change' | 'undo' | 'confirm' | 'prepare', value: string) =>
+        new Promise<Answer>((resolve) => client.perform({ method, request: task(value) }, last(resolve))),
+    };
+  }
+
+  // g[verify signed.verified] g[verify signed.only-with]
+  it('neither takes nor runs a text that a trusted key did not sign for this app and machine', async () => {
+    trust(key);
+    const helper = connect();
+    const text = textOf(web('one'));
+    const guarded = signed('one', { only_with: path('is-pharmacy') });
+    const refusals = {
+      'has no signature': text,
+      'does not match its signature': key.sign(text).replace('one {{', 'two {{'),
+      'which this machine does not trust': other.sign(text),
+      'defines another app, shop': signed('one', { app: 'shop' }),
+      'another namespace': key.sign(text, 'git'),
+      'text after its signature': `${key.sign(text)}rest: 1s\n`,
+      'has `install`': signed('one', { install: shell('true') }),
+      'not meant for this machine': guarded,
+    };
+    for (const [words, value] of Object.entries(refusals)) {
+      const message = expect.stringContaining(words);
+      expect(await helper.offer(value)).toMatchObject({ verdict: { ok: false, reason: { message } } });
+      for (const method of ['prepare', 'change', 'undo', 'confirm'] as const)
+        expect(await helper.ask(method, value)).toEqual({ type: 'refused', message });
+    }
+    expect([runs(), read('web.conf')]).toEqual([[], '']);
+    writeFileSync(path('is-pharmacy'), '', { mode: 0o644 });
+    await helper.ask('change', guarded);
+    expect(runs()).toEqual(['one 0']);
+  });
+
+  // g[verify signed.removed-key] g[verify signed.same-user]
+  it('runs a definition of a removed key only while it is the running or the last good one', async () => {
+    trust(key);
+    const helper = connect();
+    const [one, offered, two] = [signed('one'), signed('offered'), other.sign(textOf(web('two')))];
+    await helper.ask('change', one);
+    await helper.ask('confirm', one);
+    expect(await helper.offer(offered)).toMatchObject({ verdict: { ok: true } });
+    expect(await helper.ask('change', signed('one', { user: 'nobody' }))).toMatchObject({
+      message: expect.stringContaining('changes the user'),
+    });
+    trust(other);
+    for (const value of [offered, one, two]) await helper.ask('change', value);
+    await helper.ask('undo', one);
+    await helper.ask('change', two);
+    await helper.ask('confirm', two);
+    expect(await helper.offer(one)).toMatchObject({ verdict: { reason: { code: 'app-untrusted-key' } } });
+    await helper.ask('undo', one);
+    expect(runs()).toEqual(['one 0', 'one 0', 'two 0', 'one 0', 'two 0']);
+  });
+});
+
+async function start({ hasHelper = true, dataDir = temporaryDirectory(), isNew = true } = {}) {
+  const node = await startNode({
+    dataDir,
+    listen: ['127.0.0.1:0'],
+    ...(hasHelper ? { helper: place.start() } : { appsDir: place.apps }),
+  });
+  onTestFinished(() => node.close());
+  const env = { SEEDLING_SYSTEM_APPS_DIR: place.apps, XDG_STATE_HOME: temporaryDirectory() };
+  const attempt = (...argv: string[]) => ctl(['--data-dir', dataDir, ...argv], { env });
+  const run = async (...argv: string[]) => {
+    const outcome = await attempt(...argv);
+    expect(outcome.exitCode, outcome.stderr).toBe(0);
+    return outcome.stdout;
+  };
+  if (isNew) await run('init');
+  const store = oncePerNode(({ ports }) => ports.store)(node.system.supervisor.system);
+  const report = () => reportedApps(store);
+  return {
+    node,
+    store,
+    dataDir,
+    attempt,
+    run,
+    report,
+    row: () => store.apps.app('web'),
+    followed: () => soon(() => report().apps).toEqual({ followed: 1, waiting: 0, failing: 0 }),
+    fails: (code: string) =>
+      soon(() => report().troubles).toMatchObject([
+        { app: 'web', code, params: expect.arrayContaining(['app-web']) },
+      ]),
+    /** Publishes one version. */
+    assign(value: string, values: object = {}, ...flags: string[]) {
+      writeFileSync(
+        path('settings.json'),
+        JSON.stringify({ set: { 'app-web': { kind: 'app', value }, ...values } }),
+      );
+      return run('apply', path('settings.json'), '--force', ...flags);
+    },
+  };
+}
+
+describe.each([
+  ['with a helper', true],
+  ['without a helper', false],
+])('a node %s', (_, hasHelper) => {
+  // g[verify signed.offered] g[verify signed.signers-change] g[verify signed.one-step] g[verify signed.signed-again]
+  it('runs an app once its signer is trusted, changes it with its values, and undoes a wrong definition', async () => {
+    const { assign, followed, fails, run, row } = await start({ hasHelper });
+    await assign(signed('one', { prepare: shell('echo prepare >> runs') }), { size: '1' });
+    await fails('app-no-signers');
+    trust(key);
+    await followed();
+    await assign(signed('two'), { size: '2' });
+    await followed();
+    await assign(other.sign(textOf(web('three'))), { size: '3' });
+    await fails('app-untrusted-key');
+    await soon(() => row()?.toldGeneration).toBe(4);
+    await assign(signed('two'));
+    trust(other);
+    await assign(other.sign(textOf(web('two'))));
+    await followed();
+    await assign(other.sign(textOf(web('wrong', { on_change: shell('exit 3') }))));
+    await fails('app-rolled-back');
+    expect(runs()).toEqual(['prepare', 'one 1', 'two 2', 'two 3', 'two 3']);
+    expect(await run('apps', 'show', 'web', '--json')).toContain('SHA256:');
+  });
+
+  // g[verify signed.local-wins]
+  it('keeps a local app, and moves it over without a run when the grove assigns an equal one', async () => {
+    trust(key);
+    writeFileSync(path('web.tpl'), 'one {{size}}\n', { mode: 0o644 });
+    place.install(
+      web('one', {
+        params: [{ name: 'size' }],
+        render: [{ target: path('web.conf'), template_file: path('web.tpl') }],
+      }),
+    );
+    const { assign, followed, fails, row } = await start({ hasHelper });
+    await soon(row).not.toBeNull();
+    await assign(signed('two'), { size: '1' });
+    await fails('app-is-local');
+    await soon(() => row()?.toldGeneration).toBe(2);
+    await assign(signed('one', { params: [{ name: 'size' }], prepare: shell('echo prepare >> runs') }));
+    await followed();
+    expect([runs(), existsSync(join(place.apps, 'web.json'))]).toEqual([['one 1'], false]);
+  });
+});
+
+describe('a signed app', () => {
+  const neverHealthy = { confirm: { command: ['/bin/false'], within: '1h' } };
+  beforeEach(() => trust(key));
+
+  // g[verify signed.waiting] g[verify signed.on-site] g[verify signed.kept-outside]
+  it('waits for its rest and for a hold, and can be removed on site only outside the grove', async () => {
+    const { assign, followed, run, attempt, report, row } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    await assign(signed('two', { rest: '1h', prepare: shell('echo prepare >> runs') }), { size: '2' });
+    expect(report()).toMatchObject({ apps: { waiting: 1 }, waitingFollows: ['app-web', 'size'] });
+    await soon(() => report().takesSeconds).toBeGreaterThan(3_600);
+    await run('apps', 'hold', 'web');
+    for (const words of ['apps remove web', 'map web size size', 'unmap web size'])
+      expect((await attempt(...words.split(' '))).stderr).toContain('is assigned');
+    expect(runs()).toEqual(['one 1']);
+    await assign(signed('three'));
+    await run('apps', 'resume', 'web');
+    await followed();
+    expect(runs()).toEqual(['one 1', 'three 2']);
+    await run('leave', '--force');
+    expect(row()).not.toBeNull();
+    await run('apps', 'remove', 'web');
+  });
+
+  // g[verify signed.removal] g[verify signed.own-values] g[verify signed.every-step]
+  it('undoes an unconfirmed change before it ends, and finds the values of the machine again', async () => {
+    const { assign, followed, run, row, store } = await start();
+    const own = { follow: {}, params: [{ name: 'size', kind: 'password', required: true }] };
+    await assign(signed('one', own));
+    await soon(row).not.toBeNull();
+    const secret = 'correct-Horse-battery-9';
+    await run('apps', 'param', 'set', 'web', 'size', secret);
+    await followed();
+    await assign(signed('one', { ...own, ...neverHealthy }));
+    await soon(() => row()?.phase).toMatchObject({ is: 'probation', isRepair: false });
+    await assign('');
+    await soon(row).toBeNull();
+    await assign(signed('two', own));
+    await followed();
+    await run('unset', 'app-web', '--force');
+    await soon(row).toBeNull();
+    expect([...runs(), read('web.conf').trim()]).toEqual(
+      ['one', 'one', 'one', 'two', 'two'].map((word) => `${word} ${secret}`),
+    );
+    await run('apps', 'remove', 'web');
+    expect(store.apps.assignments?.leftValues('web')).toEqual([]);
+  });
+
+  // g[verify signed.tried]
+  it('has its earlier definition back after an abort, without the file that the tried one added', async () => {
+    const { assign, followed, run, row, node } = await start();
+    await assign(signed('one', { spread: '1d' }));
+    await followed();
+    const render = [...web('two').render, { target: path('extra.conf'), template: 'extra' }];
+    await assign(signed('two', { render }), {}, '--try-on', node.fingerprint);
+    await soon(() => row()?.phase.is).toBe('baking');
+    await run('trial', 'abort');
+    await followed();
+    expect([runs().at(-1), existsSync(path('extra.conf')), row()?.phase.is]).toEqual([
+      'one 0',
+      false,
+      'settled',
+    ]);
+  });
+
+  // g[verify signed.restore]
+  it('runs its last good definition after a restore on a machine whose helper has never seen it', async () => {
+    const first = await start();
+    await first.assign(signed('one'));
+    await first.followed();
+    await first.assign(signed('wrong', { on_change: shell('exit 3') }));
+    await first.fails('app-rolled-back');
+    await first.run('backup', path('backup'));
+    await first.node.close();
+    for (const name of ['../state', 'web.conf', 'runs']) rmSync(path(name), { recursive: true });
+    const dataDir = temporaryDirectory();
+    expect(await ctl(['--data-dir', dataDir, 'restore', path('backup')])).toMatchObject({ exitCode: 0 });
+    await start({ dataDir, isNew: false });
+    await soon(runs).toEqual(['one 0']);
+  });
+});
