@@ -41,6 +41,9 @@ export class DefinitionsDirectory {
   #problems: Problem[] = [];
   #newest: Promise<unknown> = Promise.resolve();
   #isOver = false;
+  #directory: string | null = null;
+  /** The path of the applied file of each app. */
+  #accepted = new Map<string, string>();
 
   constructor(fingerprint: string, log: NodeLog, installed: Installed = () => null) {
     this.#installed = installed;
@@ -63,21 +66,36 @@ export class DefinitionsDirectory {
    * no `apps_dir`. Calls run one after the other.
    */
   apply(directory: string | null, apps: AppsControl): Promise<DefinitionsOutcome> {
+    this.#directory = directory;
     const applied = this.#newest.then(() => this.#applyAll(directory, apps));
     this.#newest = applied;
     return applied;
   }
 
-  async #applyAll(directory: string | null, apps: AppsControl): Promise<DefinitionsOutcome> {
+  // i[impl daemon.retry-definitions]
+  /** For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a `reload` on site. */
+  retry(apps: AppsControl): void {
+    this.#newest = this.#newest.then(() =>
+      this.#problems.length === 0 ? null : this.#applyAll(this.#directory, apps, this.#accepted),
+    );
+  }
+
+  async #applyAll(
+    directory: string | null,
+    apps: AppsControl,
+    kept = new Map<string, string>(),
+  ): Promise<DefinitionsOutcome> {
     this.#problems = [];
-    const described = new Map<string, string>();
+    this.#accepted = kept;
+    const described = new Map(kept);
     const applied: string[] = [];
     const asked = this.#installed();
     const seen = asked === null ? [] : await this.#applySystemApps(await asked, directory, apps, applied);
+    const skipped = new Set([...seen, ...kept.values()]);
     let turnBeganMs = performance.now();
     for (const name of directory === null ? [] : this.#filesOf(directory)) {
       if (this.#isOver) break;
-      if (seen.includes(join(directory ?? '', name))) continue;
+      if (skipped.has(join(directory ?? '', name))) continue;
       const app = await this.#applyFile(apps, join(directory ?? '', name), described);
       if (app !== null) applied.push(app);
       if (performance.now() - turnBeganMs < turnMsMax) continue;
@@ -103,6 +121,7 @@ export class DefinitionsDirectory {
     for (const { path, problem } of found.problems)
       if (directory === null || path !== join(directory, basename(path))) this.#refuse(path, problem);
     for (const { path, definition } of found.apps) {
+      if (this.#accepted.get(definition.name) === path) continue;
       const app = this.#isOver ? null : await this.#applyDefinition(apps, path, definition);
       if (app !== null) applied.push(app);
     }
@@ -148,6 +167,7 @@ export class DefinitionsDirectory {
       });
     if (outcome.ok) {
       this.#log.info({ path, app: definition.name }, 'applied the definition of an app');
+      this.#accepted.set(definition.name, path);
       return definition.name;
     }
     return this.#isOver ? null : this.#refuse(path, outcome.reason.message);

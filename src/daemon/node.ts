@@ -352,6 +352,9 @@ function assemble(
   }
   const addressFile = writeAddressFile({ dataDir, listening: endpoint.listening, clock: systemClock, log });
   void definitions.apply(options.appsDir ?? null, control.apps);
+  system.supervisor.on('grove.retry-asked', ({ param }) => {
+    if (param === null) definitions.retry(control.apps);
+  });
   const keySharing = shareKeys({ system, store, clock: systemClock, ownFingerprint: signer.fingerprint });
   const { join, joinRefused = () => {} } = options;
   const enrolment =

@@ -1,8 +1,9 @@
 /** `retry`, `set` of an undone value, and whom a change concerns, on whole nodes through the command line. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
-import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../cli/ctl.ts';
+import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
 
 /** A leader, and a site that has undone the release `new`, whose command fails until `mend` is called. */
 async function undoneOnSite() {
@@ -54,4 +55,22 @@ describe('a value that a member has undone', { timeout: 90_000 }, () => {
     for (const _ of ['retried', 'unchanged']) await leader.run('set', 'release', 'new', '--wait');
     expect([payloadOf(leader).seq, tries()]).toEqual([seq + 1, 2]);
   });
+});
+
+// i[verify daemon.retry-definitions]
+it('a retry reads a refused definition again, and leaves the edit of an applied one for a reload', async () => {
+  const { path: appsDir, remove } = temporaryDirectory();
+  onTestFinished(remove);
+  const write = (app: string, field: string) =>
+    writeFileSync(join(appsDir, `${app}.json`), JSON.stringify({ app, [field]: ['true'] }));
+  write('clock', 'on_change');
+  write('web', 'on_chnage');
+  const node = await operatedNode({ appsDir });
+  await node.run('init', '--label', 'office');
+  await expect.poll(() => codesOf(node), { timeout: 20_000 }).toContain('definition-refused');
+  write('clock', 'half_edited');
+  write('web', 'on_change');
+  await node.run('retry');
+  await expect.poll(() => node.control.apps.list().length, { timeout: 20_000 }).toBe(2);
+  await expect.poll(() => codesOf(node), { timeout: 20_000 }).not.toContain('definition-refused');
 });
