@@ -3,10 +3,10 @@
  * curve, the cipher and the hash are the library's; its steps are the RFC's. A daemon puts a faster library behind `Sealing`.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
-import { x25519 } from '@noble/curves/ed25519.js';
+import { ed25519, x25519 } from '@noble/curves/ed25519.js';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { concatBytes } from '@noble/hashes/utils.js';
+import { concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 
 /** The shared secret of the own private key and an X25519 public key; null for a key of small order. */
 export type Agree = (publicKey: Uint8Array) => Uint8Array | null;
@@ -38,6 +38,11 @@ export interface HpkeContext {
   readonly info: Uint8Array;
   /** Authenticated with the message. */
   readonly aad?: Uint8Array;
+}
+
+/** The X25519 key that belongs to a node's Ed25519 key in hex. */
+export function montgomeryOf(publicKey: string): Uint8Array {
+  return ed25519.utils.toMontgomery(hexToBytes(publicKey));
 }
 
 export function agreeWith(privateKey: Uint8Array): Agree {

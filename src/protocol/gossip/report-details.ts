@@ -1,12 +1,13 @@
 /**
  * The optional fields of a report: the author's program, its apps in trouble, and the params that its apps follow. They
- * hold names, codes and numbers, never a value or the output of a command. Version 0.1.0 forwards them without reading
+ * hold names, codes and numbers, never a value, and the output of a command only sealed for the leader. Version 0.1.0 forwards them without reading
  * them, so a field of the wrong form is ignored and does not spoil its report.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isFingerprint, isName } from '../payload/names.ts';
 import { isObject } from '../payload/payload.ts';
 import type { Json, ReportFacts } from '../types.ts';
+import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
 
 /** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
 export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry'];
@@ -77,6 +78,7 @@ export interface OwnDetails {
   readonly takesSeconds: number;
   /** Absent unless the node is a member of a trial. */
   readonly trial?: TriedApps;
+  readonly listed?: OwnApps;
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -113,12 +115,25 @@ const digestCharacters = 5;
 // g[impl report.details]
 /** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
+  const { listed } = own;
+  if (listed === undefined) return judgedFields(own, bytesMax);
+  // The apps in trouble keep their room, up to half of all, however many params the node follows.
+  const urgent = appFields({ ...listed, apps: listed.apps.filter(isInTrouble) }, bytesMax / 2);
+  const fields = judgedFields(own, bytesMax - bytesOf(urgent) - appFieldsBytesMin);
+  return { ...fields, ...appFields(listed, bytesMax - bytesOf(fields)) };
+}
+
+function bytesOf(value: unknown): number {
+  return utf8Length(JSON.stringify(value));
+}
+
+/** The fields by which the leader judges the member, its trial and a change. */
+function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
   const features = own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures;
   const fields: { [field: string]: Json } = { boot, features, program };
   if (own.witness !== undefined) fields.witness = `${own.witness.prefix}:${own.witness.boot}`;
   if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
-  const bytesOf = (value: unknown) => utf8Length(JSON.stringify(value));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
   if (own.trial !== undefined) {
     const { trouble: _trouble, ...counts } = own.trial;
@@ -266,7 +281,7 @@ function isDigests(value: Json | undefined): value is string {
 const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
 /** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
-function nameDigest(name: string): string {
+export function nameDigest(name: string): string {
   let hash = 0x81_1c_9d_c5;
   for (let index = 0; index < name.length; index += 1)
     hash = Math.imul(hash ^ name.charCodeAt(index), 0x01_00_01_93);

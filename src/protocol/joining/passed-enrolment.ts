@@ -2,9 +2,8 @@
  * An enrolment that a member passes on to a leader which cannot be dialled. The machine signs its request and seals it for the
  * leader, and the leader signs its answer, so the member in between learns no secret and can change nothing.
  */
-import { ed25519 } from '@noble/curves/ed25519.js';
 import { sha256Hex } from '../crypto/hash.ts';
-import { type Agree, hpkeOpen, hpkeSeal } from '../crypto/hpke.ts';
+import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf } from '../crypto/hpke.ts';
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import {
   type PayloadSigner,
@@ -14,7 +13,7 @@ import {
 } from '../crypto/signing.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
-import { decodeHex, isHex } from '../encoding/hex.ts';
+import { isHex } from '../encoding/hex.ts';
 import { parseStrictJson } from '../encoding/strict-json.ts';
 import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
@@ -110,8 +109,4 @@ function requestBytes(request: string, leaderKey: string): Uint8Array {
 
 function answerBytes(answer: string, sealed: string): Uint8Array {
   return signedBytes(signatureDomains.enrolAnswer, utf8Bytes(sha256Hex(utf8Bytes(sealed)) + answer));
-}
-
-function montgomeryOf(publicKey: string): Uint8Array {
-  return ed25519.utils.toMontgomery(decodeHex(publicKey));
 }

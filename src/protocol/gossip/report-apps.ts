@@ -1,0 +1,154 @@
+/**
+ * The list of apps in a report.
+ *
+ * A member on a metered line sends this list with every report, so it is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
+ * has the app's name, a letter each for its state and its health, the version that it runs, the digests of its first params, and
+ * the start of its signed definition's digest. The version is empty when it is that of the report.
+ */
+import { utf8Length } from '../encoding/bytes.ts';
+import { isName } from '../payload/names.ts';
+import type { Json, ReportFacts } from '../types.ts';
+
+const stateLetters = {
+  refused: 'x',
+  failing: 'f',
+  undone: 'u',
+  held: 'h',
+  waiting: 'w',
+  running: 'r',
+} as const;
+/** `unchecked`: the app is watched, and no check has passed yet. */
+const healthLetters = { healthy: 'h', unhealthy: 'u', unchecked: 'c', unwatched: 'n' } as const;
+
+export type ListedState = keyof typeof stateLetters;
+export type AppHealth = keyof typeof healthLetters;
+
+export interface ListedApp {
+  readonly app: string;
+  readonly state: ListedState;
+  readonly health: AppHealth;
+  /** The version whose values the app runs; null when it runs none of the grove. */
+  readonly seq: number | null;
+  /** The digests of the first three grove params that the app follows, for `listsName`. */
+  readonly follows: string;
+  /** The first twelve digits of the digest of the signed definition that runs. Absent when that is the assigned one. */
+  readonly digest?: string;
+  /** Why the app fails, for `openReason`. */
+  readonly sealedReason?: string;
+}
+
+export interface ListedApps {
+  /** Apps in trouble come first. */
+  readonly apps: readonly ListedApp[];
+  /** Further apps that the member has. */
+  readonly cutCount: number;
+  readonly hostname: string | null;
+}
+
+/** What a node has to say, with the version of its report. */
+export type OwnApps = ListedApps & { readonly seq: number };
+
+/** More entries than this never fit a report. */
+export const listedAppsMax = 160;
+const digestDigits = 12;
+const hostnamePattern = /^[\w.-]{1,64}$/;
+
+export function isInTrouble({ state, health }: ListedApp): boolean {
+  return (state !== 'running' && state !== 'waiting') || health === 'unhealthy';
+}
+
+/** The room that the fields of an empty, cut list need. */
+export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
+
+// g[impl report.app-list]
+/** Room goes to the apps in trouble, then to their reasons, the host name and the other apps. */
+export function appFields(own: OwnApps, bytesMax: number): { readonly [field: string]: Json } {
+  let room = bytesMax - appFieldsBytesMin;
+  if (room < 0) return {};
+  const takesRoom = (text: string) => {
+    const fits = utf8Length(text) <= room;
+    if (fits) room -= utf8Length(text);
+    return fits;
+  };
+  const fitting = (apps: readonly ListedApp[]) =>
+    apps.filter((app) => takesRoom(`${entryOf(app, own.seq)},`));
+  const troubled = own.apps.filter(isInTrouble);
+  const first = fitting(troubled);
+  const reasons: string[] = [];
+  for (const [index, { sealedReason }] of first.entries()) {
+    if (sealedReason === undefined) continue;
+    // A reason has the position of its app.
+    const added = [...Array<string>(index - reasons.length).fill(''), sealedReason];
+    if (takesRoom(JSON.stringify({ reasons: added }))) reasons.push(...added);
+  }
+  const host = own.hostname ?? '';
+  const hasHost = hostnamePattern.test(host) && takesRoom(`,"host":"${host}"`);
+  const others = first.length < troubled.length ? [] : fitting(own.apps.filter((app) => !isInTrouble(app)));
+  const cutCount = own.cutCount + own.apps.length - first.length - others.length;
+  return {
+    runs: [...first, ...others].map((app) => entryOf(app, own.seq)).join(),
+    ...(cutCount > 0 && { runs_cut: cutCount }),
+    ...(hasHost && { host }),
+    ...(reasons.length > 0 && { reasons }),
+  };
+}
+
+function entryOf({ app, state, health, seq, follows, digest = '' }: ListedApp, reportSeq: number): string {
+  const version = seq === reportSeq ? '' : (seq ?? 0);
+  const parts = [
+    app,
+    stateLetters[state] + healthLetters[health],
+    version,
+    follows,
+    digest.slice(0, digestDigits),
+  ];
+  return parts.join(':').replace(/:+$/, '');
+}
+
+const known = new WeakMap<object, ListedApps | null>();
+
+/** Null for a program that does not report its apps. */
+export function listedAppsOf(report: Pick<ReportFacts, 'seq'>): ListedApps | null {
+  const listed = known.get(report) ?? readList(report, report.seq);
+  known.set(report, listed);
+  return listed;
+}
+
+function readList(fields: { readonly [field: string]: Json }, seq: number): ListedApps | null {
+  const { runs, runs_cut, host, reasons } = fields;
+  if (typeof runs !== 'string') return null;
+  const entries = runs === '' ? [] : runs.split(',');
+  const apps = new Map<string, ListedApp>();
+  for (const [index, entry] of entries.entries()) {
+    const listed = readEntry(entry, seq);
+    const sealedReason = Array.isArray(reasons) ? reasons[index] : '';
+    const hasReason = typeof sealedReason === 'string' && sealedReason !== '';
+    if (listed !== null) apps.set(listed.app, hasReason ? { ...listed, sealedReason } : listed);
+  }
+  return {
+    apps: [...apps.values()],
+    // An entry that a later program wrote in another form is missing from the list, like one that had no room.
+    cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
+    hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
+  };
+}
+
+const [states, healths] = [byLetter(stateLetters), byLetter(healthLetters)];
+
+function readEntry(entry: string, reportSeq: number): ListedApp | null {
+  const [app = '', letters = '', version = '', follows = '', digest = ''] = entry.split(':');
+  const [state, health] = [states.get(letters.charAt(0)), healths.get(letters.charAt(1))];
+  if (!isName(app) || state === undefined || health === undefined || !/^\d{0,15}$/.test(version)) return null;
+  const listed = { app, state, health, seq: version === '' ? reportSeq : Number(version) || null, follows };
+  return /^[0-9a-f]{12}$/.test(digest) ? { ...listed, digest } : listed;
+}
+
+function byLetter<Word extends string>(letters: Record<Word, string>): ReadonlyMap<string, Word> {
+  return new Map((Object.keys(letters) as Word[]).map((word) => [letters[word], word]));
+}
+
+/** Reads the list only when the report has the problem, so that asking for thousands of members is cheap. */
+export function unhealthyApps(report: Pick<ReportFacts, 'seq' | 'problems'> | undefined): readonly string[] {
+  const listed = report?.problems.includes('app-unhealthy') ? listedAppsOf(report) : null;
+  return listed?.apps.flatMap(({ app, health }) => (health === 'unhealthy' ? [app] : [])) ?? [];
+}
