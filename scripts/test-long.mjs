@@ -108,6 +108,11 @@ const steps = [
     script: simulation,
     options: ['--scenario', 'trial-evidence', '--seeds', '2000'],
   },
+  {
+    title: 'seeds of signed apps with faults and changes of leaders',
+    script: simulation,
+    options: ['--scenario', 'signed-apps', '--seeds', '2000'],
+  },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,

@@ -22,6 +22,7 @@ import { revokedLinksClose } from './revoked-links-close.ts';
 import { secretOnlyForReaders } from './secret-only-for-readers.ts';
 import { seqNeverFalls } from './seq-never-falls.ts';
 import { serviceRunsWhatWorked } from './service-runs-what-worked.ts';
+import { assignedAppsRun, signersAllow, triedAppStaysInTrial } from './signed-apps.ts';
 import { triedStaysInTrial } from './tried-stays-in-trial.ts';
 import { trustIsMembership } from './trust-is-membership.ts';
 import { valuesFollowLevels } from './values-follow-levels.ts';
@@ -54,6 +55,9 @@ export function standardChecks(): readonly Check[] {
     oneCommandAnApp(),
     filesAreGood(),
     serviceRunsWhatWorked(),
+    signersAllow(),
+    triedAppStaysInTrial(),
+    assignedAppsRun(),
     claimsAreStored(),
     reportsAreGenuine(),
     verdictIsTrue(),

@@ -9,6 +9,7 @@ import type { LevelDeed } from './level-deeds.ts';
 import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
 import type { ServiceDeed } from './service-deeds.ts';
+import type { SignerDeed } from './signer-deeds.ts';
 
 /** How a lying member breaks the protocol. */
 export type Lie =
@@ -78,6 +79,7 @@ export type Deed =
   | RescueDeed
   | HubDeed
   | ServiceDeed
+  | SignerDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
   | { readonly do: 'revoke'; readonly node: number; readonly by?: number }

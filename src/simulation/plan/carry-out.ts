@@ -18,6 +18,7 @@ import { lyingOf } from './lies.ts';
 import { carryOutRescue } from './rescue-deeds.ts';
 import { setSecret } from './secret-deeds.ts';
 import { carryOutOnService } from './service-deeds.ts';
+import { setSigners } from './signer-deeds.ts';
 import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
 
 /** Disk backups and other state while a plan runs. */
@@ -171,6 +172,9 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       return;
     case 'strict-window':
       node.strictTimestampWindow = action.on;
+      return;
+    case 'signers':
+      setSigners(node, action);
       return;
     case 'service':
     case 'service-fault':

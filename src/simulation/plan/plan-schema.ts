@@ -8,6 +8,7 @@ import { hubSchemas } from './hub-deeds.ts';
 import { levelSchemas } from './level-deeds.ts';
 import { rescueSchemas } from './rescue-deeds.ts';
 import { serviceSchemas } from './service-deeds.ts';
+import { signerSchema } from './signer-deeds.ts';
 
 /** Actions of one plan. */
 const actionsMax = 100_000;
@@ -68,6 +69,7 @@ const actionSchema = z.discriminatedUnion('do', [
   ...hubSchemas,
   ...levelSchemas,
   ...serviceSchemas,
+  signerSchema,
   action({
     do: z.literal('crash'),
     node,

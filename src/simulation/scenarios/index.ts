@@ -40,6 +40,7 @@ import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
 import { secondFaults } from './services.ts';
+import { signedApps } from './signed-apps.ts';
 import { tokensEnd } from './tokens.ts';
 import { groupsAndTrials, trialEvidence } from './trials.ts';
 
@@ -101,6 +102,7 @@ export const scenarios: readonly Scenario[] = [
   everythingBriefly,
   groupsAndTrials,
   trialEvidence,
+  signedApps,
   thousandNodes,
 ];
 

@@ -113,6 +113,15 @@ function appsOf(
     };
   return {
     ...apps,
+    ...(apps.assignments && {
+      assignments: {
+        ...apps.assignments,
+        noteAnswer: writing(apps.assignments.noteAnswer),
+        begin: between('before-change', writing(apps.assignments.begin), 'after-change'),
+        replace: writing(apps.assignments.replace),
+        end: between('before-change', writing(apps.assignments.end), 'after-change'),
+      },
+    }),
     createApp: writing(apps.createApp),
     removeApp: writing(apps.removeApp),
     changeApp: (change) =>

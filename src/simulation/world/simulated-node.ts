@@ -26,6 +26,7 @@ import type { SharedPayloads } from './shared-payloads.ts';
 import { type CrashPoint, diskOf } from './simulated-disk.ts';
 import { SimulatedFiles } from './simulated-files.ts';
 import { SimulatedHooks, SimulatedSecrets } from './simulated-hooks.ts';
+import { SimulatedSigners, signedApp } from './simulated-signers.ts';
 import { asReleased, type Sites } from './sites.ts';
 import { type DiskTimers, UnflushedWrites } from './unflushed-writes.ts';
 import type { Tamper, VirtualLink, VirtualNetwork, VirtualTransport } from './virtual-network.ts';
@@ -119,6 +120,7 @@ export class SimulatedNode {
   /** What runs for its apps. */
   readonly programs: Programs;
   readonly files = new SimulatedFiles();
+  readonly signers = new SimulatedSigners();
   readonly #unflushed: UnflushedWrites | null;
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
@@ -460,6 +462,10 @@ export class SimulatedNode {
       actions: hooks,
       changes: hooks.changes(this.store.apps),
       secrets: new SimulatedSecrets(),
+      verifier: this.signers.verifier(
+        clock,
+        () => this.store.apps.app(signedApp)?.lastGood?.definition.signed?.value,
+      ),
       signer: {
         ...signer,
         sign: (message) => {

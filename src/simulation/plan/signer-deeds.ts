@@ -1,0 +1,23 @@
+/** Root changes the list of signers on a machine. The leader assigns the signed app with the action `settings`. */
+import * as z from 'zod';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import { signedApp } from '../world/simulated-signers.ts';
+
+export type SignerDeed = { readonly do: 'signers'; readonly node: number; readonly keys: readonly string[] };
+
+export const signerSchema = z.strictObject({
+  at: z.number().min(0),
+  do: z.literal('signers'),
+  node: z.int().min(0),
+  keys: z.array(z.string().max(32)).max(8),
+});
+
+export function setSigners(node: SimulatedNode, { keys }: SignerDeed): void {
+  node.signers.trust(keys);
+  node.judges.set(signedApp, ({ command: [program, title = ''] }) => {
+    node.signers.ran.add(title);
+    const fails =
+      program === 'prepare' ? title.includes('unpackaged') : program === 'health' && title.includes('wrong');
+    return { exitCode: Number(fails), ms: 50 };
+  });
+}

@@ -1,0 +1,66 @@
+/** A scenario in which the definitions of a signed app meet faults and changes of leaders. */
+import type { Action, Deed } from '../plan/index.ts';
+import type { SeededRandom } from '../world/seeded-random.ts';
+import { signedParam, signedValue } from '../world/simulated-signers.ts';
+import { someDeeds, someSuccession } from './everything.ts';
+import type { Scenario } from './scenario.ts';
+import { at, everybody, second } from './steps.ts';
+
+const roundsMs = [3 * second, 7 * second];
+
+export const signedApps: Scenario = {
+  name: 'signed-apps',
+  about:
+    'Good, wrong and untrusted definitions are assigned, tried and withdrawn, among changes of signers and leaders and random faults: for thousands of seeds.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const signers = (node: number): Deed => ({
+      do: 'signers',
+      node,
+      keys: random.pick([['old', 'new'], ['old', 'new'], ['old', 'new'], ['old'], ['new'], []]) ?? [],
+    });
+    const moment = () => (random.pick(roundsMs) ?? 0) + random.between(-200, 1_500);
+    const inTurn = (deeds: readonly Deed[]) => {
+      const [from, pauseMs] = [moment(), random.pick([100, second]) ?? 0];
+      return deeds.flatMap((deed, index) => at(from + index * pauseMs, deed));
+    };
+    return {
+      plan: [
+        ...at(0, ...everybody(nodes).map(signers), { do: 'recovery-key' }),
+        ...(random.chance(0.8) ? at(second, assigning(random, 'old good 0')) : []),
+        ...roundsMs.flatMap((time) => someChange(random, nodes, time)),
+        ...inTurn([signers(random.below(nodes))]),
+        // The action `restore` leaves out the step of the real command that makes every app run again.
+        ...inTurn(someDeeds(random, nodes).filter((deed) => deed.do !== 'restore')),
+        ...inTurn(someSuccession(random, nodes, null)),
+      ],
+    };
+  },
+};
+
+function someChange(random: SeededRandom, nodes: number, time: number): Action[] {
+  const node = random.below(nodes);
+  if (random.chance(0.1)) return at(time, { do: 'settings', unset: [{ name: signedParam }] });
+  if (random.chance(0.1))
+    return at(time, { do: 'settings', set: [{ name: signedParam, on: node, value: '' }] });
+  const key = random.pick(['old', 'old', 'new', 'new', 'thief']);
+  const change = assigning(
+    random,
+    `${key} ${random.pick(['good', 'good', 'good', 'wrong', 'unpackaged'])} ${time}`,
+  );
+  if (random.chance(0.4)) return at(time, change);
+  return [
+    ...at(time, { ...change, try: { nodes: [node], bakeSeconds: 1, promotes: random.chance(0.5) } }),
+    ...at(time + random.between(0, 3.9 * second), {
+      do: 'trial',
+      step: random.chance(0.7) ? 'abort' : 'promote',
+    }),
+  ];
+}
+
+/** Half of the definitions come with a value. */
+function assigning(random: SeededRandom, title: string): Extract<Deed, { do: 'settings' }> {
+  const values = random.chance(0.5) ? [{ name: 'motd', value: `${random.uint32()}` }] : [];
+  return { do: 'settings', set: [{ name: signedParam, value: signedValue(title) }, ...values] };
+}

@@ -1,0 +1,97 @@
+/**
+ * The signers of a simulated machine, and the one signed app of simulations. A signature has OpenSSH's form and names its key,
+ * but has no cryptography: the tests of the helper verify real ones.
+ */
+import type { AppDefinition } from '../../apps/rules/index.ts';
+import type { Clock, DefinitionVerifier, OfferAnswer } from '../../ports/index.ts';
+import { paramOfApp, readSignedApp, signedAppNamespace } from '../../protocol/index.ts';
+
+export const signedApp = 'site';
+export const signedParam = paramOfApp(signedApp);
+/** Holds the title of the definition and the value of `motd`. */
+export const signedFile = '/srv/site.conf';
+const answerMs = 30;
+
+/** A title is `KEY QUALITY NUMBER`. The quality `wrong` fails the health check, and `unpackaged` fails `prepare`. */
+export function signedValue(title: string): string {
+  const strings = [keyOf(title), signedAppNamespace].map(
+    (text) => `\0\0\0${String.fromCharCode(text.length)}${text}`,
+  );
+  const signature = Buffer.from(`SSHSIG\0\0\0\x01${strings.join('')}`).toString('base64');
+  return `${title}\n-----BEGIN SSH SIGNATURE-----\n${signature}\n-----END SSH SIGNATURE-----\n`;
+}
+
+export function titleOf(value: string): string {
+  return value.split('\n', 1)[0] ?? '';
+}
+
+export function keyOf(title: string): string {
+  return title.split(' ', 1)[0] ?? '';
+}
+
+export class SimulatedSigners {
+  /** Null on a machine whose plan has no signed apps. */
+  keys: readonly string[] | null = null;
+  /** The titles of the definitions of which a command has run. */
+  readonly ran = new Set<string>();
+  #changed = () => {};
+
+  trust(keys: readonly string[]): void {
+    this.keys = keys;
+    this.#changed();
+  }
+
+  /** The port of one process. `lastGood` is the value that stays usable after the removal of its key. */
+  verifier(clock: Clock, lastGood: () => string | undefined): DefinitionVerifier {
+    return {
+      hasSigners: () => (this.keys ?? []).length > 0,
+      offer: ({ value }, done) => {
+        const isTrusted = value === lastGood() || this.keys?.includes(keyOf(value));
+        const reason = {
+          code: 'app-untrusted-key',
+          message: 'is signed by a key that is not trusted',
+        } as const;
+        const timer = clock.setTimeout(
+          () => done(isTrusted ? definitionIn(value) : { ok: false, reason }),
+          answerMs,
+        );
+        return () => clock.clearTimeout(timer);
+      },
+      watchSigners: (changed) => {
+        this.#changed = () => void clock.setTimeout(changed, 0);
+        return () => {
+          this.#changed = () => {};
+        };
+      },
+    };
+  }
+}
+
+export function definitionIn(value: string): OfferAnswer {
+  const read = readSignedApp(value);
+  if (!read.ok) return { ok: false, reason: { code: 'app-refused', message: read.reason } };
+  const title = titleOf(value);
+  const command = (program: string) => ({
+    command: [program, title],
+    timeout_ms: 5_000,
+    working_directory: null,
+  });
+  const definition: AppDefinition = {
+    name: signedApp,
+    user: 'root',
+    params: [
+      { name: 'motd', kind: 'text', required: false, default_value: 'none', description: '', secret: false },
+    ],
+    follow: { motd: 'motd' },
+    render: [{ target: signedFile, template: `${title}: {{motd}}`, template_file: null, mode: null }],
+    prepare: command('prepare'),
+    install: null,
+    on_change: command('reload'),
+    signal: null,
+    restart: null,
+    confirm: { command: command('health'), link: false, for_ms: 0, within_ms: 500 },
+    spread_ms: 500,
+    signed: { value, digest: read.value.digest, signer: read.value.signer },
+  };
+  return { ok: true, value: definition };
+}
