@@ -47,7 +47,7 @@ import { groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
-import { areFirstValues, takesChangeBack } from './urgent-values.ts';
+import { areFirstValues, takesChangeBack, takesDefinitionBack } from './urgent-values.ts';
 
 type NoEvent = { type: string };
 type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
@@ -185,7 +185,11 @@ function consider(
           : triedParamsAfter(parts, row, held, planned.value, assignment),
         isLastGood: hasSpread && isLastGood(parts, row, withValues(held, values, generation)),
         isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun.value),
-        isTakenBack: hasSpread && takesChangeBack(parts, begun.value, planned.value),
+        isTakenBack:
+          hasSpread &&
+          (assigned === null
+            ? takesChangeBack(parts, begun.value, planned.value)
+            : takesDefinitionBack(parts, assigned)),
         isAfterPrepare:
           definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
       },

@@ -1,7 +1,7 @@
 /** Tells from the node's history of payloads which waiting values of the grove must not wait for an app's `spread`. */
-import type { AppPlan } from '../../src/apps/rules/index.ts';
+import type { AppDefinition, AppPlan } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
-import { parseTimestamp, payloadView } from '../../src/protocol/index.ts';
+import { paramOfApp, parseTimestamp, payloadView } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { isSecret } from './app-values.ts';
 import { untriedText } from './grove-value.ts';
@@ -46,4 +46,23 @@ export function takesChangeBack(
     return isRecent && untriedText(ports, before, groveParam) === wanted.get(appParam);
   };
   return changing.filter(({ pendingSeq }) => pendingSeq === newestSeq).every(goesBack);
+}
+
+const versionsLookedMax = 16;
+
+// g[impl change.spread]
+/** The same for a signed definition: the member had it until another one replaced it, within twice the app's `spread`. */
+export function takesDefinitionBack(
+  { ports }: HistoryNeeds,
+  { name, signed, spread_ms = 0 }: AppDefinition,
+): boolean {
+  const versions = ports.store.history({ limit: versionsLookedMax }).map((row) => {
+    const payload = payloadView(row.signed.payload);
+    return {
+      hasIt: untriedText(ports, payload, paramOfApp(name)) === signed?.value,
+      atMs: parseTimestamp(payload.created_at) ?? 0,
+    };
+  });
+  const replacing = versions.find(({ hasIt }, index) => !hasIt && versions[index + 1]?.hasIt);
+  return replacing !== undefined && (versions[0]?.atMs ?? 0) - replacing.atMs <= 2 * spread_ms;
 }

@@ -10,6 +10,7 @@ import { type Answer, createHelperClient } from '../../src/helper/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
+import { isLongRun } from '../long-run.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
 let place: ReturnType<typeof helperPlace>;
@@ -277,6 +278,25 @@ describe('a signed app', () => {
       false,
       'settled',
     ]);
+  });
+
+  it('does not wait for its spread when the leader undoes a definition', async () => {
+    const { assign, followed, run } = await start();
+    for (const value of [signed('one', { spread: '1d' }), signed('two')]) {
+      await assign(value);
+      await followed();
+    }
+    await run('undo');
+    await soon(runs).toEqual(['one 0', 'two 0', 'one 0']);
+  });
+
+  it.runIf(isLongRun)('ends although the undo of its wrong first definition can never succeed', async () => {
+    const { assign, row } = await start();
+    await assign(signed('wrong', { on_change: shell('exit 3') }));
+    await soon(() => row()?.failedStep).toBe('undo');
+    await assign('');
+    await soon(row).toBeNull();
+    expect(existsSync(path('web.conf'))).toBe(false);
   });
 
   // g[verify signed.restore]
