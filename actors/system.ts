@@ -6,7 +6,7 @@
 import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
-import { replacedName, supervisorName, withSender } from '../machines/index.ts';
+import { replacedName, reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
@@ -22,10 +22,12 @@ import type {
   Verdict,
   Version,
 } from '../src/protocol/types.ts';
+import type { RefusedFile } from './apps/app-list.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
-
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
+import { reasonSeals } from './apps/reason-seals.ts';
+import type { RoutineChecks } from './apps/routine-checks.ts';
 import { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
@@ -98,6 +100,10 @@ export interface GroveSystem {
   follow(): void;
   /** Questions about apps that change nothing. */
   readonly survey: AppSurvey;
+  /** The results of the apps' regular health checks. */
+  readonly routineChecks?: Pick<RoutineChecks, 'healthOf' | 'unhealthy'> | undefined;
+  /** Puts the refused definition files into the node's report. Null: the files are not read yet. */
+  reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
   /** Links that are up. */
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */
@@ -145,6 +151,8 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     ports,
     shelf,
     triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
+    routineChecks: apps.routineChecks,
+    sealReason: reasonSeals(ports),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => ({ input, standing: notices().supervisor.standing, ...notices().links }),
@@ -185,6 +193,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
       apps.health.wake();
     }
     events.append(event);
+    apps.routineChecks?.hear(event);
   });
   supervisor.subscribe({
     error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),
@@ -230,6 +239,11 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     reporter,
     counters,
     follow: () => {},
+    routineChecks: apps.routineChecks,
+    reportRefusedFiles: (files) => {
+      reporter.refusedFiles = files;
+      if (files !== null) sendFrom(supervisor, supervisor.system.get(reportsName), { type: 'facts.changed' });
+    },
     survey: createAppSurvey(ports),
     linkCount: () => links.size,
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),

@@ -74,6 +74,14 @@ interface GroveEventShapes {
   AppConfirmed: { app: string; generation: number };
   /** A change of an app was undone; `step` is the one that failed. */
   AppRolledBack: { app: string; params: readonly string[]; step: string; reason: string };
+  /** The regular health check of an app has failed three times in a row. */
+  AppUnhealthy: { app: string; reason: string };
+  /** The health check of an unhealthy app has passed. */
+  AppHealthy: { app: string };
+  /** On the leader: a member reports an app as unhealthy. */
+  'grove.app-unhealthy': { fp: string; app: string };
+  /** On the leader: a member reports that app as healthy again. */
+  'grove.app-healthy': { fp: string; app: string };
   /** An operator holds an app; `until` is null for a hold without an end. */
   AppHeld: { app: string; until: string | null; last_good: boolean };
   /** The hold of an app has ended. */
@@ -149,6 +157,10 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'AppChanged',
   'AppConfirmed',
   'AppRolledBack',
+  'AppUnhealthy',
+  'AppHealthy',
+  'grove.app-unhealthy',
+  'grove.app-healthy',
   'AppHeld',
   'AppResumed',
   'AppDeregistered',

@@ -9,6 +9,7 @@ import { HealthWatch } from '../trial/health-watch.ts';
 import { AppPace } from './app-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { LinkProbes } from './link-probes.ts';
+import { RoutineChecks } from './routine-checks.ts';
 
 export interface KeptAsk {
   readonly ask: AppAsk;
@@ -42,6 +43,7 @@ export interface AppResources {
   readonly outcomes: OperationOutcomes;
   readonly files: FileWatch;
   readonly health: HealthWatch;
+  readonly routineChecks?: RoutineChecks;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
 }
@@ -53,6 +55,7 @@ export function createAppResources(ports: GrovePorts, log: GroveLog, links: Link
     outcomes: new Map(),
     files: new FileWatch({ ports, log }),
     health: new HealthWatch({ ports, log }),
+    routineChecks: new RoutineChecks({ ports, log }),
     pace,
     probes: new LinkProbes(ports, links),
   };

@@ -1,9 +1,10 @@
-/** How the apps of a node stand, as names, numbers and codes that every member may read: never a value or an output. */
+/** How the apps of a node stand, as names, numbers and codes that every member may read. A reason is sealed for the leader. */
 
 import { missingValues } from '../../src/apps/rules/index.ts';
 import type { AppStore, GroveStore, MappingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
+  type ListedApps,
   type OwnDetails,
   paramOfApp,
   reportProblemsMax,
@@ -11,11 +12,15 @@ import {
   troublesMax,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
+import { type LiveApps, listApps, type RefusedFile } from './app-list.ts';
 import { isAwaited } from './assigned-change.ts';
 import { checkedAssignments, refusedApps, takesMsOf } from './assigned-summary.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
-  Pick<OwnDetails, 'troubles' | 'follows' | 'checked' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'>;
+  Pick<
+    OwnDetails,
+    'troubles' | 'follows' | 'checked' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'
+  > & { readonly list?: Omit<ListedApps, 'hostname'> };
 
 export const withoutApps: AppsSummary = {
   apps: { followed: 0, waiting: 0, failing: 0 },
@@ -30,9 +35,13 @@ const onHold = 'on-hold';
 
 // g[impl report.apps] g[impl actuation.touched-only]
 /** Runs after every payload, so it reads the definitions of waiting apps only. */
-export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked'>): AppsSummary {
+export function reportedApps(
+  { apps, parked }: Pick<GroveStore, 'apps' | 'parked'>,
+  live?: LiveApps,
+): AppsSummary {
+  const refusedFiles = live?.refusedFiles ?? [];
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
-  if (apps.appsCount() === 0 && !apps.assignments?.hasAssigned())
+  if (apps.appsCount() === 0 && !apps.assignments?.hasAssigned() && refusedFiles.length === 0)
     return { ...withoutApps, problems: unique(setAside) };
   const followers = apps.followingApps();
   const assigned = apps.assignments?.all() ?? [];
@@ -43,6 +52,7 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
   const failures = [
     ...safety.flatMap(({ app, isHeldByOperator }) => (isHeldByOperator ? [{ app, code: onHold }] : [])),
     ...refusedApps(assigned),
+    ...refusedFiles.map(({ app }) => ({ app, code: 'definition-refused' })),
     ...byApp(
       'param-missing',
       apps.missingFollows().filter(({ app }) => following.has(app) && !awaited.includes(app)),
@@ -52,6 +62,7 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
       'mapping-incompatible',
       apps.misfits().filter(({ app }) => !awaited.includes(app)),
     ),
+    ...(live?.checks?.unhealthy() ?? []).map(({ app }) => ({ app, code: 'app-unhealthy' })),
   ];
   const failing = new Set(failures.map(({ app }) => app));
   const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
@@ -71,16 +82,18 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   const troubled = [...failing, ...differing.map(({ app }) => app)];
   const checked = [...apps.checkedParams(), ...checkedAssignments(apps, assigned)];
+  const troubles = [...failures, ...differing, ...unready];
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
     problems: unique([
       ...setAside,
       ...[...failures, ...differing].map(({ code }) => (code === onHold ? 'app-held' : code)),
     ]),
-    troubles: [...failures, ...differing, ...unready].slice(0, troublesMax),
+    troubles: troubles.slice(0, troublesMax),
+    ...(live && { list: listApps(apps, { troubles, waiting: untold, assigned }, live) }),
     follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
     ...(checked.length === 0 ? {} : { checked }),
-    ...(troubled.length > 0 && { failingFollows: followedBy(apps, troubled) }),
+    ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
     ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
     takesSeconds: Math.ceil(
       Math.max(
@@ -89,6 +102,20 @@ export function reportedApps({ apps, parked }: Pick<GroveStore, 'apps' | 'parked
       ) / 1_000,
     ),
   };
+}
+
+// g[impl report.refused-file]
+/** Without the list, the leader takes every param for one that a failing app follows. */
+function failingFollows(
+  apps: AppStore,
+  troubled: readonly string[],
+  files: readonly RefusedFile[],
+): Pick<AppsSummary, 'failingFollows'> {
+  if (files.some(({ words }) => words === null)) return {};
+  const named = [...new Set(files.flatMap(({ words }) => words ?? []))].filter(
+    (word) => apps.groveParam(word) !== null,
+  );
+  return { failingFollows: [...new Set([...followedBy(apps, troubled), ...named])] };
 }
 
 function followedBy(apps: AppStore, names: readonly string[]): readonly string[] {

@@ -43,7 +43,7 @@ type Told = {
 };
 
 type RegistryNeeds = Needs<
-  'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'log',
+  'asks' | 'files' | 'health' | 'routineChecks' | 'reporter' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'
 >;
 
@@ -101,6 +101,10 @@ export function registryActor(parts: RegistryNeeds) {
           const wakeApp = (app: string) => tell({ type: 'pending.found', apps: [{ app, params: [] }] });
           parts.files.begin(wakeApp, report);
           parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report, wakeApp });
+          parts.routineChecks?.begin((happened) => {
+            if (happened.length > 0) tell({ type: 'app.happened', events: happened });
+            report();
+          });
           return null;
         },
         (detail) => detail,
@@ -148,6 +152,7 @@ export function registryActor(parts: RegistryNeeds) {
       if (newest !== self) return;
       parts.files.end();
       parts.health.end();
+      parts.routineChecks?.end();
     };
   });
 }

@@ -6,7 +6,9 @@ import type { Standing } from '../../machines/events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 import {
   identityConflictMs,
+  type ListedApp,
   type OwnDetails,
+  openReason,
   type PublishedVersion,
   parseTimestamp,
   reportProblemsMax,
@@ -14,14 +16,20 @@ import {
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts, Version } from '../../src/protocol/types.ts';
-import { reportedApps, withoutApps } from '../apps/app-summary.ts';
+import type { RefusedFile } from '../apps/app-list.ts';
+import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary.ts';
+import type { SealReason } from '../apps/reason-seals.ts';
+import type { RoutineChecks } from '../apps/routine-checks.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
-  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer' | 'verifier'>;
+  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer' | 'verifier'> &
+    Partial<Pick<GrovePorts, 'host'>>;
+  readonly routineChecks?: RoutineChecks | undefined;
+  readonly sealReason?: SealReason;
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -44,6 +52,8 @@ export class Reporter {
   newTerm: { readonly seq: number; readonly sinceMs: number } | null = null;
   /** The last versions that this node held, oldest first. */
   versions: readonly PublishedVersion[] = [];
+  /** The definition files that were not applied; null until they are read after the start. */
+  refusedFiles: readonly RefusedFile[] | null = [];
   readonly #sources: ReporterSources;
   readonly #startedWallMs: number;
   #standing: Standing | null = null;
@@ -136,14 +146,36 @@ export class Reporter {
     return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
   }
 
+  /** On the leader: why an app of a member fails. Null without a reason, and for one that is sealed for another key. */
+  openReason(author: string, { app, sealedReason }: Pick<ListedApp, 'app' | 'sealedReason'>): string | null {
+    return sealedReason === undefined
+      ? null
+      : openReason(sealedReason, { author, app }, this.#sources.ports.signer);
+  }
+
+  #summary({ seq }: Version): AppsSummary {
+    const { ports, routineChecks, sealReason } = this.#sources;
+    const leaderKey = this.#standing?.leaderKey ?? null;
+    const summary = reportedApps(ports.store, {
+      seq,
+      refusedFiles: this.refusedFiles ?? [],
+      checks: routineChecks,
+      seal: (app, reason) => (leaderKey === null ? null : (sealReason?.(app, reason, leaderKey) ?? null)),
+    });
+    if (this.refusedFiles !== null) return summary;
+    // g[impl report.refused-file]
+    const { waitingFollows: _unknown, apps, ...known } = summary;
+    return { ...known, apps: { ...apps, waiting: Math.max(1, apps.waiting) } };
+  }
+
   /** How this node stands now, while it holds that version. */
   account(version: Version, isDegraded: boolean): OwnAccount {
     const { ports, shelf, program, supervisor, triedApps } = this.#sources;
     const held = shelf.get(version);
     const trial = held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
-    const { apps, problems, ...ofApps } = whenStoreFails(
+    const { apps, problems, list, ...ofApps } = whenStoreFails(
       () => ({
-        ...reportedApps(ports.store),
+        ...this.#summary(version),
         ...(trial === null ? {} : { trial: triedApps(trial) }),
       }),
       () => ({ ...withoutApps, problems: ['store-unreadable'] }),
@@ -172,6 +204,7 @@ export class Reporter {
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
         ...(ports.verifier?.hasSigners() && { hasSigners: true }),
+        listed: { apps: [], cutCount: 0, ...list, seq: version.seq, hostname: ports.host?.name?.() ?? null },
         ...ofApps,
       },
     };

@@ -3,9 +3,18 @@
  * the leader. `src/protocol/gossip/report-relay.ts` decides; this file connects the decisions to timers, keys, links and the store.
  */
 
+import type { AppHappened } from '../../machines/apps/app-events.ts';
 import type { LeaderHeard } from '../../machines/dial/dial-events.ts';
 import type { ReportsHeard, ReportsInput } from '../../machines/gossip-events.ts';
-import { dialLoopName, reportsName, sendFrom, watchOfTrial, wireOfLink } from '../../machines/index.ts';
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import {
+  dialLoopName,
+  reportsName,
+  sendFrom,
+  supervisorName,
+  watchOfTrial,
+  wireOfLink,
+} from '../../machines/index.ts';
 import type { LinkEnded } from '../../machines/peer/peer-events.ts';
 import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
@@ -14,9 +23,11 @@ import {
   initialRelay,
   type LostLink,
   leavingReason,
+  listedAppsOf,
   type RelayEvent,
   type RelayOutput,
   type RelayState,
+  unhealthyApps,
 } from '../../src/protocol/index.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
@@ -28,7 +39,10 @@ const make = oncePerNode(makeReport);
 const clockOf = oncePerNode(({ ports }) => ports.clock);
 const save = oncePerNode(saveReports);
 
-type Output = RelayOutput | { readonly do: 'tell-trial' };
+type Output =
+  | RelayOutput
+  | { readonly do: 'tell-trial' }
+  | { readonly do: 'tell-operators'; readonly events: readonly GroveEvent[] };
 
 export const reportsActor = reducerActor<
   RelayState,
@@ -49,10 +63,16 @@ export const reportsActor = reducerActor<
       : handleInRelay(state, { type: 'standing.changed', standing });
   },
   step: (relay, event, { system }) => {
-    const next = handleInRelay(relay, completed(event, relay, system));
-    const isNews = next.state.known !== relay.known || next.state.lost !== relay.lost;
-    if (!isNews || watchOfTrial(system) === undefined) return next;
-    return { state: next.state, outputs: [...next.outputs, { do: 'tell-trial' }] };
+    const taken = completed(event, relay, system);
+    const { state, outputs } = handleInRelay(relay, taken);
+    const told: Output[] = [...outputs];
+    const isNews = state.known !== relay.known || state.lost !== relay.lost;
+    if (isNews && watchOfTrial(system) !== undefined) told.push({ do: 'tell-trial' });
+    if (taken.type === 'reports.verified' && state.standing?.leaderFingerprint === state.fingerprint) {
+      const events = taken.reports.flatMap(({ fingerprint }) => healthNews(fingerprint, relay, state));
+      if (events.length > 0) told.push({ do: 'tell-operators', events });
+    }
+    return { state, outputs: told };
   },
   share: ({ fingerprint, standing, rank, links, known, lost }, { system }) =>
     post(system, 'reports', { fingerprint, standing, rank, links, known, lost }),
@@ -70,6 +90,12 @@ export const reportsActor = reducerActor<
       case 'tell-trial':
         sendFrom<ReportsChanged>(self, watchOfTrial(system), { type: 'reports.changed' });
         return;
+      case 'tell-operators':
+        sendFrom<AppHappened>(self, system.get(supervisorName), {
+          type: 'app.happened',
+          events: output.events,
+        });
+        return;
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));
         return;
@@ -78,6 +104,22 @@ export const reportsActor = reducerActor<
     }
   },
 });
+
+// g[impl report.health]
+/** The apps of a member whose health differs between its last two reports. */
+function healthNews(fp: string, before: RelayState, after: RelayState): readonly GroveEvent[] {
+  const report = after.known.get(fp)?.report;
+  if (report === undefined) return [];
+  const earlier = unhealthyApps(before.known.get(fp)?.report);
+  const isHealthy = (app: string) =>
+    listedAppsOf(report)?.apps.some((one) => one.app === app && one.health === 'healthy');
+  return [
+    ...unhealthyApps(report).flatMap((app) =>
+      earlier.includes(app) ? [] : [{ type: 'grove.app-unhealthy' as const, fp, app }],
+    ),
+    ...earlier.filter(isHealthy).map((app) => ({ type: 'grove.app-healthy' as const, fp, app })),
+  ];
+}
 
 /** Adds to an event what the pure relay cannot find out: the time, which signatures are good, and what each peer holds. */
 function completed(

@@ -35,6 +35,14 @@ groups:
           summary: "Members with the newest version whose apps fail: {{ $value }}"
           description: "`seedling-ctl grove rollout` on {{ $labels.instance }} names them, and says what to do."
 
+      - alert: GroveAppUnhealthy
+        expr: grove_rollout_unhealthy_members > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Members with an unhealthy app: {{ $value }}"
+          description: "`seedling-ctl apps fleet` on {{ $labels.instance }} names the members and their apps."
+
       - alert: GroveMembersLost
         expr: grove_rollout_lost_members > 0
         for: 2m

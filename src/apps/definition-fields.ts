@@ -114,7 +114,8 @@ const words = z
   );
 
 const commandRule = 'must be a list of words, or have command, timeout_ms and working_directory';
-const confirmRule = 'must be true, or have command, link, for and within';
+const everyMsMin = 100;
+const confirmRule = 'must be true, or have command, link, for, within and every';
 
 /** A list of words is short for a map with that `command`. A single value, such as a shell line, is refused and shown. */
 function asCommandMap(given: unknown, context: z.RefinementCtx, rule: string): unknown {
@@ -251,6 +252,9 @@ export const confirmField = z.preprocess(
         link: flag.default(false),
         for: durationField.default(0),
         within: durationField.optional(),
+        every: durationField
+          .refine((ms) => ms >= everyMsMin, `must be at least ${durationText(everyMsMin)}`)
+          .optional(),
       },
       shapeError(confirmRule),
     )
@@ -258,12 +262,17 @@ export const confirmField = z.preprocess(
       path: ['within'],
       ...showingValue('must be longer than for, or no change could be confirmed'),
     })
+    .refine((given) => given.every === undefined || given.command !== null, {
+      path: ['every'],
+      message: 'needs a command to run: add one to confirm',
+    })
     .transform(
-      ({ command, link, for: for_ms, within }): AppConfirm => ({
+      ({ command, link, for: for_ms, within, every }): AppConfirm => ({
         command,
         link,
         for_ms,
         within_ms: within ?? for_ms + confirmSlackMsDefault,
+        ...(every !== undefined && { every_ms: every }),
       }),
     )
     .optional(),

@@ -101,11 +101,12 @@ const filledSchema = z
       confirm: confirmField.optional(),
       rest: durationField.optional(),
       spread: durationField.optional(),
+      tell_leader: flag.optional(),
       only_with: onlyWithField.optional(),
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest, spread and only_with',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest, spread, tell_leader and only_with',
     ),
   )
   .transform(
@@ -126,6 +127,7 @@ const filledSchema = z
       confirm,
       rest,
       spread,
+      tell_leader,
       only_with,
     }): AppDefinition => ({
       name: app,
@@ -144,6 +146,7 @@ const filledSchema = z
       ...(confirm === undefined ? {} : { confirm }),
       ...(rest === undefined ? {} : { rest_ms: rest }),
       ...(spread === undefined ? {} : { spread_ms: spread }),
+      ...(tell_leader === true && { tell_leader }),
       ...(only_with === undefined ? {} : { only_with }),
     }),
   )
@@ -180,6 +183,7 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
     ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
     ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),
     ...(spread_ms === undefined ? {} : { spread: durationText(spread_ms) }),
+    ...(definition.tell_leader && { tell_leader: true }),
     ...(only_with === undefined ? {} : { only_with }),
   };
 }
@@ -196,12 +200,19 @@ export function definitionToRequest(definition: AppDefinition): { readonly [key:
   );
 }
 
-function confirmToJson({ command, link, for_ms, within_ms }: NonNullable<AppDefinition['confirm']>): Json {
+function confirmToJson({
+  command,
+  link,
+  for_ms,
+  within_ms,
+  every_ms,
+}: NonNullable<AppDefinition['confirm']>): Json {
   return {
     command: command === null ? null : { ...command },
     link,
     for: durationText(for_ms),
     within: durationText(within_ms),
+    ...(every_ms !== undefined && { every: durationText(every_ms) }),
   };
 }
 

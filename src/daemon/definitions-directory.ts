@@ -6,6 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import type { RefusedFile } from '../../actors/index.ts';
 import { anchorTemplates, parseDefinitionFile } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
@@ -16,6 +17,7 @@ import type { RequestActor } from '../protocol/types.ts';
 import { StoreError } from '../store/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
+import { refusedFile } from './refused-file.ts';
 
 const problemsMax = 10;
 const problemCharactersMax = 1_024;
@@ -33,19 +35,31 @@ const turnMsMax = 50;
 /** The system apps that root has installed, or why the helper could not tell. Null: the node has no helper. */
 type Installed = () => Promise<InstalledApps | string> | null;
 
+/** Is told of the refused files after each reading, and null before the first. */
+type Report = (files: readonly RefusedFile[] | null) => void;
+
 export class DefinitionsDirectory {
   readonly #installed: Installed;
   /** Whom changes are recorded under. */
   readonly #actor: RequestActor;
   readonly #log: NodeLog;
+  readonly #report: Report;
   #problems: Problem[] = [];
+  #refused: RefusedFile[] = [];
   #newest: Promise<unknown> = Promise.resolve();
   #isOver = false;
   #directory: string | null = null;
   /** The path of the applied file of each app. */
   #accepted = new Map<string, string>();
 
-  constructor(fingerprint: string, log: NodeLog, installed: Installed = () => null) {
+  constructor(
+    fingerprint: string,
+    log: NodeLog,
+    installed: Installed = () => null,
+    report: Report = () => {},
+  ) {
+    this.#report = report;
+    report(null);
     this.#installed = installed;
     this.#actor = { kind: 'node', id: fingerprint, display: 'apps_dir' };
     this.#log = log;
@@ -86,6 +100,7 @@ export class DefinitionsDirectory {
     kept = new Map<string, string>(),
   ): Promise<DefinitionsOutcome> {
     this.#problems = [];
+    this.#refused = [];
     this.#accepted = kept;
     const described = new Map(kept);
     const applied: string[] = [];
@@ -102,6 +117,7 @@ export class DefinitionsDirectory {
       await setImmediate();
       turnBeganMs = performance.now();
     }
+    if (!this.#isOver) this.#report(this.#refused);
     return { applied, refused: this.problems().map(({ message }) => message) };
   }
 
@@ -177,6 +193,7 @@ export class DefinitionsDirectory {
     const shown = (text: string) => printable(text, problemCharactersMax);
     const problem = problemOf('definition-refused', { path: shown(path), why: shown(why) });
     this.#problems.push(problem);
+    this.#refused.push(refusedFile(path, shown(why)));
     this.#log.warn({ path }, problem.message);
     return null;
   }

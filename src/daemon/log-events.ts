@@ -36,6 +36,10 @@ function troubleOf(event: GroveEvent): Trouble | null {
       const how = outcome === 'failed' ? 'failed' : 'was interrupted';
       return warning(`${kind} of the app ${app} ${how}${detail === null ? '' : `: ${detail}`}`);
     }
+    case 'AppUnhealthy':
+      return warning(`the app ${event.app} is unhealthy: ${event.reason}`);
+    case 'grove.app-unhealthy':
+      return warning(`the app ${event.app} is unhealthy on ${shortFingerprint(event.fp)}`);
     case 'grove.param-deferred':
       return event.reason === 'operation_in_progress'
         ? null

@@ -260,7 +260,7 @@ function assemble(
     }),
   );
   // To the actors, a move of the endpoint is a change of the network: they tell the members the new addresses.
-  const host = { networkState: () => `${systemHost.networkState()}\n${endpoint.listening}` };
+  const host = { name: hostname, networkState: () => `${systemHost.networkState()}\n${endpoint.listening}` };
   const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
   // Some happen while it starts.
   const newestEvent = store.eventBounds()?.newest ?? '';
@@ -271,7 +271,12 @@ function assemble(
     reachOf(endpoint.listening, advertise).onLoopback,
   );
   apps.system.appsDir = options.appsDir ?? null;
-  const definitions = new DefinitionsDirectory(signer.fingerprint, log, () => apps.system.installed());
+  const definitions = new DefinitionsDirectory(
+    signer.fingerprint,
+    log,
+    () => apps.system.installed(),
+    system.reportRefusedFiles,
+  );
   const withoutIpv4 = ipv4Problems(endpoint.listening);
   const networkDisk = networkDiskProblems(dataDir, log);
   const partProblems = () => [

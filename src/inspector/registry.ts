@@ -162,6 +162,11 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
     () => rollout()?.lost ?? 0,
   );
   gauge(
+    'grove_rollout_unhealthy_members',
+    'Members that report an unhealthy app; 0 on other nodes than the leader.',
+    () => rollout()?.unhealthy ?? 0,
+  );
+  gauge(
     'grove_rollout_older_members',
     'Members that run an older program; 0 on other nodes than the leader.',
     () => rollout()?.older ?? 0,

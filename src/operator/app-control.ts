@@ -1,5 +1,7 @@
 /** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
+
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
+import type { AppHealth } from '../protocol/index.ts';
 import type { Json, ParamKind, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { ValueSource } from './settings/types.ts';
 
@@ -21,6 +23,8 @@ export type AppState =
 export interface AppSummary {
   readonly app: string;
   readonly state: AppState;
+  /** By the checks of `confirm.every`. */
+  readonly health?: AppHealth;
   readonly generation: number;
   readonly params_count: number;
   readonly bound_count: number;
@@ -80,6 +84,8 @@ export interface AppView {
   readonly definition: AppDefinition;
   readonly params: readonly AppParamView[];
   readonly state: AppState;
+  /** By the checks of `confirm.every`. */
+  readonly health?: AppHealth;
   readonly generation: number;
   readonly created_at: string;
   /** Operations begun since the app was last told of its values. */

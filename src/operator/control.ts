@@ -242,6 +242,8 @@ export interface RolloutCounts extends Pick<Rollout, 'trial'> {
   readonly states: ReadonlyMap<MemberStanding['state'], number>;
   readonly lost: number;
   readonly older: number;
+  /** Members that report an unhealthy app. */
+  readonly unhealthy?: number;
   readonly isThrough: boolean;
 }
 

@@ -7,6 +7,7 @@
 import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
 import type { AppFacts, AppFailure, AppPlan, AppSafety, PhaseChange } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
+import type { AppListing } from './app-listing.ts';
 import type { AssignmentStore } from './signed-apps.ts';
 
 export interface AppRow extends AppFacts {
@@ -208,6 +209,8 @@ export interface OperationEnd {
 export interface AppStore {
   /** A store that was written for 0.2.0 lacks it. */
   readonly assignments?: AssignmentStore;
+  /** A store that was written for 0.2.0 lacks it. */
+  readonly listing?: AppListing;
   /** Ascending by name. */
   apps(): readonly AppRow[];
   app(name: string): AppRow | null;

@@ -2,4 +2,6 @@
 export interface Host {
   /** A text that changes when the machine's network interfaces or their addresses change. Cheap; never throws. */
   networkState(): string;
+  /** The host name, for reports. */
+  name?(): string;
 }

@@ -10,6 +10,7 @@ import {
   undoneIn,
 } from '../apps/rules/index.ts';
 import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts';
+import { runsTakenSql } from './app-listing.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 
@@ -164,7 +165,8 @@ export function retriesWriter(connection: Writer): (apps: readonly string[]) => 
   };
 }
 
-const acceptSql = 'UPDATE apps SET has_good_values = 1, last_good_json = NULL WHERE name = ?';
+const acceptSql =
+  'UPDATE apps SET has_good_values = 1, last_good_json = NULL, good_seq = runs_seq WHERE name = ?';
 /** SQL for an app's phase after it is resumed, and after it is stopped for the reason `@why`. */
 export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
 export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
@@ -183,7 +185,7 @@ export function toldWriter(connection: Writer): (app: string, generation: number
 function wantedWriter(connection: Writer): (app: string, generation: number | null) => void {
   const succeed = connection.prepare(
     `UPDATE apps SET installed = 1, attempts = 0, last_error = NULL, owed = NULL, phase_json = ${resumedSql},
-       inherited = NULL, told_generation = coalesce(@generation, generation) WHERE name = @app`,
+       inherited = NULL, told_generation = coalesce(@generation, generation), ${runsTakenSql} WHERE name = @app`,
   );
   const tellValues = connection.prepare(
     'UPDATE app_params SET told_value = value WHERE app_name = @app AND generation <= coalesce(@generation, generation)',
@@ -201,8 +203,8 @@ function putBackWriter(connection: Writer): (app: string) => void {
      WHERE name = ? AND (last_good_json IS NOT NULL OR has_good_values = 0)`,
   );
   const rewind = connection.prepare(
-    `UPDATE apps SET told_generation = @generation, owed = coalesce(owed, iif(revision > @revision, 'definition', NULL))
-     WHERE name = @app`,
+    `UPDATE apps SET told_generation = @generation, owed = coalesce(owed, iif(revision > @revision, 'definition', NULL)),
+       runs_seq = iif(has_good_values, good_seq, NULL) WHERE name = @app`,
   );
   const tellValue = connection.prepare(
     'UPDATE app_params SET told_value = ? WHERE app_name = ? AND name = ?',

@@ -19,6 +19,7 @@ import type {
 } from '../ports/app-store.ts';
 import type { AssignedText } from '../ports/signed-apps.ts';
 import { assert } from '../protocol/index.ts';
+import { listingTable, runsTakenSql } from './app-listing.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
 import { resumedSql, safetyTable, safetyWriter, stoppedSql } from './app-safety.ts';
 import { assignmentsTable } from './assignments.ts';
@@ -120,6 +121,7 @@ export function appsTable(
     ...leftSecretsTable(durable),
     ...mappingReads,
     ...filesTable(relaxed),
+    listing: listingTable(relaxed),
     assignments: assignmentsTable(durable, {
       assigned,
       insertApp,
@@ -218,7 +220,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
   );
   const tell = connection.prepare(
     `UPDATE apps SET told_generation = generation, attempts = 0, last_error = NULL, owed = NULL,
-       phase_json = ${resumedSql} WHERE name = ?`,
+       phase_json = ${resumedSql}, ${runsTakenSql} WHERE name = ?`,
   );
   const tellValues = connection.prepare('UPDATE app_params SET told_value = value WHERE app_name = ?');
   const keepSecrets = replacedSecretsWriter(connection);

@@ -54,6 +54,7 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
   const clear = durable.prepare(
     'UPDATE grove_mapping_progress SET applied_seq = NULL, pending_seq = NULL, misfit = NULL',
   );
+  const clearVersions = durable.prepare('UPDATE apps SET runs_seq = NULL, good_seq = NULL');
   const changedAt = followedColumn('version_seq');
   const missed = durable.prepare(
     `UPDATE grove_mapping_progress SET pending_seq = (
@@ -88,6 +89,7 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
     // g[impl mapping.leave]
     clear: () => {
       clear.run();
+      clearVersions.run();
     },
   };
 }

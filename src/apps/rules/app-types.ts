@@ -75,6 +75,8 @@ export interface AppConfirm {
   readonly for_ms: number;
   /** The change is bad when it is not good after this time. */
   readonly within_ms: number;
+  /** The command goes on running at this interval after the probation. Absent: nobody watches the app. */
+  readonly every_ms?: number;
 }
 
 export interface AppDefinition {
@@ -105,6 +107,8 @@ export interface AppDefinition {
   readonly rest_ms?: number;
   /** The members of a grove take a new value at different moments within this time. */
   readonly spread_ms?: number;
+  /** Reports carry the end of a failed command's output, sealed for the leader. */
+  readonly tell_leader?: true;
   /** A machine takes the signed definition only when root has made this file. */
   readonly only_with?: string;
   /** Of a definition that the grove assigned: the verified value of its param. No file can set it. */

@@ -105,6 +105,7 @@ const fieldsInOrder = [
   'confirm',
   'rest_ms',
   'spread_ms',
+  'tell_leader',
   'only_with',
   'signed',
 ] as const;

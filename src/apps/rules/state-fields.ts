@@ -1,6 +1,7 @@
 /** The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them. */
 export const appStateFields = [
   'state',
+  'health',
   'generation',
   'created_at',
   'failures',

@@ -206,10 +206,15 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
     app.state,
     String(app.generation),
     `${app.params_count} (${app.bound_count} bound)`,
-    app.last_error ?? '',
+    app.last_error ?? (app.health === 'unhealthy' ? app.health : ''),
   ]);
   output.line(table(output.style, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows));
 }
+
+const healthWords: { readonly [health: string]: string } = {
+  unwatched: 'not watched',
+  unchecked: 'not checked yet',
+};
 
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
   const app = await request('/apps/show', { app: name });
@@ -225,6 +230,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
             ['digest', app.signed.digest],
             ['signer', app.signed.signer],
           ] as const)),
+      ...(app.health === undefined ? [] : [['health', healthWords[app.health] ?? app.health] as const]),
       ['generation', app.generation],
       ['created', app.created_at],
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),

@@ -61,6 +61,8 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
   const { system, store, clock, kept } = parts;
   const { apps } = store;
 
+  const healthOf = (app: string) => ({ health: system.routineChecks?.healthOf(app) ?? 'unwatched' });
+
   // g[impl apps.busy]
   async function request(app: string, ask: AppAsk, actor: RequestActor): Promise<SettledRequest> {
     // A script that applies an app and then installs it meets the app's `prepare`.
@@ -109,13 +111,20 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
       const running = apps.running();
       return apps
         .apps()
-        .map((row) => summaryOf(row, running.get(row.definition.name), bound.get(row.definition.name) ?? 0));
+        .map((row) => summaryOf(row, running.get(row.definition.name), bound.get(row.definition.name) ?? 0))
+        .map((summary) => ({ ...summary, ...healthOf(summary.app) }));
     },
     show: (app) => {
       const row = apps.app(app);
       return row === null
         ? unknownApp(app)
-        : { ok: true, value: viewOf(store, row, ownSources(parts), system.survey.runsWith(row)) };
+        : {
+            ok: true,
+            value: {
+              ...viewOf(store, row, ownSources(parts), system.survey.runsWith(row)),
+              ...healthOf(app),
+            },
+          };
     },
     mappings: () => {
       if (apps.groveId() === null) return notMember;

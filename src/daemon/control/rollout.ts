@@ -105,7 +105,17 @@ export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
   const states = new Map<MemberStanding['state'], number>([['revoked', recentRemovals(scene).length]]);
   for (const { verdict } of members) states.set(verdict.state, (states.get(verdict.state) ?? 0) + 1);
   const lost = members.filter(({ verdict }) => verdict.lostAfter?.seq === wanted.newest.seq).length;
-  return { states, lost, older: members.filter(runsOlderProgram).length, isThrough, ...trialOf(scene) };
+  const unhealthy = members.filter(({ evidence }) =>
+    evidence.heard?.report.problems.includes('app-unhealthy'),
+  ).length;
+  return {
+    states,
+    lost,
+    unhealthy,
+    older: members.filter(runsOlderProgram).length,
+    isThrough,
+    ...trialOf(scene),
+  };
 }
 
 function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> {

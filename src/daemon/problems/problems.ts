@@ -99,8 +99,11 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const refused = (apps.assignments?.all() ?? []).flatMap((one) =>
     one.is === 'refused' ? [problemOf(one.refusal.code, { app: one.app, error: one.refusal.message })] : [],
   );
-  return [refused, failing, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap((some) =>
-    some.slice(0, appProblemsMax),
+  const unhealthy = (parts.system.routineChecks?.unhealthy() ?? []).map(({ app, message }) =>
+    problemOf('app-unhealthy', { app, error: message }),
+  );
+  return [refused, failing, unhealthy, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap(
+    (some) => some.slice(0, appProblemsMax),
   );
 }
 

@@ -300,6 +300,31 @@ export const problemTable = {
     title: 'The file of an app was refused',
     words: ({ path, why }: { path: string; why: string }) =>
       say`${path} was not applied, and its app goes on as it was: ${why}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'the definition of an app was refused',
+      next: say`${runOn(member, 'status')}, which says why`,
+    }),
+    ofApp: ({ app }, member) => ({
+      reason: `the definition of ${app} was refused`,
+      next: say`${runOn(member, 'status')}, which says why`,
+      form: 'state',
+    }),
+  },
+  'app-unhealthy': {
+    gravity: 'warning',
+    title: 'An app is unhealthy',
+    words: ({ app, error }: AppFailure) =>
+      say`${app} is unhealthy, because its health check keeps failing: ${error}. Its values stay; ${step('apps run', app)} runs its steps again`,
+    memberIs: 'failing',
+    ofMember: () => ({
+      reason: 'an app is unhealthy',
+      next: say`see ${at({ on: 'leader' }, ctlStep('apps fleet'))} on the leader`,
+    }),
+    ofApp: ({ app }) => ({
+      reason: `${app} is unhealthy, because its health check keeps failing`,
+      next: say`see ${at({ on: 'leader' }, ctlStep('apps fleet', app))} on the leader`,
+    }),
   },
   'app-no-signers': refusedApp(
     'This machine trusts no signer of apps',

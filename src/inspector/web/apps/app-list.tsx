@@ -68,6 +68,7 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
       <div class="app">
         <h3>{name}</h3>
         <span class={`chip ${appState(app).tone}`}>{appState(app).word}</span>
+        {app.health === 'unhealthy' && <span class="chip bad">unhealthy</span>}
         <AppActions app={app} details={details} />
       </div>
       {problem !== null && <p class="refusal">{sentence(problem)}</p>}

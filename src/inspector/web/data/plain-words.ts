@@ -94,6 +94,14 @@ function appWords(type: string, text: (name: string) => string): string | null {
       return `${text('app')}: the change was confirmed`;
     case 'AppRolledBack':
       return `${text('app')}: the change was undone: ${text('reason')}`;
+    case 'AppUnhealthy':
+      return `The app ${text('app')} is unhealthy: ${text('reason')}`;
+    case 'AppHealthy':
+      return `The app ${text('app')} is healthy again`;
+    case 'grove.app-unhealthy':
+      return `The app ${text('app')} is unhealthy on ${node('fp')}`;
+    case 'grove.app-healthy':
+      return `The app ${text('app')} is healthy again on ${node('fp')}`;
     case 'AppHeld':
       return `The app ${text('app')} is held`;
     case 'AppResumed':

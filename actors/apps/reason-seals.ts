@@ -1,0 +1,38 @@
+/** Seals the reasons of this node's failing apps for the leader. */
+import { hideSecrets, secretValuesOf } from '../../src/apps/rules/index.ts';
+import { sealReason } from '../../src/protocol/index.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import { readApp } from './app-values.ts';
+
+export type SealReason = (app: string, reason: string, leaderKey: string) => string | null;
+
+const keptMax = 32;
+
+// g[impl report.reason]
+/** An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like news. */
+export function reasonSeals(ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer' | 'random'>): SealReason {
+  const { signer, store, random } = ports;
+  const kept = new Map<
+    string,
+    { readonly reason: string; readonly leaderKey: string; readonly sealed: string | null }
+  >();
+  return (app, reason, leaderKey) => {
+    const known = kept.get(app);
+    if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
+    // The app's own secrets are hidden already, but its command may have printed the file of another app.
+    const secrets = store.apps
+      .apps()
+      .filter(({ definition }) => definition.params.some(({ secret }) => secret))
+      .flatMap((row) => secretValuesOf(readApp({ ports }, row)));
+    const place = { author: signer.fingerprint, app };
+    const sealed = sealReason(
+      hideSecrets(reason, secrets),
+      place,
+      leaderKey,
+      signer.sealing ?? random.bytes(32),
+    );
+    if (kept.size >= keptMax) kept.clear();
+    kept.set(app, { reason, leaderKey, sealed });
+    return sealed;
+  };
+}

@@ -1,0 +1,245 @@
+/**
+ * Goes on running the health check of each app whose definition says `confirm.every`.
+ *
+ * A probation judges a change, and ends. A service can die an hour later, and the leader would still show its member as up to date.
+ * These checks only observe: the values have worked, so undoing them would be a guess.
+ *
+ * The results live in memory, because a full disk is a common cause of a failing service and must not hide it. The store has a
+ * copy, so that a restart of the node does not make a dead service look healthy.
+ */
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import {
+  type AppDefinition,
+  effectiveValues,
+  isUnderWay,
+  missingValues,
+} from '../../src/apps/rules/index.ts';
+import type {
+  AppRow,
+  ChangeOutcome,
+  CheckedHealth,
+  ConfirmRequest,
+  RunningTask,
+} from '../../src/ports/index.ts';
+import type { AppHealth } from '../../src/protocol/index.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest } from '../trial/own-trial.ts';
+import { knownSecrets, readApp } from './app-values.ts';
+import { lastGoodOf } from './last-good.ts';
+
+interface CheckParts {
+  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
+  readonly log: GroveLog;
+}
+
+/** Called when the health of an app has changed, with the events for operators. */
+type Listener = (events: readonly GroveEvent[]) => void;
+
+interface Watched {
+  readonly app: string;
+  health: CheckedHealth | null;
+  /** In a row. */
+  failures: number;
+  /** By the monotonic clock. */
+  dueMs: number;
+  running: RunningTask | null;
+}
+
+export type UnhealthyApp = Extract<CheckedHealth, { is: 'unhealthy' }> & { readonly app: string };
+
+/** One failed check may be a busy machine. */
+const failuresMax = 3;
+/** After a start all checks are due together. */
+const runningMax = 8;
+/** How soon an app is looked at again that could not be checked. */
+const postponedMs = 10_000;
+
+// g[impl report.health]
+export class RoutineChecks {
+  readonly #parts: CheckParts;
+  readonly #watched = new Map<string, Watched>();
+  /** Null while the registry of apps does not run. */
+  #listener: Listener | null = null;
+  #timer: unknown = null;
+  #count = 0;
+
+  constructor(parts: CheckParts) {
+    this.#parts = parts;
+  }
+
+  begin(listener: Listener): void {
+    const { apps } = this.#parts.ports.store;
+    this.#listener = listener;
+    if (apps.appsCount() === 0) return;
+    for (const { app, health } of apps.listing?.watched() ?? []) this.#watch(app, health);
+    this.#plan();
+  }
+
+  end(): void {
+    this.#listener = null;
+    for (const watched of this.#watched.values()) cancel(watched);
+    this.#plan();
+  }
+
+  healthOf(app: string): AppHealth {
+    const watched = this.#watched.get(app);
+    return watched === undefined ? 'unwatched' : (watched.health?.is ?? 'unchecked');
+  }
+
+  unhealthy(): readonly UnhealthyApp[] {
+    return [...this.#watched.values()].flatMap(({ app, health }) =>
+      health?.is === 'unhealthy' ? [{ app, ...health }] : [],
+    );
+  }
+
+  /** Follows the events for operators, which tell all that happens to an app. */
+  hear(event: GroveEvent): void {
+    switch (event.type) {
+      case 'AppRegistered':
+      case 'AppChanged':
+      case 'AppDeregistered':
+      case 'AppResumed':
+      case 'AppRolledBack':
+        this.#guarded(() => this.#reread(event.app));
+        break;
+      case 'AppConfirmed':
+        this.#guarded(() => this.#confirmed(event.app));
+        break;
+      // The change would otherwise wait behind a check that hangs.
+      case 'OperationStarted':
+        cancel(this.#watched.get(event.app));
+        break;
+      case 'grove.retry-asked':
+        for (const watched of this.#watched.values())
+          if (watched.health?.is === 'unhealthy') watched.dueMs = 0;
+        break;
+      default:
+        return;
+    }
+    this.#plan();
+  }
+
+  #watch(app: string, health: CheckedHealth | null): Watched {
+    const watched = this.#watched.get(app) ?? { app, health, failures: 0, dueMs: 0, running: null };
+    this.#watched.set(app, watched);
+    return watched;
+  }
+
+  /** Begins or ends the watch, as the definition says now. Returns the interval of a watched app, whose next check is due at once. */
+  #reread(app: string): number | undefined {
+    const { apps } = this.#parts.ports.store;
+    const row = apps.app(app);
+    const everyMs = row === null ? undefined : runningDefinition(row).confirm?.every_ms;
+    cancel(this.#watched.get(app));
+    if (everyMs !== undefined) this.#watch(app, null).dueMs = 0;
+    else if (this.#watched.delete(app)) apps.listing?.noteHealth(app, null);
+    return everyMs;
+  }
+
+  /** The probation has just run the same check. */
+  #confirmed(app: string): void {
+    const everyMs = this.#reread(app);
+    if (everyMs === undefined) return;
+    const watched = this.#watch(app, null);
+    watched.dueMs = this.#parts.ports.clock.monotonicMs() + everyMs;
+    this.#note(watched, { is: 'healthy' });
+  }
+
+  /** Sets the one timer for the check that is due next. */
+  #plan(): void {
+    const { clock } = this.#parts.ports;
+    clock.clearTimeout(this.#timer);
+    const resting = [...this.#watched.values()].filter(({ running }) => running === null);
+    if (this.#listener === null || resting.length === 0 || this.#watched.size - resting.length >= runningMax)
+      return;
+    const next = resting.reduce((first, other) => (other.dueMs < first.dueMs ? other : first));
+    const due = () => {
+      next.dueMs = clock.monotonicMs() + postponedMs;
+      this.#guarded(() => this.#check(next));
+      this.#plan();
+    };
+    this.#timer = clock.setTimeout(due, Math.max(0, Math.ceil(next.dueMs - clock.monotonicMs())));
+  }
+
+  #check(watched: Watched): void {
+    const { store, clock, changes } = this.#parts.ports;
+    const row = store.apps.app(watched.app);
+    const everyMs = row === null ? undefined : runningDefinition(row).confirm?.every_ms;
+    if (row === null || everyMs === undefined) {
+      this.#reread(watched.app);
+      this.#listener?.([]);
+      return;
+    }
+    watched.dueMs = clock.monotonicMs() + Math.min(everyMs, postponedMs);
+    const state = checkedState(this.#parts, row);
+    if (state === null) return;
+    let isOver = false;
+    const done = ({ failure, exitCode, output }: ChangeOutcome) => {
+      isOver = true;
+      watched.running = null;
+      watched.dueMs = clock.monotonicMs() + everyMs;
+      this.#note(
+        watched,
+        failure === null
+          ? { is: 'healthy' }
+          : { is: 'unhealthy', message: failure.message, exitCode, output },
+      );
+      this.#plan();
+    };
+    this.#count += 1;
+    const task = changes.confirm({ ...state, id: `routine-${this.#count}`, step: 'probe' }, { done });
+    if (!isOver) watched.running = task;
+  }
+
+  /** Later failures keep the first output, because a date in it would otherwise cost a report for every check. */
+  #note(watched: Watched, found: CheckedHealth): void {
+    const { app, health: before } = watched;
+    watched.failures = found.is === 'healthy' ? 0 : watched.failures + 1;
+    if (found.is === before?.is || (found.is === 'unhealthy' && watched.failures < failuresMax)) return;
+    watched.health = found;
+    this.#guarded(() => this.#parts.ports.store.apps.listing?.noteHealth(app, found));
+    if (found.is === 'unhealthy') this.#listener?.([{ type: 'AppUnhealthy', app, reason: found.message }]);
+    else this.#listener?.(before === null ? [] : [{ type: 'AppHealthy', app }]);
+  }
+
+  #guarded(work: () => unknown): void {
+    whenStoreFails(work, (detail) =>
+      this.#parts.log.warn('the health of an app could not be read or stored', { detail }),
+    );
+  }
+}
+
+function cancel(watched: Watched | undefined): void {
+  if (watched === undefined) return;
+  watched.running?.cancel();
+  watched.running = null;
+}
+
+/** After a failure the last good definition is in force. */
+export function runningDefinition({ definition, lastError, lastGood }: AppRow): AppDefinition {
+  return lastError === null ? definition : (lastGood?.definition ?? definition);
+}
+
+/** What a check runs with. Null while the app is changed or held, and before it has run. */
+function checkedState(parts: CheckParts, row: AppRow): Omit<ConfirmRequest, 'id' | 'step'> | null {
+  const { definition, hold, phase, hasGoodValues } = row;
+  const { apps } = parts.ports.store;
+  if (hold !== null || isUnderWay(phase) || apps.running().has(definition.name)) return null;
+  const held = readApp(parts, row);
+  const isReady =
+    missingValues(definition, held.values).length === 0 &&
+    (hasGoodValues || apps.pendingOf(definition.name).length === 0);
+  const state =
+    isAtRest(row) && isReady
+      ? { definition, isEarlierDefinition: false, values: effectiveValues(definition, held.values) }
+      : lastGoodOf(parts, row);
+  if (!state?.definition.confirm?.command) return null;
+  const { isEarlierDefinition, values } = state;
+  return {
+    definition: state.definition,
+    isEarlierDefinition,
+    values,
+    knownSecrets: knownSecrets(parts, held),
+  };
+}

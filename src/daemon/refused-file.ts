@@ -1,0 +1,33 @@
+/** Describes a refused definition file for the node's report. The file may not even be YAML, so it is searched as plain text. */
+import { parse } from 'node:path';
+import type { RefusedFile } from '../../actors/index.ts';
+import { definitionFileBytesMax } from '../apps/rules/index.ts';
+import { readTextFile } from '../files/index.ts';
+import { isName } from '../protocol/index.ts';
+
+/** A file with more words counts as following every param. */
+const wordsMax = 500;
+
+// g[impl report.refused-file]
+export function refusedFile(path: string, why: string): RefusedFile {
+  const text = textOf(path);
+  const fieldOf = (field: string) =>
+    new RegExp(`(?:^[ \\t]*|[{,] ?)"?${field}"?: *["']?([\\w-]+)`, 'm').exec(text ?? '')?.[1]?.toLowerCase();
+  const words = [...new Set(text?.toLowerCase().match(/[a-z0-9-]+/g))].filter(isName);
+  return {
+    app:
+      [fieldOf('app') ?? '', parse(path).name.toLowerCase().replaceAll(/[_.]/g, '-')].find(isName) ??
+      'unnamed-app',
+    words: words.length === 0 || words.length > wordsMax ? null : words,
+    reason: ['true', 'yes', 'on'].includes(fieldOf('tell_leader') ?? '') ? why : null,
+  };
+}
+
+/** Null when the file cannot be read, which its refusal has said already. */
+function textOf(path: string): string | null {
+  try {
+    return readTextFile(path, definitionFileBytesMax);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,30 @@
+/** The part of the store port from which a node lists its apps for the leader. */
+
+/** The result of an app's regular health checks. */
+export type CheckedHealth =
+  | { readonly is: 'healthy' }
+  | {
+      readonly is: 'unhealthy';
+      readonly message: string;
+      readonly exitCode: number | null;
+      /** Without secrets. */
+      readonly output: string;
+    };
+
+export interface ListingRow {
+  readonly app: string;
+  /** The version whose values the app was last given; null when it got none of the grove. */
+  readonly runsSeq: number | null;
+  /** The newest version from which the app has taken a value, which it may not run yet. */
+  readonly takenSeq: number | null;
+  /** The names of the grove params that it follows, ascending. */
+  readonly follows: readonly string[];
+}
+
+export interface AppListing {
+  /** At most `limit` apps: those named in `first`, then the others by name. */
+  rows(first: readonly string[], limit: number): readonly ListingRow[];
+  /** The apps whose wanted or last good definition has `confirm.every`. */
+  watched(): readonly { readonly app: string; readonly health: CheckedHealth | null }[];
+  noteHealth(app: string, health: CheckedHealth | null): void;
+}

@@ -1,0 +1,39 @@
+/** The columns of `apps` that only reports need: the version that an app runs, and its health. */
+import type { AppListing, CheckedHealth, ListingRow } from '../ports/app-listing.ts';
+import type { Writer } from './database.ts';
+import { parseJson } from './encoding.ts';
+
+/** An app keeps its earlier value in place of one that does not fit, so it then runs no newer version. */
+const takenSeqSql = `(SELECT iif(count(misfit) > 0, apps.runs_seq, max(applied_seq)) FROM grove_mapping_progress
+  WHERE app_name = apps.name)`;
+
+/** Assignments for an update of an app that is given its wanted values. Without a copy of earlier values, these are its last good ones. */
+export const runsTakenSql = `runs_seq = ${takenSeqSql}, good_seq = iif(last_good_json IS NULL, ${takenSeqSql}, good_seq)`;
+
+export function listingTable(connection: Writer): AppListing {
+  const rows = connection.prepare<Omit<ListingRow, 'follows'> & { readonly names: string | null }>(
+    `SELECT name AS app, runs_seq AS runsSeq, ${takenSeqSql} AS takenSeq,
+       (SELECT group_concat(DISTINCT grove_param_name) FROM grove_param_mappings WHERE app_name = apps.name) AS names
+     FROM (SELECT name, runs_seq FROM apps ORDER BY name NOT IN (SELECT value FROM json_each(?)), name LIMIT ?) AS apps`,
+  );
+  const watched = connection.prepare<{ readonly app: string; readonly json: string | null }>(
+    `SELECT name AS app, health_json AS json FROM apps
+     WHERE coalesce(definition_json ->> '$.confirm.every_ms', last_good_json ->> '$.definition.confirm.every_ms') IS NOT NULL
+     ORDER BY name`,
+  );
+  const note = connection.prepare('UPDATE apps SET health_json = ? WHERE name = ?');
+  return {
+    rows: (first, limit) =>
+      rows
+        .all(JSON.stringify(first), limit)
+        .map(({ names, ...row }) => ({ ...row, follows: names?.split(',').sort() ?? [] })),
+    watched: () =>
+      watched.all().map(({ app, json }) => ({
+        app,
+        health: parseJson<CheckedHealth | null>(json ?? 'null', connection.path),
+      })),
+    noteHealth: (app, health) => {
+      note.run(health && JSON.stringify(health), app);
+    },
+  };
+}

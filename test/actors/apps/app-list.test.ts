@@ -1,0 +1,151 @@
+/** Whole nodes that tell the leader which apps they run, whether these are healthy, and why they fail. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { noticesOf } from '../../../actors/notice-board.ts';
+import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import { failsApartFrom, listedAppsOf, listsName } from '../../../src/protocol/index.ts';
+import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
+import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+import { appOf, create, paramOf } from './app-fixture.ts';
+
+const minuteMs = 60_000;
+const command = { command: ['health'], timeout_ms: 600_000, working_directory: null };
+const unwatched = { command, link: false, for_ms: 0, within_ms: 10_000 };
+const confirm = { ...unwatched, every_ms: minuteMs };
+
+let grove: TestGrove;
+let leader: TestNode;
+let member: TestNode;
+let directory: string;
+let isDead: boolean;
+
+/** A value that names a command makes that command fail. */
+function prepare(hooks: SimulatedHooks): void {
+  hooks.manner = ({ environment: { OPERATION = '', PARAM_GREETING = '' } }) => {
+    const fails = PARAM_GREETING.includes(OPERATION) || (isDead && OPERATION === 'confirm');
+    return { exitCode: Number(fails), output: `${OPERATION} got ${PARAM_GREETING}` };
+  };
+}
+
+beforeEach(async () => {
+  isDead = false;
+  grove = new TestGrove();
+  directory = grove.directory();
+  const nodes = await grove.formed(2, (number) => (number === 2 ? { prepare, directory } : {}));
+  [leader, member] = nodes as [TestNode, TestNode];
+  await publish('good');
+});
+afterEach(() => grove.close());
+
+async function publish(value: string): Promise<number | undefined> {
+  await leader.set('hail', value);
+  grove.advance(30_000);
+  return leader.system.standing?.version.seq;
+}
+
+async function begin(change: Partial<AppDefinition>): Promise<void> {
+  await create(
+    member,
+    appOf('web', { params: [paramOf('greeting')], follow: { greeting: 'hail' }, ...change }),
+  );
+  grove.advance(30_000);
+}
+
+function report() {
+  const known = noticesOf(leader.system.supervisor.system).reports?.known.get(member.fingerprint);
+  if (known === undefined) throw new Error('the member has not reported');
+  return known.report;
+}
+
+function listed() {
+  const [app] = listedAppsOf(report())?.apps ?? [];
+  return app && { ...app, reason: leader.system.reporter.openReason(member.fingerprint, app) };
+}
+
+const stateOfMember = () => rollout(leader).members.find(({ is_self }) => !is_self)?.state;
+
+// g[verify report.app-list] g[verify report.reason]
+describe('the list of apps', () => {
+  it('does not call an app healthy that nobody watches', async () => {
+    await begin({ confirm: unwatched });
+    const seq = await publish('better');
+    expect(listed()).toMatchObject({ app: 'web', state: 'running', health: 'unwatched', seq });
+    expect(listsName(listed()?.follows ?? '', 'hail')).toBe(true);
+  });
+
+  it.each(['confirm', 'on_change'])(
+    'has the earlier version and the output after %s failed',
+    async (step) => {
+      await begin({ confirm, tell_leader: true });
+      const seq = await publish('better');
+      await publish(step);
+      grove.advance(5 * minuteMs);
+      expect(listed()).toMatchObject({
+        state: 'undone',
+        health: 'healthy',
+        seq,
+        reason: `${step} got ${step}`,
+      });
+    },
+  );
+
+  it('has no reason without tell_leader', async () => {
+    await begin({ confirm });
+    await publish('confirm');
+    expect(listed()).toMatchObject({ state: 'undone', reason: null });
+    expect(report()).not.toHaveProperty('reasons');
+  });
+
+  // g[verify report.refused-file]
+  it('counts a refused file as a failing app that follows the params which it names', () => {
+    member.system.reportRefusedFiles?.([{ app: 'till', words: ['folow', 'hail'], reason: 'no such field' }]);
+    grove.advance(minuteMs);
+    expect(listed()).toMatchObject({ app: 'till', state: 'refused', seq: null, reason: 'no such field' });
+    expect(stateOfMember()).toBe('failing');
+    expect(['hail', 'other'].map((name) => failsApartFrom(report(), [name]))).toEqual([false, true]);
+  });
+});
+
+// g[verify report.health]
+describe('an app with confirm.every', () => {
+  beforeEach(() => begin({ confirm, tell_leader: true }));
+
+  it('causes no report while its checks pass', () => {
+    grove.advance(5 * minuteMs);
+    const [{ count }, runsCount] = [report(), member.hooks.runs.length];
+    grove.advance(20 * minuteMs);
+    expect(report().count).toBe(count);
+    expect(member.hooks.runs.length - runsCount).toBeGreaterThanOrEqual(19);
+  });
+
+  it('is unhealthy after three failures in a row, keeps its value, and is healthy after one good check', () => {
+    isDead = true;
+    grove.advance(2 * minuteMs);
+    expect(stateOfMember()).toBe('up-to-date');
+    grove.advance(minuteMs);
+    expect(listed()).toMatchObject({ state: 'running', health: 'unhealthy', reason: 'confirm got good' });
+    expect([stateOfMember(), problemsOf(member)[0]?.code]).toEqual(['failing', 'app-unhealthy']);
+    isDead = false;
+    grove.advance(2 * minuteMs);
+    expect([stateOfMember(), listed()?.health]).toEqual(['up-to-date', 'healthy']);
+    const told = [
+      member.told('AppUnhealthy'),
+      member.told('AppHealthy'),
+      leader.told('grove.app-unhealthy'),
+      leader.told('grove.app-healthy'),
+      member.told('AppRolledBack'),
+    ];
+    expect(told.map(({ length }) => length)).toEqual([1, 1, 1, 1, 0]);
+  });
+
+  it('stays unhealthy over a restart, and is healthy with a value that works', async () => {
+    isDead = true;
+    grove.advance(4 * minuteMs);
+    await member.crash();
+    member = grove.node(2, { directory, prepare });
+    grove.advance(10_000);
+    expect([stateOfMember(), listed()?.health]).toEqual(['failing', 'unhealthy']);
+    isDead = false;
+    await publish('better');
+    expect(stateOfMember()).toBe('up-to-date');
+  });
+});
