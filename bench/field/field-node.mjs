@@ -1,7 +1,7 @@
 /** A `seedlingd` on one machine. Its log tells when it had links and when it applied each version, at no cost in bytes. */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -38,6 +38,7 @@ export class FieldNode {
   constructor(machine, isReleased = false) {
     this.machine = machine;
     this.#programs = programsIn(isReleased ? unpackReleased() : pathOf('../..'));
+    if (!isReleased) this.#env.SEEDLING_APPS_DIR = writeApps();
   }
 
   get pid() {
@@ -103,6 +104,22 @@ export class FieldNode {
       if (this.links === 0) this.gaps.push({ fromMs, toMs: Number.POSITIVE_INFINITY });
     }
   }
+}
+
+/** Five healthy apps that are checked every minute. Returns their folder. */
+function writeApps() {
+  const folder = mkdtempSync(join(tmpdir(), 'apps-'));
+  for (const app of ['chrony', 'nftables', 'nginx', 'till', 'wireguard']) {
+    const definition = {
+      app,
+      params: [{ name: 'mode', default_value: 'usual' }],
+      follow: { mode: `${app}-mode` },
+      confirm: { command: ['true'], every: '1m' },
+      tell_leader: true,
+    };
+    writeFileSync(join(folder, `${app}.json`), JSON.stringify(definition));
+  }
+  return folder;
 }
 
 /** The programs of the last release, from the archive that the tests use. Returns their folder. */

@@ -51,6 +51,8 @@ const subjects = {
       ...['/grove/members', '/grove/peers', '/grove/history', '/grove/payload'].map((name) => method(name)),
       ...['/grove/standby/list', '/grove/token/list', '/keys/list'].map((name) => method(name)),
       method('/grove/members', { limit: 50 }),
+      method('/grove/apps'),
+      method('/grove/members/show', { member: 'clinic-10' }),
       [onGrove, publish, compared],
     ],
   },
@@ -111,7 +113,7 @@ export async function benchScale(settings, log) {
     notes: [
       `Processor time is the leader's, the mean of ${settings.repeats} requests, or ${compared.repeats} publishes to members, after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
-      'Members: one runs and is linked; the signed reports of the others were put into the store. The history has over 100 versions, and 8 members were just revoked.',
+      'Members: one runs and is linked; the signed reports of the others, with five apps each, were put into the store. The history has over 100 versions, and 8 members were just revoked.',
       `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,
       'Apps: each writes one file and follows the published param.',
     ],

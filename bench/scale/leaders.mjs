@@ -11,7 +11,7 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../../dist/src/operator/index.js';
-import { formatTimestamp, signReport } from '../../dist/src/protocol/index.js';
+import { formatTimestamp, nameDigest, signReport } from '../../dist/src/protocol/index.js';
 import { openStore } from '../../dist/src/store/index.js';
 import { createEphemeralIdentity, createNodeSigner } from '../../dist/src/transport/index.js';
 import { Child } from '../lib/child.mjs';
@@ -23,6 +23,7 @@ const probe = fileURLToPath(new URL('./probe.mjs', import.meta.url));
 const actor = { kind: 'program', id: 'bench', display: 'bench' };
 const versions = 100;
 const revoked = 8;
+const appNames = ['chrony', 'nftables', 'nginx', 'till', 'wireguard'];
 const waitMsMax = 120_000;
 
 /** A leader with a history, recently revoked members, and a signed report of each member. One member runs and is linked. */
@@ -96,7 +97,20 @@ function intoGroups(members, { count, values }) {
 
 /** The reports arrived over the last five minutes, as in a running grove. */
 function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_hash: hash }, signers) {
-  const facts = { seq, hash, lost: [], problems: [], apps: { followed: 1, waiting: 0, failing: 0 } };
+  const facts = {
+    seq,
+    hash,
+    lost: [],
+    problems: [],
+    apps: { followed: appNames.length, waiting: 0, failing: 0 },
+  };
+  const apps = appNames.map((app) => ({
+    app,
+    state: 'running',
+    health: 'healthy',
+    seq,
+    follows: nameDigest('greeting'),
+  }));
   const details = {
     program: packageVersion(),
     boot: '1',
@@ -108,7 +122,8 @@ function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_ha
   const rows = signers.map((signer, index) => {
     const count = Date.now() - (index % 300) * 1_000;
     const at = formatTimestamp(count);
-    const report = signReport(facts, { groveId, at, count }, signer, details);
+    const listed = { apps, cutCount: 0, hostname: `clinic-${index}.example.org`, seq };
+    const report = signReport(facts, { groveId, at, count }, signer, { ...details, listed });
     return { fingerprint: signer.fingerprint, report, heardAt: at, since: at };
   });
   const store = openStore({ directory: dataDir });

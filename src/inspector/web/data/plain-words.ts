@@ -27,6 +27,10 @@ export function eventWords({ type, data }: EventRecord): string {
       return `Version ${text('seq')} came from ${node('peer_fp')}`;
     case 'grove.payload-applied':
       return `Version ${text('seq')} was applied${changedWords(data)}`;
+    case 'grove.app-unhealthy':
+      return `The app ${text('app')} is unhealthy on ${node('fp')}`;
+    case 'grove.app-healthy':
+      return `The app ${text('app')} is healthy again on ${node('fp')}`;
     case 'grove.payload-rejected':
       return `A version from ${node('peer_fp')} was refused: ${text('reason')}`;
     case 'grove.publish-rejected':
@@ -98,10 +102,6 @@ function appWords(type: string, text: (name: string) => string): string | null {
       return `The app ${text('app')} is unhealthy: ${text('reason')}`;
     case 'AppHealthy':
       return `The app ${text('app')} is healthy again`;
-    case 'grove.app-unhealthy':
-      return `The app ${text('app')} is unhealthy on ${node('fp')}`;
-    case 'grove.app-healthy':
-      return `The app ${text('app')} is healthy again on ${node('fp')}`;
     case 'AppHeld':
       return `The app ${text('app')} is held`;
     case 'AppResumed':
