@@ -19,10 +19,10 @@ const namePlaceholder = /^[<[]?(?:param|grove_param|app_param|app|member|group|k
  */
 export function manualPage(program, { section, version, seeAlso }) {
   const name = program.name();
-  // The commands below `grove` and `param` are longer spellings of others.
+  // The commands below `grove` are longer spellings of others.
   const commands = everyCommand(program)
     .slice(1)
-    .filter(({ path }) => !/^(?:grove|param)(?: |$)/.test(path));
+    .filter(({ path }) => !/^grove(?: |$)/.test(path));
   const lines = [
     `.TH ${name.toUpperCase()} ${section} "" "Grove ${roff(version)}" "Grove"`,
     '.SH NAME',

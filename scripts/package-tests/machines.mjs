@@ -23,6 +23,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 export const environment = {
   PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
+  // The checks match whole sentences and rows.
+  COLUMNS: '1000',
   DEBIAN_FRONTEND: 'noninteractive',
 };
 /** Of the user who types the commands of the README and the tutorial. */

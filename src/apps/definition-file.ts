@@ -1,7 +1,7 @@
 /** The file of `apps create --from`: YAML or JSON, and for every mistake the line and the field it is in. */
-import type * as z from 'zod';
+import * as z from 'zod';
 import type { Json } from '../protocol/types.ts';
-import { showsValue } from '../text/index.ts';
+import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
 import { type FileProblem, YamlFile, YamlValues } from '../text/yaml/index.ts';
 import { appDefinitionSchema } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
@@ -24,13 +24,45 @@ export function parseDefinitionFile(source: string): DefinitionFile {
     warnOfValues(values);
     return { ok: true, definition: checked.data, warnings: file.warnings };
   }
-  for (const issue of checked.error.issues) report(values, issue);
+  report(values, checked.error.issues);
   return { ok: false, problems: file.problems };
 }
 
-function report(values: YamlValues, issue: z.core.$ZodIssue): void {
-  if (issue.code !== 'unrecognized_keys') values.report(issue.path, issue.message, showsValue(issue));
-  else for (const unknown of issue.keys) values.report([...issue.path, unknown], issue.message);
+/** A misspelt field is one mistake, so the field that was meant is not reported as missing too. */
+function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
+  const absentAt = (path: readonly PropertyKey[]) => {
+    const map = path.reduce<unknown>((value, key) => Reflect.get(Object(value), key), values.value);
+    return fieldsAt(appDefinitionSchema, path).filter((field) => !Object.hasOwn(Object(map), field));
+  };
+  const meant = new Set(
+    issues
+      .filter((issue) => issue.code === 'unrecognized_keys')
+      .flatMap(({ keys, path }) =>
+        keys.flatMap((key) => nearestNames(key, absentAt(path))).map((field) => [...path, field].join('.')),
+      ),
+  );
+  for (const issue of issues) {
+    const { path, message } = issue;
+    if (issue.code === 'unrecognized_keys')
+      for (const key of issue.keys) {
+        const hint = didYouMean(key, absentAt(path));
+        values.report([...path, key], hint === null ? message : `no such field: ${hint}`);
+      }
+    else if (!meant.has(path.join('.'))) values.report(path, message, showsValue(issue));
+  }
+}
+
+/** The fields that the map at `path` may have. */
+function fieldsAt(schema: unknown, path: readonly PropertyKey[]): readonly string[] {
+  const [key, ...rest] = path;
+  if (schema instanceof z.ZodObject)
+    return key === undefined ? Object.keys(schema.shape) : fieldsAt(schema.shape[String(key)], rest);
+  if (schema instanceof z.ZodArray) return fieldsAt(schema.element, rest);
+  if (schema instanceof z.ZodPipe) return [schema.in, schema.out].flatMap((part) => fieldsAt(part, path));
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => fieldsAt(option, path));
+  const isWrapper =
+    schema instanceof z.ZodOptional || schema instanceof z.ZodNullable || schema instanceof z.ZodDefault;
+  return isWrapper ? fieldsAt(schema.unwrap(), path) : [];
 }
 
 // i[impl app.definition-values]

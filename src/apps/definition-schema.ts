@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { isSecretKind, type Json, plainValue, utf8Length } from '../protocol/index.ts';
-import { withoutEmptyFields } from '../text/index.ts';
+import { withHint, withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
   confirmField,
@@ -229,7 +229,8 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
   }
   const names = definition.params.map(({ name }) => name);
   for (const appParam of Object.keys(definition.follow ?? {}))
-    if (!names.includes(appParam)) report(['follow', appParam], 'is no param of this app');
+    if (!names.includes(appParam))
+      report(['follow', appParam], withHint('is no param of this app', appParam, names));
   const targets = new Set<string>();
   for (const [index, { target, template }] of definition.render.entries()) {
     if (targets.has(target)) report(['render', index, 'target'], 'is written already');

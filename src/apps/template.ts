@@ -9,6 +9,7 @@
 import Mustache from 'mustache';
 import { memberLabelName, printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
+import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
 import {
   type Helper,
@@ -99,7 +100,7 @@ function attempt<Value>(
     const line = template.slice(0, error.at).split('\n').length;
     // i[impl app.template-braces]
     const isHinted = error instanceof ForeignTag && !template.includes('{{=');
-    const message = isHinted ? `${error.message}. ${bracesHint}` : error.message;
+    const message = isHinted ? `${error.message.replace(/[^?]$/, '$&.')} ${bracesHint}` : error.message;
     return { ok: false, reason: { kind: error.kind, line, message } };
   }
 }
@@ -140,7 +141,11 @@ function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth
         at,
         name === ''
           ? `${shownTag(token)} names no param`
-          : `${shownTag(token)}: the app has no param ${show(name)}${name === memberLabelName ? labelHint : ''}`,
+          : withHint(
+              `${shownTag(token)}: the app has no param ${show(name)}${name === memberLabelName ? labelHint : ''}`,
+              name,
+              [...known],
+            ),
       );
     }
     if (!Array.isArray(inner)) continue;
@@ -168,7 +173,7 @@ function tagOf(token: Token): Tag {
   if (helperName === undefined) return { name, helper: plain };
   const helper = Object.hasOwn(helpers, helperName) ? helpers[helperName] : undefined;
   if (helper === undefined || more.length > 0) {
-    const problem = `after the bar comes one of ${helperNames.join(', ')}`;
+    const problem = withHint(`after the bar comes one of ${helperNames.join(', ')}`, helperName, helperNames);
     throw new ForeignTag(at, `${shownTag(token)}: ${problem}`);
   }
   return { name, helper };

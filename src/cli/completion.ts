@@ -73,7 +73,7 @@ async function askNode(position: Position, io: CtlIo): Promise<readonly string[]
   }
 }
 
-function placeholdersAt({ command, operands, open }: Position): readonly string[] {
+export function placeholdersAt({ command, operands, open }: Position): readonly string[] {
   if (open !== null) return /<([a-z_|]+)/.exec(open.flags)?.[1]?.split('|') ?? [];
   const last = command.registeredArguments.at(-1);
   const argument =
@@ -81,7 +81,7 @@ function placeholdersAt({ command, operands, open }: Position): readonly string[
   return argument?.name().split('|') ?? [];
 }
 
-async function namesFor(
+export async function namesFor(
   placeholder: string,
   client: OperatorClient,
   { operands }: Position,

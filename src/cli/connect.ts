@@ -18,7 +18,7 @@ import {
   userStateDirectory,
 } from '../operator/index.ts';
 import { normalisePeerAddress, peerAddressProblem } from '../protocol/index.ts';
-import { fingerprintProblem, plainFingerprint } from '../text/index.ts';
+import { fingerprintProblem, fitColumns, plainFingerprint } from '../text/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 import { usageError } from './exit.ts';
 import { dataDirectoryOf } from './local-files.ts';
@@ -125,7 +125,9 @@ async function askAbout(io: CtlIo, address: string, accept: boolean, timeouts: T
       `${first}compare it with what seedling-ctl fingerprint prints on the node, then add --fingerprint ${fingerprint} (or --accept-new to take it unseen)`,
     );
   }
-  io.stderr.write(`${first}Is it what seedling-ctl fingerprint prints on the node? [y/N] `);
+  io.stderr.write(
+    `${fitColumns(`${first}Is it what seedling-ctl fingerprint prints on the node? [y/N]`, io.columns)} `,
+  );
   if (await readsYes(io)) return fingerprint;
   throw new OperatorError('unknown_host', 'not confirmed: nothing was sent');
 }

@@ -1,5 +1,6 @@
 /** Values that begin with a dash: `-5 °C`, `-h` and `-----BEGIN CERTIFICATE-----` are values where a value is due, and no options. */
 import type { Command } from 'commander';
+import { didYouMean } from '../text/index.ts';
 import { optionOf } from './command-line.ts';
 import { usageError } from './exit.ts';
 import { safe } from './output.ts';
@@ -31,7 +32,7 @@ export function protectDashedValue(program: Command, argv: readonly string[]): r
       } else if (word !== help && names === namesBefore.get(command)) {
         if (looksLikeOption(word))
           throw usageError(
-            `${safe(word)} is no option of this command: see its --help. If it is the value, write -- before it`,
+            `${safe(word)} is no option of this command: ${nearestFlag(command, word) ?? 'see its --help.'} If it is the value, write -- before it`,
           );
         return [...argv.slice(0, index), ...argv.slice(index + 1), '--', word];
       }
@@ -42,6 +43,14 @@ export function protectDashedValue(program: Command, argv: readonly string[]): r
     else command = next;
   }
   return argv;
+}
+
+function nearestFlag(command: Command, word: string): string | null {
+  const options = command.createHelp().visibleOptions(command);
+  return didYouMean(
+    word.replace(/=.*/s, ''),
+    options.flatMap(({ long }) => long ?? []),
+  );
 }
 
 /** Commander keeps it beside the options. */

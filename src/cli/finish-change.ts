@@ -3,6 +3,7 @@ import type { PublishedAnswer } from './answers.ts';
 import { showChanges, showConcerned } from './change-lines.ts';
 import { finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
+import { showBakeTime } from './durations.ts';
 import { showNotes } from './output.ts';
 
 export async function finishChange(
@@ -16,6 +17,7 @@ export async function finishChange(
   if (changes.length === 0) output.line('nothing differs: nothing published');
   if (options.dryRun === true) {
     showConcerned(output, answer);
+    showBakeTime(context);
     showNotes(output, notes);
     return output.result(answer);
   }

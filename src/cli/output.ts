@@ -1,8 +1,16 @@
 /** Prints results: aligned and printable text for a terminal, or JSON. */
 import { printable } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
-import { fingerprintProblem, naturalOrder, plainFingerprint } from '../text/index.ts';
+import {
+  columnsDefault,
+  columnsOf,
+  fingerprintProblem,
+  fitColumns,
+  naturalOrder,
+  plainFingerprint,
+} from '../text/index.ts';
 import type { CtlError } from './exit.ts';
+import { type TableRow, tableLines } from './table-layout.ts';
 
 /** Where text goes. */
 export interface TextSink {
@@ -23,12 +31,18 @@ export interface Output {
 }
 
 export interface Style {
+  /** The width to which tables are fitted. Absent: any. */
+  readonly columns?: number | undefined;
   strong(text: string): string;
   dim(text: string): string;
   good(text: string): string;
   bad(text: string): string;
 }
 
+const columnsMin = 40;
+/** From so many members on, equal rows become one. */
+export const groupedMin = 5;
+const groupedLabelsMax = 100;
 const valueCharactersMax = 120;
 const messageCharactersMax = 2_000;
 /** For a sentence of the node. */
@@ -40,22 +54,33 @@ export function createOutput(options: {
   readonly stderr: TextSink;
   readonly json: boolean;
   readonly noColor: boolean;
+  readonly columns?: number | undefined;
 }): Output {
-  const { stdout, stderr, json } = options;
+  const { stdout, stderr, json, columns } = options;
   const style = createStyle(stdout.isTTY === true && !options.noColor);
   const errorStyle = createStyle(stderr.isTTY === true && !options.noColor);
   return {
     json,
-    style,
+    style: { ...style, columns },
     result: (value) => json && stdout.write(`${jsonText(value)}\n`),
-    line: (text = '') => !json && stdout.write(`${text}\n`),
-    note: (text) => !json && stderr.write(`${text}\n`),
+    line: (text = '') => !json && stdout.write(`${fitColumns(text, columns)}\n`),
+    note: (text) => !json && stderr.write(`${fitColumns(text, columns)}\n`),
     error: ({ code, message, details }) => {
       const error = details === undefined ? { code, message } : { code, message, details };
-      const text = json ? jsonText({ error }) : `${errorStyle.bad('error:')} ${lines(message)}`;
+      const text = json
+        ? jsonText({ error })
+        : fitColumns(`${errorStyle.bad('error:')} ${lines(message)}`, columns);
       stderr.write(`${text}\n`);
     },
   };
+}
+
+/** The variable `COLUMNS`, or else the width of the terminal. A pipe has none. */
+export function terminalColumns(variable: string | undefined, terminal: number | undefined): number {
+  const given = [Number(variable), Number(terminal)].find(
+    (columns) => Number.isSafeInteger(columns) && columns > 0,
+  );
+  return Math.max(columnsMin, given ?? columnsDefault);
 }
 
 // i[impl ctl.colours]
@@ -133,48 +158,58 @@ export function labelList(labels: readonly string[], shownMax = 20): string {
   return `${shown.join(', ')}${labels.length > shownMax ? ` and ${labels.length - shownMax} more` : ''}`;
 }
 
-/** Rows under a heading, columns as wide as their widest cell. Cells are made safe. */
+/** Rows under a heading, in columns. Cells are made safe. */
 export function table(
   style: Style,
   heading: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {
-  const cells = rows.map((row) => row.map((cell) => safe(cell)));
-  const widths = heading.map((title, column) =>
-    Math.max(...[title, ...cells.map((row) => row[column] ?? '')].map(width)),
+  return tableText(
+    style,
+    heading,
+    rows.map((cells) => ({ cells })),
   );
-  const format = (row: readonly string[]): string =>
-    row
-      .map((cell, column) =>
-        column === row.length - 1 ? cell : cell + ' '.repeat((widths[column] ?? 0) - width(cell)),
-      )
-      .join('  ')
-      .trimEnd();
-  return [style.dim(format(heading)), ...cells.map(format)].join('\n');
+}
+
+// i[impl ctl.tables]
+/** A table whose rows begin with a label. Many members whose other cells are equal share one row, with their labels below it. */
+export function memberTable(
+  style: Style,
+  heading: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
+  const alike = new Map<string, string[]>();
+  const grouped = rows.map(([label = '', ...rest]) => {
+    const key = JSON.stringify(rest);
+    const labels = alike.get(key) ?? [];
+    alike.set(key, labels);
+    labels.push(label);
+    return { label, rest, labels, isFirst: labels.length === 1 };
+  });
+  const shown = grouped.flatMap(({ label, rest, labels, isFirst }): readonly TableRow[] => {
+    if (labels.length < groupedMin) return [{ cells: [label, ...rest] }];
+    return isFirst
+      ? [{ cells: [count(labels.length, 'member'), ...rest], below: labelList(labels, groupedLabelsMax) }]
+      : [];
+  });
+  return tableText(style, heading, shown);
+}
+
+function tableText(style: Style, heading: readonly string[], rows: readonly TableRow[]): string {
+  const safeRows = rows.map((row) => ({ ...row, cells: row.cells.map((cell) => safe(cell)) }));
+  const [first = '', ...others] = tableLines(heading, safeRows, style.columns ?? Number.POSITIVE_INFINITY);
+  return [style.dim(first), ...others].join('\n');
 }
 
 /** Names and values below each other. Values are made safe. */
 export function fields(entries: readonly (readonly [name: string, value: string | number])[]): string {
-  const widest = Math.max(...entries.map(([name]) => width(name)));
+  const widest = Math.max(...entries.map(([name]) => columnsOf(name)));
   return entries
     .map(
       ([name, value]) =>
-        `${name}${' '.repeat(widest - width(name))}  ${safe(String(value), messageCharactersMax)}`,
+        `${name}${' '.repeat(widest - columnsOf(name))}  ${safe(String(value), messageCharactersMax)}`,
     )
     .join('\n');
-}
-
-/** Columns a text takes on a terminal; close enough for labels. */
-function width(text: string): number {
-  let columns = 0;
-  for (const character of text)
-    columns +=
-      /\p{Script=Han}|\p{Script=Hangul}|\p{Script=Katakana}|\p{Script=Hiragana}|\p{Emoji_Presentation}/u.test(
-        character,
-      )
-        ? 2
-        : 1;
-  return columns;
 }
 
 /** `3 members`, `1 member`. */

@@ -126,7 +126,7 @@ function overview(command: Command, help: Help): string {
     ...sections
       .filter(([, rows]) => rows.length > 0)
       .map(([title, rows]) =>
-        [`${title}:`, ...rows.map(([name, text]) => help.formatItem(name, width, text, help))].join('\n'),
+        [`${title}:`, ...rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`)].join('\n'),
       ),
   ];
   return `${paragraphs.join('\n\n')}\n`;

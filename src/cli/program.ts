@@ -1,6 +1,7 @@
 /** `seedling-ctl` as a function: its commands, its global options, and the exit code for each kind of error. */
 import { Command, CommanderError } from 'commander';
 import { type ClosableOperatorClient, OperatorError, packageVersion } from '../operator/index.ts';
+import { columnsDefault, fitColumns } from '../text/index.ts';
 import { ChangesUnderWay } from './changes-under-way.ts';
 import { addAllCommands, addCommands, commandWords } from './command-groups.ts';
 import { positionAfter } from './command-line.ts';
@@ -42,8 +43,10 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
       try {
         await withSecretAdvice(context, async (advised) => action(advised, ...(given as never[])));
       } catch (error) {
-        // Programs get the node's own words.
-        throw options.json === true ? error : withFlagName(error, command);
+        // Programs get the node's own name of a field.
+        const told = options.json === true ? error : withFlagName(error, command);
+        if (!(told instanceof CtlError) || told.code !== 'not_found') throw told;
+        throw await (await import('./nearest-name.ts')).withNearestName(told, command, context);
       }
     };
   const hangUp = (): void =>
@@ -146,7 +149,9 @@ function createProgram(io: CtlIo): Command {
     )
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => void io.stdout.write(text),
+      writeOut: (text) => void io.stdout.write(fitColumns(text, io.columns ?? columnsDefault)),
+      // Commander would break lines inside commands.
+      getOutHelpWidth: () => Number.POSITIVE_INFINITY,
       writeErr: () => {},
       getOutHasColors: () => false,
       getErrHasColors: () => false,
@@ -156,7 +161,7 @@ function createProgram(io: CtlIo): Command {
 
 function outputFor(io: CtlIo, json: boolean): Output {
   const noColor = (io.env.NO_COLOR ?? '') !== '' || io.env.TERM === 'dumb';
-  return createOutput({ stdout: io.stdout, stderr: io.stderr, json, noColor });
+  return createOutput({ stdout: io.stdout, stderr: io.stderr, json, noColor, columns: io.columns });
 }
 
 // i[impl ctl.exit-codes]
@@ -192,8 +197,11 @@ async function unauthorizedHint(io: CtlIo, argv: readonly string[]): Promise<str
 
 /** Commander starts its messages with `error: `, and shows the help instead of one when a subcommand is missing. */
 function usageErrorOf(error: CommanderError): CtlError {
+  const [mistake, nearest] = error.message.replace(/^error: /, '').split(/\n\(Did you mean (.*)\)$/);
   const message = isCommandMissing(error)
     ? 'a command is missing: see seedling-ctl --help'
-    : `${error.message.replace(/^error: /, '')}\nsee --help of the command`;
+    : nearest === undefined
+      ? `${mistake}\nsee --help of the command`
+      : `${mistake}: did you mean ${nearest}`;
   return new CtlError(exitCodes.usage, 'usage', message, { cause: error });
 }

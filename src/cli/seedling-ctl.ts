@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The program `seedling-ctl`: the command line around this process's own streams. */
 import { exitCodes } from './exit.ts';
+import { terminalColumns } from './output.ts';
 import { runCtl } from './program.ts';
 
 const interrupted = new AbortController();
@@ -26,6 +27,7 @@ process.exitCode = await runCtl(process.argv.slice(2), {
   stderr,
   stdin,
   env,
+  columns: terminalColumns(env.COLUMNS, stdout.columns),
   signal: interrupted.signal,
 });
 // Standard input may still be open, and would keep the process.

@@ -6,7 +6,7 @@ import { naturalOrder } from '../text/index.ts';
 import type { TrialAnswer } from './answers.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
-import { duration, type Output, safe, sentenceCharactersMax, table } from './output.ts';
+import { duration, memberTable, type Output, safe, sentenceCharactersMax, table } from './output.ts';
 
 const lookEveryMs = 250;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
@@ -181,5 +181,5 @@ export function showTrial(output: Output, { state, text, next, members, waves = 
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))
     .map((member) => [member.label, member.state, member.text]);
-  if (rows.length > 0) output.line(table(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
+  if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

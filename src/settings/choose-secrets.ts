@@ -1,6 +1,6 @@
 /** Decides which names of a .env file or a flat map become secrets. Such a file has no kinds, and usually has passwords. */
 import { printable } from '../protocol/index.ts';
-import { secretIn, wrappingProblem } from '../text/index.ts';
+import { didYouMean, secretIn, wrappingProblem } from '../text/index.ts';
 import { paramNameOf } from './read-flat.ts';
 import type { SettingsFile } from './types.ts';
 
@@ -48,5 +48,5 @@ export function choicesProblem(
   const unknown = [...secret, ...plain].find((name) => !isChosen(name, names));
   return unknown === undefined
     ? null
-    : `the file has no name ${printable(unknown, 80)}: correct it after --secret or --plain`;
+    : `the file has no name ${printable(unknown, 80)}: ${didYouMean(unknown.replaceAll('_', '-'), names) ?? 'correct it after --secret or --plain'}`;
 }

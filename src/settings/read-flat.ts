@@ -1,6 +1,7 @@
 /** Flat files, which were written for other programs: reads a map of names and values, and makes names of params of their names. */
 import { isAlias, isMap, isSeq, type YAMLMap } from 'yaml';
 import { isName, nameRule, paramsMax, printable } from '../protocol/index.ts';
+import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
 import type { ParsedSettings, WantedParam } from './types.ts';
 
@@ -35,6 +36,8 @@ function whyNoValue(name: string, node: unknown): string {
   if (isAlias(node)) return 'must be written out: aliases are not read';
   if (isSeq(node)) return 'is a list, and a param holds text: write it as one text in quotes, such as "a,b"';
   if (!isMap(node)) return 'has no value: write "" for an empty text, or delete the line';
+  const hint = didYouMean(name, ['set', 'groups', 'members']);
+  if (hint !== null) return `is a nested map, and no field of a settings file: ${hint}`;
   const joined = paramNameOf(`${name}-${textOf(node.items[0]?.key) ?? 'name'}`);
   return `is a nested map, and a param holds text: give each value a name at the top, such as ${joined}. Only set, unset, groups and members have fields below them`;
 }

@@ -2,7 +2,7 @@
 import { isAlias, isMap, isScalar, isSeq, type Pair, type YAMLMap } from 'yaml';
 import { isName, isParamKind, isSecretKind, nameRule, paramsMax, printable } from '../protocol/index.ts';
 import type { ParamKind } from '../protocol/types.ts';
-import { plainLabel, secretIn } from '../text/index.ts';
+import { didYouMean, plainLabel, secretIn } from '../text/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
 import type { Level, NamedMember, SettingsFile, ValueSource, WantedGroup, WantedParam } from './types.ts';
 
@@ -217,7 +217,12 @@ class Reader {
     for (const pair of isMap(node) ? node.items : []) {
       const name = printable(textOf(pair.key) ?? '?', shownCharactersMax);
       if (known.includes(name)) fields.set(name, pair);
-      else this.#problem(pair.key, `${prefix}${name}`, `no such field: ${owner} has ${all}`);
+      else
+        this.#problem(
+          pair.key,
+          `${prefix}${name}`,
+          `no such field: ${didYouMean(name, known) ?? `${owner} has ${all}`}`,
+        );
     }
     return fields;
   }

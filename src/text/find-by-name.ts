@@ -1,6 +1,7 @@
 /** Which member or operator key a person means: by its label, its fingerprint, or the beginning of its fingerprint. */
 import { fingerprintDigits, plainFingerprint } from './fingerprints.ts';
 import { plainLabel } from './labels.ts';
+import { didYouMean } from './misspellings.ts';
 
 export interface Named {
   readonly fingerprint: string;
@@ -58,6 +59,15 @@ function withLabel<Known extends Named>(label: string, known: readonly Known[]):
 
 function notFound(label: string, known: readonly Named[]): Found<never> {
   const similar = known.filter((one) => foldCase(one.label).includes(foldCase(label)));
+  const nearest =
+    similar.length > 0
+      ? null
+      : didYouMean(
+          label,
+          known.map((one) => one.label),
+        );
+  if (nearest !== null)
+    return { ok: false, isUnclear: false, problem: `no label here is "${label}" (${nearest})` };
   const hint = label === '' || similar.length === 0 ? '' : `; there is ${list(similar, 'and')}`;
   const isShort = /^[0-9a-f]+$/i.test(label) && label.length < prefixDigitsMin;
   const begins = isShort

@@ -10,8 +10,16 @@ export { editLines, type FileLine, linesOf } from './edit-lines.ts';
 export { withoutEmptyFields } from './empty-fields.ts';
 export { type Found, findByName, type Named, nameFinder } from './find-by-name.ts';
 export { fingerprintProblem, plainFingerprint } from './fingerprints.ts';
+export { columnsDefault, columnsOf, fitColumns } from './fit-columns.ts';
 export { plainLabel } from './labels.ts';
-export { editDistance, oneEditAway, unfollowedText } from './misspellings.ts';
+export {
+  didYouMean,
+  editDistance,
+  nearestNames,
+  oneEditAway,
+  unfollowedText,
+  withHint,
+} from './misspellings.ts';
 export { isTimeZone, momentText, spanText } from './moments.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';

@@ -1,5 +1,45 @@
 /** How near a typed word is to the one that was meant. */
 
+const suggestionsMax = 3;
+/** In a shorter name, two slips leave too little to recognise. */
+const twoEditsCharactersMin = 6;
+
+// i[impl ctl.nearest-name]
+/** The question that ends the refusal of a name. Null when no name is near, or the name is known. */
+export function didYouMean(typed: string, known: readonly string[]): string | null {
+  const nearest = nearestNames(typed, known);
+  return nearest.length === 0 ? null : `did you mean ${nearest.join(' or ')}?`;
+}
+
+/** `problem`, and after it the question for the nearest name, if there is one. */
+export function withHint(problem: string, typed: string, known: readonly string[]): string {
+  const hint = didYouMean(typed, known);
+  return hint === null ? problem : `${problem}: ${hint}`;
+}
+
+/** The known names that differ by the fewest slips, whatever their letter case. The list is empty for a known name. */
+export function nearestNames(typed: string, known: readonly string[]): readonly string[] {
+  if (known.includes(typed)) return [];
+  const folded = typed.toLowerCase();
+  for (const edits of typed.length < twoEditsCharactersMin ? [0, 1] : [0, 1, 2]) {
+    const near = known.filter((name) => isWithin(edits, folded, name.toLowerCase()));
+    if (near.length > 0) return [...new Set(near)].slice(0, suggestionsMax);
+  }
+  return [];
+}
+
+/** `editDistance(one, other) <= edits` without its table, because a file may have each of its names compared with 2,000 labels. */
+function isWithin(edits: number, one: string, other: string): boolean {
+  if (one === other) return true;
+  if (edits === 0 || Math.abs(one.length - other.length) > edits) return false;
+  let at = 0;
+  while (one[at] === other[at]) at += 1;
+  const skipping = (ofOne: number, ofOther: number) =>
+    isWithin(edits - 1, one.slice(at + ofOne), other.slice(at + ofOther));
+  const isSwap = one[at] === other[at + 1] && one[at + 1] === other[at];
+  return skipping(1, 1) || skipping(1, 0) || skipping(0, 1) || (isSwap && skipping(2, 2));
+}
+
 /** Optimal string alignment distance: insertions, deletions, substitutions, and swaps of neighbours. */
 export function editDistance(one: string, other: string): number {
   const rows: number[][] = [];

@@ -77,8 +77,8 @@ describe('a template', () => {
 
   // i[verify app.template-names]
   it.each([
-    ['a\n{{pott}}', 'template 2: {{pott}}: the app has no param pott'],
-    ['{{#pott}}{{/pott}}', 'template 1: {{#pott}}: the app has no param pott'],
+    ['a\n{{pott}}', 'template 2: {{pott}}: the app has no param pott: did you mean port?'],
+    ['{{#pott}}{{/pott}}', 'template 1: {{#pott}}: the app has no param pott: did you mean port?'],
     ['{{#port}}\n\n{{toString}}{{/port}}', 'template 3: {{toString}}: the app has no param toString'],
     ['{{constructor.name}}', 'template 1: {{constructor.name}}: the app has no param constructor.name'],
     ['{{.}}', 'template 1: {{.}}: the app has no param .'],
@@ -105,7 +105,7 @@ describe('a template', () => {
     ],
   ])('is refused with its line: %j', (template, expected) => {
     const refused = refusal(template, { port: '80' });
-    expect(refused.replace(/\. To keep the braces.*/, '')).toBe(expected);
+    expect(refused.replace(/\.? To keep the braces.*/, '')).toBe(expected);
     const problem = templateProblem(template, ['port']);
     expect(`${problem?.kind} ${problem?.line}: ${problem?.message}`).toBe(refused);
   });
@@ -115,7 +115,9 @@ describe('a template', () => {
     expect(refusal('x\n{{port}}', { port: null })).toBe(
       'value 2: {{port}}: port has no value: set one, or write {{#port}}…{{/port}} around what needs it',
     );
-    expect(refusal('{{^port}}{{pott}}{{/port}}', { port: '80' })).toContain('no param pott');
+    expect(refusal('{{^port}}{{pott}}{{/port}}', { port: '80' })).toContain(
+      'no param pott: did you mean port?',
+    );
   });
 
   // i[verify app.template-braces]

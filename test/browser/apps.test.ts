@@ -181,7 +181,7 @@ describe('apps on the page', () => {
     browser.forget(/400/);
     expect((await mistakes.allInnerTexts()).flatMap((shown) => shown.split('\n'))).toEqual([
       expect.stringMatching(/^line 4: params\[0\]\.kind /),
-      `line 5: on_chnage no such field: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest, spread and only_with.`,
+      expect.stringMatching(/^line 5: on_chnage no such field: did you mean on_change\?/),
     ]);
 
     const target = join(place.path, 'site.conf');

@@ -12,6 +12,8 @@ export interface CtlRun {
 
 export interface CtlOptions {
   readonly stdin?: string;
+  /** Absent: lines are not broken. */
+  readonly columns?: number;
   /** Whether the streams are a terminal. */
   readonly terminal?: boolean;
   readonly env?: { readonly [name: string]: string };
@@ -47,6 +49,7 @@ export async function ctl(argv: readonly string[], options: CtlOptions = {}): Pr
       { isTTY },
     ),
     env: options.env ?? {},
+    columns: options.columns,
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
   return { exitCode, stdout, stderr };

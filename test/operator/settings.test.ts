@@ -106,7 +106,7 @@ describe('a group', () => {
     expect(rows).toContainEqual(expect.objectContaining({ label: 'clinic-3', groups: ['north'] }));
     expect(await refused('/grove/params/set', { name: 'ntp', value: 'x', on: 'nroth' })).toMatchObject({
       code: 'not_found',
-      message: expect.stringMatching(/no group is called "nroth".*no label here is "nroth"/),
+      message: 'no member or group is called "nroth": did you mean north?',
     });
     expect(await refused('/grove/groups/add', { group: 'clinic-1' })).toMatchObject({
       code: 'already_installed',

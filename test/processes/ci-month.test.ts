@@ -145,7 +145,7 @@ describe.runIf(isLongRun)("the manual's CI job", { timeout: 4 * deadlineMs }, ()
   it('is red for two groups of which one gets a broken release, and green once that is taken out', async () => {
     file.groups.north.set = { release: 'north-1' };
     file.groups.south = { set: { release: 'broken' } };
-    expect(await job(4)).toMatch(/was aborted: .*the health check failed/);
+    expect(await job(4)).toMatch(/was aborted:.*the\s+health\s+check\s+failed/s);
     expect(await apply()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('failed in trial') });
     file.groups.south = {};
     await green('north-1', 'own', 'v2');

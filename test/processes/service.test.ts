@@ -127,7 +127,7 @@ it.runIf(spawnSync('unshare', ['--mount', 'true']).status === 0)(
     const { stderr } = spawnSync('unshare', [...argv, '--data-dir', '/var/lib/seedling', 'status'], {
       encoding: 'utf8',
     });
-    expect(stderr).toMatch(/`systemctl start seedlingd`.*`journalctl -u seedlingd`/);
+    expect(stderr).toMatch(/`systemctl start seedlingd`.*`journalctl -u seedlingd`/s);
     expect(stderr).not.toContain('seedlingd --');
   },
 );

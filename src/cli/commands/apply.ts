@@ -25,6 +25,7 @@ import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import { unpublishedDifferences } from '../apply/unpublished-differences.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
+import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
@@ -76,9 +77,9 @@ export function addApplyCommand(grove: Command, run: Run): void {
       'after',
       fileHelp +
         example(
-          'seedling-ctl grove apply settings.yaml --prune --dry-run --exit-code',
-          'seedling-ctl grove apply settings.yaml --prune --try-on 2 --promote --wait',
-          'seedling-ctl grove apply .env',
+          'seedling-ctl apply settings.yaml --prune --dry-run --exit-code',
+          'seedling-ctl apply settings.yaml --prune --try-on 2 --promote --wait',
+          'seedling-ctl apply .env',
         ),
     );
   addPublishOptions(apply).action(run(applyFile));
@@ -152,6 +153,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     );
   }
   showConcerned(output, answer);
+  showBakeTime(context);
   const differences = [
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
     ...(options.exitCode === true ? unpublishedDifferences(payload, parsed, plan) : []),

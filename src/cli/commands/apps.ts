@@ -56,7 +56,7 @@ export function addAppsCommands(program: Command, run: Run): void {
       'after',
       createHelp +
         example(
-          'seedling-ctl apps create web --param greeting=hello --on-change "/usr/local/bin/web-changed"',
+          'seedling-ctl apps create web --param motd=hello --on-change /opt/web/changed',
           'seedling-ctl apps create --from nginx.yaml',
         ),
     )

@@ -27,7 +27,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl backup /media/stick/head-office.backup --passphrase-file /etc/seedling/passphrase',
+        'seedling-ctl backup /media/stick/office.backup --passphrase-file ~/phrase',
         'seedling-ctl backup head-office.backup',
       ),
     )
@@ -40,9 +40,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--replace', 'move the files of a node that is in the directory aside')
     .addHelpText(
       'after',
-      example(
-        'seedling-ctl restore /media/stick/head-office.backup --passphrase-file /etc/seedling/passphrase --data-dir /var/lib/seedling',
-      ),
+      example('seedling-ctl restore /media/stick/office.backup --passphrase-file ~/phrase'),
     )
     .action(run(restoreNode));
 }
@@ -112,7 +110,7 @@ async function restoreNode(
     ...(isRoots ? { settingsRoot: '/' } : {}),
     ...(isRoots && isService(directory) ? { service: { stop } } : {}),
   }).catch((error: Error) => {
-    if (stopped.isDone) output.note('the node is stopped: systemctl start seedlingd starts it');
+    if (stopped.isDone) output.note('the node is stopped: `systemctl start seedlingd` starts it');
     return asCtlError(error);
   });
   const { node, membership, files, replaced, settings, tokensEnded, keys, apps } = restored;
@@ -148,11 +146,11 @@ function report(restored: Restored, directory: string, isRestarted: boolean): re
     replaced === null ? [] : [`the files that were there before are in ${safe(replaced, pathCharactersMax)}`];
   const publishing =
     membership?.role === 'leader'
-      ? ['before you publish, wait until it is linked: seedling-ctl grove status shows connected peers']
+      ? ['before you publish, wait until it is linked: `seedling-ctl status` shows connected peers']
       : [];
   const labels = keys.map(({ label }) => safe(label)).join(', ');
-  const review = `these operator keys work again with the roles of the backup, also any that was revoked since: ${labels}. Run seedling-ctl keys revoke for each that is out, then seedling-ctl keys confirm`;
-  const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: seedling-ctl grove token create makes a new one`;
+  const review = `these operator keys work again with the roles of the backup, also any that was revoked since: ${labels}. Run \`seedling-ctl keys revoke\` for each that is out, then seedling-ctl keys confirm`;
+  const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: \`seedling-ctl token create\` makes a new one`;
   const start = isService(directory)
     ? 'start it: systemctl start seedlingd'
     : `start it with the options it had before: seedlingd --data-dir ${where}`;

@@ -305,7 +305,7 @@ export function showOperation(output: Output, operation: ShownOperation): void {
 }
 
 async function overwritten(
-  { request, output }: CommandContext,
+  { request, output, io }: CommandContext,
   app: string,
   name: string | undefined,
 ): Promise<void> {
@@ -313,7 +313,7 @@ async function overwritten(
     const answer = await request('/apps/overwritten/text', { app, name });
     output.result(answer);
     if (output.json) return;
-    for (const line of answer.text.replace(/\n$/, '').split('\n')) output.line(safe(line, 4_096));
+    for (const line of answer.text.replace(/\n$/, '').split('\n')) io.stdout.write(`${safe(line, 4_096)}\n`);
     return;
   }
   const copies = await request('/apps/overwritten', { app });

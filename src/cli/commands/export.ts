@@ -16,7 +16,7 @@ export function addExportCommand(grove: Command, run: Run): void {
         'as they were at this version; a set-aside one also by its hash (default: now)',
       ).argParser(versionName),
     )
-    .addHelpText('after', example('seedling-ctl grove export > settings.yaml'))
+    .addHelpText('after', example('seedling-ctl export > settings.yaml'))
     .action(run(exportFile));
 }
 

@@ -13,14 +13,14 @@ export function addGroupCommands(grove: Command, run: Run): void {
   group
     .command('list')
     .description('every group, with its members and the params that it sets')
-    .addHelpText('after', example('seedling-ctl grove group list'))
+    .addHelpText('after', example('seedling-ctl group list'))
     .action(run(list));
   const add = group
     .command('add')
     .description('put members into a group, which is made if it is new (leader only)')
     .argument('<group>', 'its name, which no member has as its label')
     .argument('[member...]', memberHelp)
-    .addHelpText('after', example('seedling-ctl grove group add north clinic-1 clinic-2'));
+    .addHelpText('after', example('seedling-ctl group add north clinic-1 clinic-2'));
   addGroupOptions(add).action(run(addMembers));
   const remove = group
     .command('remove')
@@ -29,7 +29,7 @@ export function addGroupCommands(grove: Command, run: Run): void {
     .argument('[member...]', `${memberHelp} (default: the group itself)`)
     .addHelpText(
       'after',
-      example('seedling-ctl grove group remove north clinic-2', 'seedling-ctl grove group remove north'),
+      example('seedling-ctl group remove north clinic-2', 'seedling-ctl group remove north'),
     );
   addGroupOptions(remove).action(run(removeMembers));
   const move = group
@@ -38,14 +38,14 @@ export function addGroupCommands(grove: Command, run: Run): void {
     .argument('<from>', 'the group that they leave')
     .argument('<to>', 'the group that they join')
     .argument('<member...>', memberHelp)
-    .addHelpText('after', example('seedling-ctl grove group move north south clinic-2'));
+    .addHelpText('after', example('seedling-ctl group move north south clinic-2'));
   addGroupOptions(move).action(run(moveMembers));
   const rename = group
     .command('rename')
     .description('give a group another name, with its values and tokens, in one version (leader only)')
     .argument('<group>', 'its name')
     .argument('<name>', 'its new name')
-    .addHelpText('after', example('seedling-ctl grove group rename north northland'));
+    .addHelpText('after', example('seedling-ctl group rename north northland'));
   addGroupOptions(rename).action(run(renameGroup));
 }
 

@@ -70,7 +70,7 @@ export function addGroveCommands(grove: Command, run: Run): void {
     .command('init')
     .description('start a grove that this node leads')
     .option('--label <label>', 'what members call this node (default: its hostname)')
-    .addHelpText('after', example('seedling-ctl grove init --label head-office'))
+    .addHelpText('after', example('seedling-ctl init --label head-office'))
     .action(run(init));
   grove
     .command('status')
@@ -81,10 +81,7 @@ export function addGroveCommands(grove: Command, run: Run): void {
   const peersCommand = grove
     .command('peers')
     .description('the other members as this node reaches them')
-    .addHelpText(
-      'after',
-      example('seedling-ctl grove peers', 'seedling-ctl grove peers add clinic-7 192.0.2.7:7891'),
-    )
+    .addHelpText('after', example('seedling-ctl peers', 'seedling-ctl peers add clinic-7 192.0.2.7:7891'))
     .action(run(peers));
   peersCommand
     .command('add')
@@ -94,8 +91,8 @@ export function addGroveCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove peers add clinic-7 192.0.2.7:7891',
-        'seedling-ctl grove peers add clinic-7 clinic-7.example.org:7891',
+        'seedling-ctl peers add clinic-7 192.0.2.7:7891',
+        'seedling-ctl peers add clinic-7 clinic-7.example.org:7891',
       ),
     )
     .action(run(addPeerAddress));
@@ -118,7 +115,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .description('invite a node, and print the command that joins it; for a member, print the invite again')
     .argument(
       '<member>',
-      `the new node's fingerprint, as its seedling-ctl fingerprint prints it; or ${memberHelp}`,
+      `the new node's fingerprint, as its \`seedling-ctl fingerprint\` prints it; or ${memberHelp}`,
     )
     .argument('[label]', 'what members will call a new node')
     .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
@@ -128,11 +125,11 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove invite 3fa2…e9 clinic-7',
-        'seedling-ctl grove invite 3fa2…e9 clinic-7 --group north',
-        'seedling-ctl grove invite 3fa2…e9 clinic-7 --replace',
-        'seedling-ctl grove invite 3fa2…e9 hub --at 203.0.113.7:7891',
-        'seedling-ctl grove invite clinic-7',
+        'seedling-ctl invite 3fa2…e9 clinic-7',
+        'seedling-ctl invite 3fa2…e9 clinic-7 --group north',
+        'seedling-ctl invite 3fa2…e9 clinic-7 --replace',
+        'seedling-ctl invite 3fa2…e9 hub --at 203.0.113.7:7891',
+        'seedling-ctl invite clinic-7',
       ),
     );
   addChangeOptions(invite).action(run(inviteMember));
@@ -143,7 +140,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .argument('<label>', 'what members will call it')
     .option('--replace', 'revoke the member that has this label now, in the same publish')
     .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member came with')
-    .addHelpText('after', example('seedling-ctl grove rename clinic-7 "Clinic 7, Nelson"'));
+    .addHelpText('after', example('seedling-ctl rename clinic-7 "Clinic 7, Nelson"'));
   addChangeOptions(rename).action(run(renameMember));
 
   grove
@@ -159,9 +156,9 @@ function addMembershipCommands(grove: Command, run: Run): void {
       'after',
       example(
         'seedling-ctl join grovetoken1:Zm9v…',
-        'seedling-ctl grove join grove1:eyJp…',
-        'seedling-ctl grove join - < mail.txt',
-        'seedling-ctl grove join 192.0.2.7:7891 3fa2…e9 3fa2…e9',
+        'seedling-ctl join grove1:eyJp…',
+        'seedling-ctl join - < mail.txt',
+        'seedling-ctl join 192.0.2.7:7891 3fa2…e9 3fa2…e9',
       ),
     )
     .action(run(join));
@@ -169,13 +166,13 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .command('leave')
     .description('leave the grove; this node forgets its members and params')
     .option('--force', 'leave although this node leads: nobody can publish afterwards')
-    .addHelpText('after', example('seedling-ctl grove leave'))
+    .addHelpText('after', example('seedling-ctl leave'))
     .action(run(leave));
   grove
     .command('accept-jump')
     .description("accept a version that waits because it is far ahead; ask the leader's operator first")
     .argument('<version>', 'as grove status names it', wholeNumber)
-    .addHelpText('after', example('seedling-ctl grove accept-jump 1048577'))
+    .addHelpText('after', example('seedling-ctl accept-jump 1048577'))
     .action(run(acceptJump));
 }
 
@@ -188,8 +185,8 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.line(`this node leads grove ${safe(answer.grove_id)}`);
   output.line('next: seedling-ctl grove invite FINGERPRINT LABEL');
   output.line('keep these away from this machine, so that the grove outlives it:');
-  output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
-  output.line('  the recovery key, made once          seedling-ctl grove recovery-key create FILE');
+  output.line('  a backup, made again after changes:\n    seedling-ctl backup FILE --passphrase-file FILE');
+  output.line('  the recovery key, made once:\n    seedling-ctl grove recovery-key create FILE');
   await warnIfUnreachable(context);
 }
 
@@ -216,8 +213,8 @@ async function members({ request, output }: CommandContext): Promise<void> {
   const all = answer.toSorted((left, right) => naturalOrder(left.label, right.label));
   const ifGrouped = (cell: string) => (all.some(({ groups }) => groups !== undefined) ? [cell] : []);
   const rows = all.map(({ fingerprint, label, groups, last_seq, text, program, is_older }) => [
-    fingerprint,
     label,
+    short(fingerprint),
     ...ifGrouped(groups?.join(', ') ?? '-'),
     String(last_seq ?? '-'),
     text ?? '-',
@@ -226,7 +223,7 @@ async function members({ request, output }: CommandContext): Promise<void> {
   output.line(
     table(
       output.style,
-      ['FINGERPRINT', 'LABEL', ...ifGrouped('GROUPS'), 'VERSION', 'HOW IT STANDS', 'PROGRAM'],
+      ['LABEL', 'FINGERPRINT', ...ifGrouped('GROUPS'), 'VERSION', 'HOW IT STANDS', 'PROGRAM'],
       rows,
     ),
   );
@@ -236,14 +233,16 @@ async function peers({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/peers');
   output.result(answer);
   if (output.json) return;
-  const rows = answer.map((peer) => [
-    peer.label ?? '-',
-    short(peer.fingerprint),
-    peer.connected ? `${peer.direction ?? 'linked'}${peer.carrier === 'tcp' ? ' (TCP)' : ''}` : 'no link',
-    String(peer.seq ?? peer.last_seq ?? '-'),
-    peer.addresses[0] ?? '-',
-    peer.connected ? '' : unlinkedRemark(peer),
-  ]);
+  const rows = answer
+    .toSorted((left, right) => naturalOrder(left.label ?? '', right.label ?? ''))
+    .map((peer) => [
+      peer.label ?? '-',
+      short(peer.fingerprint),
+      peer.connected ? `${peer.direction ?? 'linked'}${peer.carrier === 'tcp' ? ' (TCP)' : ''}` : 'no link',
+      String(peer.seq ?? peer.last_seq ?? '-'),
+      peer.addresses[0] ?? '-',
+      peer.connected ? '' : unlinkedRemark(peer),
+    ]);
   output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'LINK', 'VERSION', 'ADDRESS', 'REMARK'], rows));
 }
 

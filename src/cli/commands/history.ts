@@ -80,14 +80,14 @@ function describeSuccession(version: Version): readonly string[] {
 }
 
 async function payload(
-  { request, output }: CommandContext,
+  { request, output, io }: CommandContext,
   { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
   const signed = await request('/grove/payload', versionParams(seq));
   output.result(signed);
   if (output.json) return;
   for (const line of JSON.stringify(signed.payload as Json, null, 2).split('\n'))
-    output.line(safe(line, 100_000));
-  output.line(`signature   ${safe(signed.signature, 128)}`);
+    io.stdout.write(`${safe(line, 100_000)}\n`);
+  io.stdout.write(`signature   ${safe(signed.signature, 128)}\n`);
   output.line(`leader key  ${safe(signed.leader_key ?? 'not known yet', 64)}`);
 }

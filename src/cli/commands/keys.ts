@@ -57,12 +57,12 @@ async function list({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const ifRoles = (cell: string) => (keys.some(({ role = 'admin' }) => role !== 'admin') ? [cell] : []);
   const rows = keys.map(({ fingerprint, label, role = 'admin', source }) => [
-    fingerprint,
+    label,
+    short(fingerprint),
     source,
     ...ifRoles(role),
-    label,
   ]);
-  output.line(table(output.style, ['FINGERPRINT', 'FROM', ...ifRoles('ROLE'), 'LABEL'], rows));
+  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')], rows));
 }
 
 async function authorise(

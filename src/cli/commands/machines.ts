@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { packageRoot } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
+import { didYouMean } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -48,8 +49,11 @@ async function machines(
   const all = JSON.parse(readBuilt('machines.json')) as readonly DescribedMachine[];
   const chosen = name === undefined ? all : all.filter((machine) => machine.name === name);
   const [first] = chosen;
+  const names = all.map((one) => one.name);
   if (first === undefined) {
-    throw usageError(`there is no machine ${name}: there are ${all.map((one) => one.name).join(', ')}`);
+    throw usageError(
+      `there is no machine ${name}: ${didYouMean(name ?? '', names) ?? `there are ${names.join(', ')}`}`,
+    );
   }
   if (svg === true || mermaid === true) {
     if (name === undefined) throw usageError('one machine is drawn at a time: name it');

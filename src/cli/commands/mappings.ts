@@ -12,19 +12,19 @@ export function addMappingCommands(grove: Command, run: Run): void {
     .argument('<app>')
     .argument('<app_param>', "the app's")
     .argument('<grove_param>', "the grove's")
-    .addHelpText('after', example('seedling-ctl grove map web greeting greeting'))
+    .addHelpText('after', example('seedling-ctl map web greeting greeting'))
     .action(run(map));
   grove
     .command('unmap')
     .description("stop following the grove's param; the app keeps its value")
     .argument('<app>')
     .argument('<app_param>')
-    .addHelpText('after', example('seedling-ctl grove unmap web greeting'))
+    .addHelpText('after', example('seedling-ctl unmap web greeting'))
     .action(run(unmap));
   grove
     .command('mappings')
     .description('which params of apps follow the grove, and how far they are')
-    .addHelpText('after', example('seedling-ctl grove mappings'))
+    .addHelpText('after', example('seedling-ctl mappings'))
     .action(run(mappings));
 }
 

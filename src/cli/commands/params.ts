@@ -14,18 +14,18 @@ import {
   valuesOf,
 } from '../../protocol/index.ts';
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
-import { plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
+import { fitColumns, plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answers.ts';
 import { isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
+import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
   count,
   labelList,
   named,
-  type Output,
   safe,
   showNotes,
   showWarnings,
@@ -143,7 +143,7 @@ function addSet(parent: Command, run: Run): void {
     set,
     'greeting "kia ora"',
     'ntp-server 192.0.2.9 --on north',
-    'release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m --promote --wait',
+    'release 1.6.0 --try-on north --bake 10m --promote',
     'ca-bundle --kind multiline --file ca.pem',
     'tls-key --kind password --file 7.key --on clinic-7',
     'app-nginx --kind app --file apps/nginx.yaml --on web',
@@ -383,7 +383,7 @@ async function setParam(
     ...(isSecret ? emptyWarnings(name, value) : secretWarnings(name, value)),
     ...unfollowedWarnings(answer),
   ];
-  if (dryRun === true) return showPreview(output, answer, warnings);
+  if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq, overridden = 0 } = answer;
   output.line(`set ${safe(name)}${onLevel(on)}, version ${seq}`);
   if (overridden > 0)
@@ -401,9 +401,8 @@ async function setParam(
 async function confirmPlainText({ io, output }: CommandContext, name: string, value: string): Promise<void> {
   const what = io.stdin.isTTY === true && !output.json ? secretIn(name, value) : null;
   if (what === null) return;
-  io.stderr.write(
-    `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read? [y/N] `,
-  );
+  const question = `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read? [y/N]`;
+  io.stderr.write(`${fitColumns(question, io.columns)} `);
   if (await readsYes(io)) return;
   const message = `nothing was published: add --kind password for a secret, or --kind ${kindOfValue(value)} for plain text`;
   throw new CtlError(exitCodes.refused, 'cancelled', message);
@@ -413,12 +412,14 @@ function onLevel(on: string | undefined): string {
   return on === undefined ? '' : ` for ${named(on)}`;
 }
 
-function showPreview(output: Output, answer: PublishedAnswer, warnings: readonly string[]): void {
+function showPreview(context: CommandContext, answer: PublishedAnswer, warnings: readonly string[]): void {
+  const { output } = context;
   const { changes = [], notes = [] } = answer;
   output.result(withWarnings(answer, warnings));
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs');
   showConcerned(output, answer);
+  showBakeTime(context);
   showNotes(output, notes);
   showWarnings(output, warnings);
 }
@@ -465,7 +466,7 @@ async function unsetParam(context: CommandContext, name: string, options: UnsetO
   const warnings = followerWarnings(own.find((param) => param.name === name));
   if (dryRun !== true) showWarnings(output, warnings);
   const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
-  if (dryRun === true) return showPreview(output, answer, warnings);
+  if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq } = answer;
   output.line(`unset ${safe(name)}${onLevel(on)}, version ${seq}`);
   await finishPublish(context, answer, seq, options, warnings);

@@ -25,7 +25,7 @@ export function addRecoveryKeyCommands(grove: Command, run: Run): void {
       'make the recovery key, once for each grove (leader only), or move out the one that this node made',
     )
     .argument('<file>', 'where to write it; take it off the machine afterwards')
-    .addHelpText('after', example('seedling-ctl grove recovery-key create /media/stick/grove.key'));
+    .addHelpText('after', example('seedling-ctl recovery-key create /media/stick/grove.key'));
   addChangeOptions(recovery).action(run(createRecoveryKey));
 }
 

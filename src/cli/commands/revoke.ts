@@ -22,8 +22,8 @@ export function addRevokeCommand(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove revoke clinic-7',
-        'seedling-ctl grove revoke head-office --recovery-key /media/stick/grove.key',
+        'seedling-ctl revoke clinic-7',
+        'seedling-ctl revoke head-office --recovery-key /media/stick/grove.key',
       ),
     );
   addChangeOptions(revoke).action(run(revokeMember));

@@ -8,10 +8,19 @@ import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer } from '../answers.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
-import { secondsUpTo } from '../durations.ts';
+import { secondsUpTo, showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
+import { groupedSentences } from '../grouped-sentences.ts';
 import { type Run, withExamples } from '../help.ts';
-import { labelList, type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
+import {
+  labelList,
+  memberTable,
+  type Output,
+  safe,
+  showNotes,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 type AwaitedChange = RequestOf<'/grove/rollout/change'>;
@@ -83,8 +92,11 @@ async function showRollout(context: CommandContext, options: WaitOptions): Promi
 }
 
 /** Sentences about the grove, each with the next command or step for the operator. Shared by `status`. */
-export function showSentences(output: Output, { sentences }: Pick<RolloutAnswer, 'sentences'>): void {
-  for (const { text, next, mood } of sentences) {
+export function showSentences(
+  output: Output,
+  { sentences, members = [] }: Pick<RolloutAnswer, 'sentences'> & Partial<Pick<RolloutAnswer, 'members'>>,
+): void {
+  for (const { text, next, mood } of groupedSentences(sentences, members)) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
     output.line(paint(safe(text, 2_000)));
@@ -111,7 +123,7 @@ function showAnswer(output: Output, answer: RolloutAnswer): void {
     apps === null ? '-' : appsText(apps),
     text,
   ]);
-  output.line(table(output.style, ['MEMBER', 'VERSION', 'APPS', 'HOW IT STANDS'], rows));
+  output.line(memberTable(output.style, ['MEMBER', 'VERSION', 'APPS', 'HOW IT STANDS'], rows));
   if (!answer.is_complete) output.note('the leader knows more: run this there');
 }
 
@@ -307,6 +319,7 @@ export async function finishPublish(
 ): Promise<void> {
   const { output } = context;
   showConcerned(output, answer as PublishedAnswer);
+  showBakeTime(context);
   showNotes(output, (answer as PublishedAnswer).notes ?? []);
   const optionsNow = countingDown(options);
   const change = changeOf(answer as PublishedAnswer, options);

@@ -16,7 +16,7 @@ import {
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { count, type Output, safe, showWarnings, terminalText } from '../output.ts';
+import { count, safe, showWarnings, terminalText } from '../output.ts';
 import { readInput, readsYes } from '../read-input.ts';
 import { refusal, refusing, signedSuffix } from '../signed-files.ts';
 
@@ -56,7 +56,7 @@ async function signApps(
   const signer = await fingerprintOfKeyFile(key, io.env);
   const reviews = [];
   for (const source of sources)
-    reviews.push(review(output, source, await lastSigned(context, source, signer)));
+    reviews.push(review(context, source, await lastSigned(context, source, signer)));
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
   for (const { text, file, digest } of due) {
@@ -115,15 +115,15 @@ async function lastSigned(
   return null;
 }
 
-/** Prints every changed line in full, because the signer answers for all of them. */
-function review(output: Output, { path, text, definition }: Source, last: SignedApp | null) {
+/** Prints every changed line in full and unbroken, because the signer answers for all of them. */
+function review({ io, output }: CommandContext, { path, text, definition }: Source, last: SignedApp | null) {
   const diff = lineDiff(last?.text ?? '', text);
   const unchecked = definition.params.filter(({ pattern }) => pattern === undefined).map(({ name }) => name);
   const changed = last?.text !== text;
   output.line(
     output.style.strong(`${safe(path)}: ${last === null ? 'new' : changed ? 'changed' : 'unchanged'}`),
   );
-  if (changed) output.line(terminalText(diff));
+  if (changed && !output.json) io.stdout.write(`${terminalText(diff)}\n`);
   if (unchecked.length > 0)
     output.line(`no pattern, so the leader can give any value: ${unchecked.join(', ')}`);
   return {

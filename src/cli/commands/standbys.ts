@@ -19,7 +19,7 @@ export function addNextLeaderCommands(grove: Command, run: Run): void {
       '--recovery-key <file>',
       'also end the right of this node, and of all leaders before it, to come back',
     )
-    .addHelpText('after', example('seedling-ctl grove hand-over clinic-7'));
+    .addHelpText('after', example('seedling-ctl hand-over clinic-7'));
   addChangeOptions(handOver).action(run(handOverTo));
 }
 
@@ -28,23 +28,23 @@ function addStandbyCommands(standby: Command, run: Run): void {
     .command('add')
     .description('let a member take over (leader only)')
     .argument('<member>', 'its label, or the beginning of its fingerprint')
-    .addHelpText('after', example('seedling-ctl grove standby add clinic-7'));
+    .addHelpText('after', example('seedling-ctl standby add clinic-7'));
   addChangeOptions(add).action(run(addStandby));
   const remove = standby
     .command('remove')
     .description('stop a member from taking over (leader only)')
     .argument('<member>', 'its label, or the beginning of its fingerprint')
-    .addHelpText('after', example('seedling-ctl grove standby remove clinic-7'));
+    .addHelpText('after', example('seedling-ctl standby remove clinic-7'));
   addChangeOptions(remove).action(run(removeStandby));
   const none = standby
     .command('none')
     .description('declare that the grove needs no standby (leader only)')
-    .addHelpText('after', example('seedling-ctl grove standby none'));
+    .addHelpText('after', example('seedling-ctl standby none'));
   addChangeOptions(none).action(run(noStandby));
   standby
     .command('list')
     .description('who may take over, in order')
-    .addHelpText('after', example('seedling-ctl grove standby list'))
+    .addHelpText('after', example('seedling-ctl standby list'))
     .action(run(listStandbys));
 }
 

@@ -35,9 +35,9 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove take-over',
-        'seedling-ctl grove take-over --recovery-key /media/stick/grove.key',
-        'seedling-ctl grove take-over --recovery-key /media/stick/grove.key --from 41',
+        'seedling-ctl take-over',
+        'seedling-ctl take-over --recovery-key /media/stick/grove.key',
+        'seedling-ctl take-over --recovery-key /media/stick/grove.key --from 41',
       ),
     )
     .action(run(takeOver));
@@ -51,7 +51,7 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
       'list the lost leader, and all that have led since --from, as members of the new grove',
     )
     .option('--force', 'start a new grove although the leader still answers')
-    .addHelpText('after', example('seedling-ctl grove found-again'))
+    .addHelpText('after', example('seedling-ctl found-again'))
     .action(run(foundAgain));
 }
 

@@ -29,8 +29,9 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove token create',
-        'seedling-ctl grove token create --uses 50 --expires 2h --label-prefix clinic- --group north',
+        'seedling-ctl token create',
+        'seedling-ctl token create --uses 50 --expires 2h --group north',
+        'seedling-ctl token create --label-prefix clinic-',
         'seedling-ctl token create --group web --signer app-signers',
       ),
     )
@@ -38,13 +39,13 @@ export function addTokenCommands(grove: Command, run: Run): void {
   token
     .command('list')
     .description('every token, and the members that joined with it')
-    .addHelpText('after', example('seedling-ctl grove token list'))
+    .addHelpText('after', example('seedling-ctl token list'))
     .action(run(list));
   token
     .command('withdraw')
     .description('end a token; the members that joined with it stay')
     .argument('<token>', 'its id, the beginning of that, or the token itself')
-    .addHelpText('after', example('seedling-ctl grove token withdraw 3fa2b1c09d7e'))
+    .addHelpText('after', example('seedling-ctl token withdraw 3fa2b1c09d7e'))
     .action(run(withdraw));
 }
 
@@ -91,7 +92,7 @@ async function create(
   );
   output.note('paste this line on each new machine that has the package:');
   output.note(`  ${line}`);
-  output.note('without the package: seedlingd --listen [::]:7891 --join TOKEN');
+  output.note('without the package: seedlingd --join TOKEN');
   showNotes(output, created.notes ?? []);
   await warnIfUnreachable(context);
 }

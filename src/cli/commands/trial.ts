@@ -50,8 +50,8 @@ export function addTrialCommands(grove: Command, run: Run): void {
       'after',
       example(
         'seedling-ctl set release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m',
-        'seedling-ctl grove trial --wait',
-        'seedling-ctl grove trial promote',
+        'seedling-ctl trial --wait',
+        'seedling-ctl trial promote',
       ),
     );
   addWaitOptions(trial).action(run(show));
@@ -60,7 +60,7 @@ export function addTrialCommands(grove: Command, run: Run): void {
       .command(step)
       .description(`${steps[step].description} (leader only)`)
       .addOption(new Option('--id <n>', 'refuse unless this is the running trial').argParser(wholeNumber))
-      .addHelpText('after', example(`seedling-ctl grove trial ${step} ${steps[step].shown}`));
+      .addHelpText('after', example(`seedling-ctl trial ${step} ${steps[step].shown}`));
     if (step === 'widen')
       command.argument(
         '[wave...]',

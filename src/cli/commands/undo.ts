@@ -5,6 +5,7 @@ import type { AnswerOf } from '../../operator/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
 import { levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
+import { showBakeTime } from '../durations.ts';
 import { finishChange } from '../finish-change.ts';
 import { example, type Run, withExamples } from '../help.ts';
 import { count, type Output, safe, showNotes, showWarnings } from '../output.ts';
@@ -53,16 +54,16 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl grove revert 12 --dry-run',
-        'seedling-ctl grove revert 12 greeting',
-        'seedling-ctl grove revert 12 --secrets --wait',
+        'seedling-ctl revert 12 --dry-run',
+        'seedling-ctl revert 12 greeting',
+        'seedling-ctl revert 12 --secrets --wait',
       ),
     );
   addPublishOptions(revert).action(run(revertParams));
   grove
     .command('undone')
     .description('changes that members held, and that were lost in a takeover or a restore (leader only)')
-    .addHelpText('after', example('seedling-ctl grove undone'))
+    .addHelpText('after', example('seedling-ctl undone'))
     .action(run(listUndone));
   grove
     .command('dismiss')
@@ -70,7 +71,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
       'accept that the changes of a version stay undone, and that its revoked members are back (leader only)',
     )
     .argument('<hash>', 'of the version, as grove status shows it')
-    .addHelpText('after', example('seedling-ctl grove dismiss 3fa2b1c409de'))
+    .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
     .action(run(dismiss));
 }
 
@@ -103,6 +104,7 @@ async function revertParams(
   showSecretsLeft(output, answer, version);
   if (options.dryRun === true) {
     showConcerned(output, answer);
+    showBakeTime(context);
     showNotes(output, answer.notes ?? []);
     return output.result(answer);
   }

@@ -10,7 +10,7 @@ import { expandHome, readTextFile, safePath } from '../../files/index.ts';
 import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
 import { assert, printable } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { showsValue, withoutEmptyFields } from '../../text/index.ts';
+import { columnsDefault, didYouMean, fitColumns, showsValue, withoutEmptyFields } from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
 import {
@@ -109,7 +109,8 @@ function readCommandLine(argv: readonly string[]): CommandLine {
   const command = daemonCommand()
     .exitOverride()
     .configureOutput({
-      writeOut: (out) => (text += out),
+      writeOut: (out) => (text += fitColumns(out, columnsDefault)),
+      getOutHelpWidth: () => Number.POSITIVE_INFINITY,
       writeErr: (out) => (text += withoutCredentials(out)),
     });
   try {
@@ -173,12 +174,12 @@ function readFile(
     return { settings: parsed.data, warnings: file.warnings.map(describe) };
   const [issue] = file.problems.length === 0 ? (parsed.error?.issues ?? []) : [];
   if (issue?.code === 'unrecognized_keys')
-    values.report([...issue.path, ...issue.keys.slice(0, 1)], noSuchSetting);
+    values.report([...issue.path, ...issue.keys.slice(0, 1)], noSuchSetting(issue.keys));
   else if (issue !== undefined)
     values.report(issue.path, issue.message, issue.path.length === 0 || showsValue(issue));
   const [problem] = file.problems;
   assert(problem !== undefined, 'a refused file has a problem');
-  const rule = issue?.code === 'unrecognized_keys' ? noSuchSetting : issue?.message;
+  const rule = issue?.code === 'unrecognized_keys' ? noSuchSetting(issue.keys) : issue?.message;
   throw new ConfigurationError(describeProblems([withoutSecretLine(problem, text, rule)], path));
 }
 
@@ -208,7 +209,11 @@ function asSettings(value: Json): unknown {
   return { ...given, ...gather(settingRows, (row) => fromFile(row, Reflect.get(given, row.name))) };
 }
 
-const noSuchSetting = `is no setting: there are ${settingRows.map(({ name }) => name).join(', ')}`;
+function noSuchSetting([key = '']: readonly string[]): string {
+  const names = settingRows.map(({ name }) => name);
+  return `is no setting: ${didYouMean(key, names) ?? `there are ${names.join(', ')}`}`;
+}
+
 const shownCharactersMax = 60;
 
 /** `sourceName`: the flag or the variable that contains the setting. */

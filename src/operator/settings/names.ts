@@ -1,7 +1,7 @@
 /** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
 import { printable } from '../../protocol/index.ts';
 import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
-import { type Named, plainLabel } from '../../text/index.ts';
+import { didYouMean, type Named, plainLabel } from '../../text/index.ts';
 import { refuse } from '../errors.ts';
 import { findNamed } from '../schemas.ts';
 
@@ -25,7 +25,8 @@ export class Names {
     const name = this.#groups.get(fold(text));
     if (name !== undefined) return { ok: true, value: name };
     const group = printable(text, nameCharactersMax);
-    return refuse('not_found', `no group is called "${group}": see \`grove group list\``, { group });
+    const next = didYouMean(group, [...this.#groups.values()]) ?? 'see `grove group list`';
+    return refuse('not_found', `no group is called "${group}": ${next}`, { group });
   }
 
   /** The name of a group that the request may make: as the grove spells it, or else as given. */
@@ -62,11 +63,15 @@ export class Names {
   /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
   level(text: string | undefined): Verdict<{ readonly on?: string }, Refusal> {
     if (text === undefined) return { ok: true, value: {} };
-    const group = this.group(text);
-    const found = group.ok ? group : this.member(text);
-    if (found.ok) return { ok: true, value: { on: found.value } };
-    if (found.reason.code !== 'not_found' || group.ok) return found;
-    return refuse('not_found', `${group.reason.message}, and ${found.reason.message}`, { field: 'on' });
+    const group = this.#groups.get(fold(text));
+    if (group !== undefined) return { ok: true, value: { on: group } };
+    const member = this.member(text);
+    if (member.ok) return { ok: true, value: { on: member.value } };
+    if (member.reason.code !== 'not_found') return member;
+    const typed = printable(text, nameCharactersMax);
+    const known = [...this.#groups.values(), ...this.#payload.members.map(({ label }) => label)];
+    const next = didYouMean(typed, known) ?? 'see `group list` and `members`';
+    return refuse('not_found', `no member or group is called "${typed}": ${next}`, { field: 'on' });
   }
 
   /** The named members and the members of the named groups, ascending. */

@@ -1,0 +1,36 @@
+/** Puts the leader's sentences about many members that stand alike into one sentence. */
+import type { RolloutAnswer } from './answers.ts';
+import { groupedMin, labelList } from './output.ts';
+
+type Sentence = RolloutAnswer['sentences'][number];
+type Member = RolloutAnswer['members'][number];
+
+// i[impl ctl.tables]
+/** The leader words ten members at most, and counts the others in a last sentence. A group includes those, so they are counted anew. */
+export function groupedSentences(
+  sentences: readonly Sentence[],
+  members: readonly Member[],
+): readonly Sentence[] {
+  const troubled = members.filter(({ state }) => state !== 'up-to-date');
+  const untold = new Set(troubled);
+  let hasGroup = false;
+  return sentences.flatMap((sentence) => {
+    const member = troubled.find(({ fingerprint }) => fingerprint === sentence.fingerprint);
+    if (member === undefined) {
+      if (!hasGroup || sentence !== sentences.at(-1) || sentence.mood !== 'bad') return sentence;
+      return untold.size === 0 ? [] : { ...sentence, text: `And ${untold.size} more.` };
+    }
+    const alike = troubled.filter(({ text }) => text === member.text);
+    const isFirst = untold.delete(member);
+    if (alike.length < groupedMin) return sentence;
+    if (!isFirst) return [];
+    hasGroup = true;
+    for (const other of alike) untold.delete(other);
+    const isShared = sentence.next === null || alike.every(({ next }) => next === member.next);
+    return {
+      ...sentence,
+      text: `${alike.length} members (${labelList(alike.map(({ label }) => label))}): ${member.text}.`,
+      next: isShared ? sentence.next : `for each, as for ${member.label}: ${sentence.next}`,
+    };
+  });
+}

@@ -1,0 +1,34 @@
+/** Adds the nearest name to the refusal of a param or an app that does not exist. The node does so itself for members and groups. */
+import type { Command } from 'commander';
+import { OperatorError } from '../operator/index.ts';
+import { didYouMean } from '../text/index.ts';
+import { namesFor, placeholdersAt } from './completion.ts';
+import type { CommandContext } from './context.ts';
+import { CtlError } from './exit.ts';
+
+const placeholders = ['app', 'app_param', 'param', 'grove_param'];
+
+// i[impl ctl.nearest-name]
+/** The refusal's details say which argument it is about, and the argument's placeholder which names fit, as for completions. */
+export async function withNearestName(
+  refusal: CtlError,
+  command: Command,
+  { client }: CommandContext,
+): Promise<CtlError> {
+  const { exitCode, code, message, details } = refusal;
+  try {
+    for (const [index, typed] of command.args.entries()) {
+      if (!Object.values(details ?? {}).includes(typed)) continue;
+      const position = { command, operands: command.args.slice(0, index), open: null, values: new Map() };
+      for (const placeholder of placeholdersAt(position).filter((name) => placeholders.includes(name))) {
+        const hint = didYouMean(typed, await namesFor(placeholder, await client(), position));
+        if (hint !== null)
+          return new CtlError(exitCode, code, `${message}; ${hint}`, { cause: refusal, details });
+      }
+    }
+  } catch (error) {
+    // The refusal matters more than a connection that was lost after it.
+    if (!(error instanceof OperatorError)) throw error;
+  }
+  return refusal;
+}

@@ -1,0 +1,171 @@
+/** What the commands print on 80 columns, in a grove with long labels and many members, and what they say of a mistyped name. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import type { Command } from 'commander';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pathOf } from '../../src/cli/command-line.ts';
+import { describeCtl } from '../../src/cli/index.ts';
+import { terminalColumns } from '../../src/cli/output.ts';
+import { readConfiguration } from '../../src/daemon/program/configuration.ts';
+import { columnsOf, fitColumns } from '../../src/text/index.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+const longLabel = 'district-hospital-of-the-northern-coast-maternity-ward-reception';
+const labels = [longLabel, '東京'.repeat(10), ...Array.from({ length: 12 }, (_, at) => `clinic-${at + 1}`)];
+const longValue = `${'many words '.repeat(3)}${'x'.repeat(100)}`;
+const files = {
+  'shop.yaml': 'app: shop\nparams: [{name: banner}]\nfollow: {banner: greeting}',
+  'folow.yaml': 'app: shop\nparams: [{name: banner}]\nfolow: {banner: greeting}',
+  'nmae.yaml': 'app: shop\nparams: [{nmae: banner}]',
+  'baner.yaml': 'app: shop\nparams: [{name: banner}]\nfollow: {baner: greeting}',
+  'memebrs.yaml': 'groups: {north: {memebrs: [clinic-1]}}',
+  'ofice.yaml': 'groups: {north: {members: [ofice]}}',
+  'gruops.yaml': 'gruops: {north: {members: [office]}}',
+};
+let node: OperatorNode;
+
+async function run(line: string, ...more: readonly string[]) {
+  const words = line.split(' ').map((word) => (word in files ? join(node.directory, word) : word));
+  const ended = await ctl(['--data-dir', node.directory, ...words, ...more], { columns: 80 });
+  return { ...ended, text: ended.stdout + ended.stderr };
+}
+
+/** Tokens, invites and paths may be longer than a line. */
+function tooWide(text: string): readonly string[] {
+  return text
+    .split('\n')
+    .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *\/\S+$/.test(line));
+}
+
+async function expectToFit(line: string, ...more: readonly string[]): Promise<string> {
+  const { exitCode, text } = await run(line, ...more);
+  expect({ exitCode, tooWide: tooWide(text) }, `${line}\n${text}`).toEqual({ exitCode: 0, tooWide: [] });
+  return text;
+}
+
+beforeAll(async () => {
+  node = await startNode();
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(node.directory, name), text);
+  await expectToFit('init --label office');
+  for (const label of labels)
+    await expectToFit('invite --group north', createEphemeralIdentity().fingerprint, label);
+  await expectToFit('set greeting', longValue);
+  await expectToFit('set greeting hello --on', longLabel);
+  await expectToFit('apps apply shop.yaml');
+  await expectToFit('token create --group north');
+  await expectToFit('keys authorise', createEphemeralIdentity().fingerprint, longLabel);
+});
+afterAll(() => node.stop());
+
+describe('on 80 columns', () => {
+  // i[verify ctl.columns]
+  it.each([
+    'status',
+    'members',
+    'peers',
+    'rollout',
+    'params',
+    'params --all',
+    'history',
+    'trial',
+    'group list',
+    'token list',
+    'keys list',
+    'standby list',
+    'undone',
+    'audit',
+    'events',
+    'version',
+    'apps list',
+    'apps show shop',
+    'mappings',
+    'revert 2 --dry-run',
+  ])('%s fits', async (line) => {
+    await expectToFit(line);
+  });
+
+  it('the help of every command fits', async () => {
+    const silent = new PassThrough();
+    const below = (command: Command): Command[] => [command, ...command.commands.flatMap(below)];
+    const program = await describeCtl({ stdout: silent, stderr: silent, stdin: silent, env: {} });
+    const helps = await Promise.all(below(program).map((command) => run(`${pathOf(command)} --help`.trim())));
+    expect(helps.flatMap(({ text }) => tooWide(text))).toEqual([]);
+    expect(() => readConfiguration(['--help'], {}, 1)).toThrow(/^Usage(?:.{0,80}(?:\n|$))+$/);
+  });
+
+  // i[verify ctl.tables]
+  it('members begins with labels, and commands accept its fingerprints', async () => {
+    const { stdout } = await run('members');
+    for (const label of labels) expect(stdout).toContain(`\n${label}`);
+    const [, digits = ''] = /^clinic-7 +([0-9a-f]{12}) /m.exec(stdout) ?? [];
+    expect((await run('get greeting --on', digits)).stdout).toBe(`${longValue}\n`);
+  });
+
+  it('status has one sentence for many members that stand alike', async () => {
+    const { stdout } = await run('status');
+    expect(stdout).toContain('\n14 members (clinic-1, clinic-2,');
+    expect(stdout.match(/has not joined|And \d+ more/g)).toEqual(['has not joined']);
+  });
+
+  // i[verify ctl.tables]
+  it('rollout has one row for many members that stand alike', async () => {
+    expect((await run('rollout')).stdout).toMatch(/^14 members {2}.*\n(?: {2}.*\n)* {2}clinic-1, clinic-2,/m);
+  });
+
+  // i[verify ctl.columns]
+  it.each([
+    ['the node has stopped: no answer came in time', 'the node has stopped:\n  no answer came in time'],
+    ['to end the trial run `trial abort --id 7` there', 'to end the trial run\n  `trial abort --id 7` there'],
+    [
+      'next: seedling-ctl rename a "Clinic 7, Nelson", and wait',
+      'next:\n  seedling-ctl rename a "Clinic 7, Nelson",\n  and wait',
+    ],
+    ['  cat a-long-file-name | seedling-ctl set motd -', '  cat a-long-file-name | seedling-ctl set motd -'],
+    ['reached  nobody has ever dialled this node', 'reached  nobody has ever dialled this\n         node'],
+    [`\u001b[1m${'a '.repeat(19)}ab\u001b[0m`, `\u001b[1m${'a '.repeat(19)}ab\u001b[0m`],
+  ])('keeps the commands and clauses of %j whole', (text, fitted) => {
+    expect(fitColumns(text, 40)).toBe(fitted);
+  });
+
+  it('the width is that of COLUMNS, of the terminal, or 80', () => {
+    expect([terminalColumns('200', 120), terminalColumns('x', 120), terminalColumns('', 0)]).toEqual([
+      200, 120, 80,
+    ]);
+  });
+});
+
+// i[verify ctl.nearest-name]
+it.each([
+  ['set greeting hi --on nroth', 'north'],
+  ['set greeting hi --try-on nroth', 'north'],
+  ['group remove nroth clinic-1', 'north'],
+  ['revoke clinci-7', 'clinic-7'],
+  ['get greting', 'greeting'],
+  ['unset greting', 'greeting'],
+  ['apps show shpo', 'shop'],
+  ['apps param set shop baner x', 'banner'],
+  ['events --folow', '--follow'],
+  ['set greeting --wiat', '--wait'],
+  ['apps apply folow.yaml', 'follow'],
+  ['apps apply nmae.yaml', 'name'],
+  ['apps apply baner.yaml', 'banner'],
+  ['apply memebrs.yaml', 'members'],
+  ['apply gruops.yaml', 'groups'],
+  ['apply ofice.yaml', 'office'],
+])('%s gets one message, which suggests %s', async (line, meant) => {
+  const { exitCode, text } = await run(line);
+  expect(exitCode).not.toBe(0);
+  expect(tooWide(text)).toEqual([]);
+  expect(text.replaceAll(/\n +/g, ' ')).toMatch(new RegExp(`^error: .*did you mean ${meant}\\?.*\n$`));
+});
+
+// i[verify ctl.bake-repeated]
+it.each([
+  ['10', 'bake time: 10 seconds (for minutes, write --bake 10m)\n'],
+  ['1h30m', 'bake time: 90 minutes\n'],
+])('--bake %s is repeated in words', async (time, line) => {
+  expect(await expectToFit('set motd hi --try-on office --dry-run --bake', time)).toContain(line);
+});
