@@ -31,7 +31,7 @@ export function dueDefinition(
 }
 
 // g[impl signed.tried]
-/** `[definitionParam]` when the app's definition after this decision is one of a trial. A refused one leaves that as it was. */
+/** `[definitionParam]` when the app's definition after this decision is one of a trial. After a refusal the running definition keeps its mark. */
 export function triedDefinition(
   assignment: Assignment | null,
   row: AppRow,

@@ -14,7 +14,7 @@ export function checkedAssignments(apps: AppStore, assigned: readonly Assignment
   return assigned.flatMap(({ app }) => (apps.app(app)?.definition.confirm?.command ? [paramOfApp(app)] : []));
 }
 
-/** The longest time until an accepted definition is judged. The store counts it for those that are taken. */
+/** The longest time until an accepted definition is judged. `AppSafetyRow.takesMs` covers taken definitions. */
 export function takesMsOf(apps: AppStore, assigned: readonly Assignment[]): number {
   let [longestMs, preparesMs] = [0, 0];
   for (const { app, definition } of assigned.filter((one) => one.is === 'accepted')) {

@@ -95,7 +95,7 @@ export function redefineApp(
   };
 }
 
-/** Without the values that came from the grove or will, so that none of them stands in the way of a signed definition. */
+/** Leaves out the values of followed params. The grove supplies them again, so they cannot make a signed definition unfit. */
 function withOwnValues(app: HeldApp, { follow }: AppDefinition): HeldApp {
   const followed = { ...app.definition.follow, ...follow };
   const values = Object.entries(app.values).map(([name, held]) => [

@@ -43,6 +43,7 @@ describe('a source that was not provided', () => {
       'paramActuator/app/removeApp',
       'paramActuator/app/runOperation',
       'paramActuator/app/stopLeftovers',
+      'paramActuator/offerDefinitions',
       'paramActuator/registry',
       'probes',
       'readKeptGrove',

@@ -248,7 +248,7 @@ describe('a full disk', () => {
 
   // g[verify store.disk-full]
   it('refuses events whole as well', () => {
-    const store = openStore({ directory: directory.path, databaseBytesMax: 256 * 1024 });
+    const store = openStore({ directory: directory.path, databaseBytesMax: 384 * 1024 });
     const events = Array.from({ length: 3 }, (_, index) =>
       event(index + 2, { data: { text: 'x'.repeat(100_000) } }),
     );
