@@ -169,7 +169,7 @@ describe('joining a grove', () => {
     await leader.set('greeting', 'x'.repeat(60_000));
     await leader.set('farewell', 'x'.repeat(60_000));
     // Room for the empty tables, but not for these values.
-    const joiner = grove.node(2, { directory: grove.directory(), databaseBytesMax: 280_000 });
+    const joiner = grove.node(2, { directory: grove.directory(), databaseBytesMax: 304_000 });
     await leader.change({ kind: 'invite', member: joiner.member });
     expect(await joiner.join(leader)).toMatchObject({
       ok: false,

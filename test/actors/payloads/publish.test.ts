@@ -112,7 +112,7 @@ describe('a leader', () => {
   it('a payload that the leader’s store rejects is never sent to peers', async () => {
     const directory = grove.directory();
     const [leader, member] = (await grove.formed(2, (number) =>
-      number === 1 ? { directory, databaseBytesMax: 300_000 } : {},
+      number === 1 ? { directory, databaseBytesMax: 324_000 } : {},
     )) as [TestNode, TestNode];
     const sent: string[] = [];
     leader.transport.onSend = (line) => sent.push(Buffer.from(line).toString('utf8'));
