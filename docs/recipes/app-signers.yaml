@@ -4,6 +4,7 @@
 # Needs: your public keys below, and a higher serial number with each change
 app: signers
 user: root
+tell_leader: true
 render:
   - target: /etc/seedling/app-signers
     mode: "0644"

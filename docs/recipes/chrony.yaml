@@ -6,6 +6,7 @@
 #   sudo seedling-ctl apps apply chrony.yaml
 app: chrony
 user: root
+tell_leader: true
 params:
   - name: server
     description: address or name of the time server
@@ -30,3 +31,4 @@ confirm:
     - -c
     - chronyc -N -c sources | awk -F, '$3 == ENVIRON["PARAM_SERVER"] && $6 != 0 {found = 1} END {exit !found}'
   within: 2m
+  every: 1m

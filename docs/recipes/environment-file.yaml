@@ -8,6 +8,7 @@
 #   sudo seedling-ctl apps apply environment-file.yaml
 app: reporter
 user: root
+tell_leader: true
 params:
   - {name: report-to, kind: email, required: true}
   - {name: api-token, kind: password}
@@ -36,3 +37,4 @@ confirm:
   command: [systemctl, is-active, reporter.service]
   for: 10s
   within: 30s
+  every: 1m

@@ -9,6 +9,7 @@
 #   sudo seedling-ctl apps apply nftables.yaml
 app: firewall
 user: root
+tell_leader: true
 params:
   - {name: admin-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}
   - {name: grove-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}
@@ -52,4 +53,10 @@ on_first_undo:
   - |
     nft flush ruleset
     if test -e /etc/nftables.conf; then nft -f /etc/nftables.conf; else systemctl disable --quiet nftables; fi
-confirm: {link: true, for: 5s, within: 1m}
+confirm:
+  # Debian's own rules have this chain too, with another policy.
+  command: [sh, -c, 'nft list chain inet filter input | grep -q "policy drop"']
+  link: true
+  for: 5s
+  within: 1m
+  every: 1m

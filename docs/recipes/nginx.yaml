@@ -10,6 +10,7 @@
 #   sudo seedling-ctl apps apply nginx.yaml
 app: nginx
 user: root
+tell_leader: true
 params:
   - name: name
     description: the site's name in DNS
@@ -63,3 +64,4 @@ confirm:
     - curl -fksS -m 5 -o /dev/null --resolve "$PARAM_NAME:443:127.0.0.1" "https://$PARAM_NAME/"
   for: 5s
   within: 30s
+  every: 1m

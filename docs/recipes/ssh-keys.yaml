@@ -4,6 +4,7 @@
 # Needs: your public keys below. They are not a param, because a stolen leader could then choose them.
 app: ssh-keys
 user: root
+tell_leader: true
 prepare:
   command:
     - sh
@@ -31,3 +32,4 @@ confirm:
   command: [ssh-keyscan, localhost]
   for: 2s
   within: 30s
+  every: 1m

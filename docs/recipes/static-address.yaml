@@ -12,6 +12,7 @@
 #   sudo seedling-ctl apps apply static-address.yaml
 app: static-address
 user: root
+tell_leader: true
 params:
   - {name: interface, required: true, pattern: '[a-z][A-Za-z0-9._-]*'}
   - {name: address, description: with the length of its prefix, required: true, pattern: '[0-9.]+/[0-9]+'}
@@ -63,3 +64,4 @@ confirm:
   link: true
   for: 10s
   within: 2m
+  every: 1m

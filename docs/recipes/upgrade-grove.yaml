@@ -5,6 +5,7 @@
 # leader could then choose the package.
 app: upgrade-grove
 user: root
+tell_leader: true
 prepare:
   command:
     - sh
@@ -170,3 +171,4 @@ on_change:
   timeout_ms: 3600000
 confirm:
   command: [sh, -ec, '. /var/lib/grove-upgrade/wanted; is_installed']
+  every: 1m

@@ -13,6 +13,7 @@
 #   sudo seedling-ctl apps apply wireguard.yaml
 app: wireguard
 user: root
+tell_leader: true
 params:
   - {name: endpoint, description: address and port of the server, required: true, pattern: '[A-Za-z0-9.\[\]:-]+:[0-9]+'}
   - {name: server-key, description: public key of the server, required: true, pattern: '[A-Za-z0-9+/]{43}='}
@@ -61,3 +62,4 @@ confirm:
   link: true
   for: 5s
   within: 1m
+  every: 1m
