@@ -49,7 +49,12 @@ const steps = [
   {
     title: 'passwords and values through every template helper',
     script: vitest,
-    options: ['run', 'test/daemon/secrets-hidden', 'test/apps/template-readers'],
+    options: [
+      'run',
+      'test/daemon/secrets-hidden',
+      'test/daemon/reasons-hidden',
+      'test/apps/template-readers',
+    ],
     env: { SECRET_RUNS: '25', TEMPLATE_VALUES: '5000' },
   },
   {

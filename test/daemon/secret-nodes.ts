@@ -22,8 +22,8 @@ export async function operatedNode(options: Partial<NodeOptions> = {}) {
     return stdout + stderr;
   };
   const json = async (...words: readonly string[]) => JSON.parse((await attempt('--json', ...words)).stdout);
-  const { control, fingerprint, listening, close } = node;
-  return { dataDir, control, fingerprint, listening, close, attempt, run, json };
+  const { control, system, fingerprint, listening, close } = node;
+  return { dataDir, control, system, fingerprint, listening, close, attempt, run, json };
 }
 
 /** A leader `office`, and members of these labels. */

@@ -84,3 +84,48 @@ it('finds a leader that vouches for a site that died while its hub restarted', (
     'calls n2 up to date, which has been cut off for minutes',
   ]);
 });
+
+const watchedService: Plan = [
+  { do: 'publish', name: 'release', value: 'one', at: 0 },
+  { do: 'service', node: 2, link: false, watched: true, at: 2_000 },
+];
+
+it('finds a member that takes a failed health check for a good one', () => {
+  const dying: Plan = [
+    ...watchedService,
+    { do: 'service-fault', node: 2, part: 'health', ms: 240_000, at: 20_000 },
+    { do: 'publish', value: 'two', at: 230_000 },
+  ];
+  const ports: Mistakes['ports'] = (_node, given) => {
+    const changes: typeof given.changes = {
+      ...given.changes,
+      confirm: (request, { done }) =>
+        given.changes.confirm(request, { done: (outcome) => done({ ...outcome, failure: null }) }),
+    };
+    return { ...given, changes };
+  };
+  expect(found(rightly, undefined, { plan: dying })).toEqual([]);
+  expect(found(rightly, { ports }, { plan: dying })).toEqual([
+    'calls n2 up to date, whose service has been dead for minutes',
+  ]);
+});
+
+it('finds a leader that overlooks a refused definition', () => {
+  const mistyped: Plan = [
+    ...watchedService,
+    { do: 'service-file', node: 2, refused: true, at: 20_000 },
+    { do: 'service-file', node: 2, refused: false, at: 100_000 },
+  ];
+  const overlooking = (verdicts: GroveVerdicts) => {
+    const members = verdicts.members.map((member) =>
+      member.evidence.heard?.report.problems.includes('definition-refused')
+        ? { ...member, verdict: { ...member.verdict, state: 'up-to-date' as const } }
+        : member,
+    );
+    return { ...verdicts, members };
+  };
+  expect(found(rightly, undefined, { plan: mistyped })).toEqual([]);
+  expect(found(overlooking, undefined, { plan: mistyped })).toEqual([
+    'calls n2 up to date, although the definition of service was refused',
+  ]);
+});

@@ -1,10 +1,12 @@
 /**
  * Checks the leader's verdicts against the nodes themselves. A member that is called up to date held that payload, and
  * its apps those values, when it made its report. A wait for a version succeeds only when that is so for every member
- * that was heard at the publish. A member without a way to the leader is not called up to date for long.
+ * that was heard at the publish. A member with a refused definition is not up to date. Neither is, for long, a member
+ * without a way to the leader, or one whose watched service is dead.
  */
 import { verdictsOf } from '../../../actors/index.ts';
 import type { GroveVerdicts } from '../../protocol/index.ts';
+import { serviceOf } from '../plan/service-deeds.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
@@ -82,6 +84,7 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
         if (truth?.hash !== hash)
           return `calls ${name} up to date, which did not report ${seq} while it held it`;
         if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
+        if (isLongDead(world, fp)) return `calls ${name} up to date, whose service has been dead for minutes`;
       } else if (verdicts.isThrough && publish.heard.has(fp) && !followed.has(`${fp} ${hash}`)) {
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
@@ -143,7 +146,16 @@ function heardNow(world: World, { members }: GroveVerdicts): Set<string> {
   return new Set(heard.map(({ fp }) => fp));
 }
 
+function isLongDead(world: World, fingerprint: string): boolean {
+  const node = world.byFingerprint(fingerprint);
+  const outage = node && serviceOf(node)?.outage;
+  return outage != null && world.time.now > outage.fromMs + unnoticedMsMax && world.time.now < outage.untilMs;
+}
+
 function truthOf(node: SimulatedNode): Truth {
+  const [refused] = node.refusedFiles;
+  if (refused !== undefined)
+    return { hash: node.onDisk?.hash, wrong: `the definition of ${refused.app} was refused` };
   return { hash: node.onDisk?.hash, wrong: node.hasApps ? firstWrong(node) : null };
 }
 

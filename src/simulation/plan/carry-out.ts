@@ -179,6 +179,7 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
     case 'service':
     case 'service-fault':
     case 'service-edit':
+    case 'service-file':
     case 'service-restored':
       carryOutOnService(world, node, action);
       return;

@@ -14,11 +14,13 @@ export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as
 
 export type ServiceDeed = {
   readonly node: number;
-} /** Applies the app. `broken`: with a wrong template and a command that always fails. */ & (
-  | { readonly do: 'service'; readonly link: boolean; readonly broken?: boolean }
+} /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */ & (
+  | { readonly do: 'service'; readonly link: boolean; readonly broken?: boolean; readonly watched?: boolean }
   /** This command, or every write of the app's files and journal, fails for a while. */
   | { readonly do: 'service-fault'; readonly part: (typeof serviceParts)[number]; readonly ms: number }
   | { readonly do: 'service-edit' }
+  /** Somebody mistypes the app's definition file, or corrects it, and the node reads it. */
+  | { readonly do: 'service-file'; readonly refused: boolean }
   /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
   | { readonly do: 'service-restored'; readonly newMachine: boolean }
 );
@@ -30,9 +32,16 @@ const time = z
 const ofNode = { at: time, node: z.int().min(0).max(1_000_000) };
 
 export const serviceSchemas = [
-  z.strictObject({ ...ofNode, do: z.literal('service'), link: z.boolean(), broken: z.boolean().optional() }),
+  z.strictObject({
+    ...ofNode,
+    do: z.literal('service'),
+    link: z.boolean(),
+    broken: z.boolean().optional(),
+    watched: z.boolean().optional(),
+  }),
   z.strictObject({ ...ofNode, do: z.literal('service-fault'), part: z.enum(serviceParts), ms: time }),
   z.strictObject({ ...ofNode, do: z.literal('service-edit') }),
+  z.strictObject({ ...ofNode, do: z.literal('service-file'), refused: z.boolean() }),
   z.strictObject({ ...ofNode, do: z.literal('service-restored'), newMachine: z.boolean() }),
 ] as const;
 
@@ -44,6 +53,9 @@ export interface Service {
   readonly healthy: Set<string>;
   /** When the fault of each part ends. */
   readonly faults: Map<string, number>;
+  /** The last time in which a watched service could pass no health check. */
+  outage?: { readonly fromMs: number; readonly untilMs: number };
+  isWatched?: boolean;
 }
 
 const services = new WeakMap<SimulatedNode, Service>();
@@ -56,10 +68,17 @@ export function carryOutOnService(world: World, node: SimulatedNode, deed: Servi
   const service = services.get(node) ?? addService(world, node);
   switch (deed.do) {
     case 'service':
+      service.isWatched = deed.watched === true;
       node.askApp(serviceApp, { what: 'apply', definition: definitionOf(deed) });
       return;
     case 'service-fault':
       service.faults.set(deed.part, world.time.now + deed.ms);
+      if (deed.part === 'health' && service.isWatched)
+        service.outage = { fromMs: world.time.now, untilMs: world.time.now + deed.ms };
+      return;
+    case 'service-file':
+      node.refusedFiles = deed.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
+      node.process?.system.reportRefusedFiles?.(node.refusedFiles);
       return;
     case 'service-edit':
       node.files.write(serviceFiles[0], 'edited');
@@ -99,7 +118,11 @@ function addService({ time: clock }: World, node: SimulatedNode): Service {
   return service;
 }
 
-function definitionOf({ link, broken = false }: Extract<ServiceDeed, { do: 'service' }>): AppDefinition {
+function definitionOf({
+  link,
+  broken = false,
+  watched,
+}: Extract<ServiceDeed, { do: 'service' }>): AppDefinition {
   const command = (program: string) => ({ command: [program], timeout_ms: 5_000, working_directory: null });
   const template = broken ? 'wrong {{release}}' : '{{release}}';
   return {
@@ -116,6 +139,12 @@ function definitionOf({ link, broken = false }: Extract<ServiceDeed, { do: 'serv
     on_first_undo: command('stop'),
     signal: null,
     restart: null,
-    confirm: { command: command('health'), link, for_ms: 0, within_ms: 1_000 },
+    confirm: {
+      command: command('health'),
+      link,
+      for_ms: 0,
+      within_ms: 1_000,
+      ...(watched && { every_ms: 10_000 }),
+    },
   };
 }

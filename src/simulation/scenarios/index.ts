@@ -39,7 +39,7 @@ import { patientThief, removedAsksOn } from './removals.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
-import { secondFaults } from './services.ts';
+import { secondFaults, unwellServices } from './services.ts';
 import { signedApps } from './signed-apps.ts';
 import { tokensEnd } from './tokens.ts';
 import { groupsAndTrials, trialEvidence } from './trials.ts';
@@ -90,6 +90,7 @@ export const scenarios: readonly Scenario[] = [
   memberAway,
   undoAtEveryStep,
   secondFaults,
+  unwellServices,
   fullDisks,
   slowDisks,
   ...leaderChanges,

@@ -1,4 +1,4 @@
-/** A scenario in which changes of a service meet a second fault. */
+/** Scenarios in which a service meets several faults at once. */
 import type { Action } from '../plan/index.ts';
 import { serviceParts } from '../plan/service-deeds.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
@@ -29,6 +29,33 @@ export const secondFaults: Scenario = {
       for (let count = 1 + random.below(2); count > 0; count -= 1)
         plan.push(...someFault(random, site.node, moment()));
     }
+    return { plan, sites: { hubs: [1] } };
+  },
+};
+
+export const unwellServices: Scenario = {
+  name: 'apps-unwell',
+  about:
+    'A watched service dies for minutes and a definition file is mistyped, while nodes crash and other values are published.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const node = nodes - 1;
+    const moment = () => random.between(20 * second, 280 * second);
+    const [off, offAt, typoAt] = [random.pick([0, 1, node]) ?? 0, moment(), moment()];
+    const typist = random.pick([1, node]) ?? 1;
+    const plan = [
+      ...at(0, { do: 'publish', name: 'release', value: 'the first' }),
+      ...at(second, { do: 'service', node, link: false, watched: true }),
+      ...at(40 * second, { do: 'service-fault', node, part: 'health', ms: 240 * second }),
+      ...at(typoAt, { do: 'service-file', node: typist, refused: true }),
+      ...at(typoAt + 10 * second, { do: 'publish', value: 'beside the typo' }),
+      ...at(typoAt + 40 * second, { do: 'service-file', node: typist, refused: false }),
+      ...at(offAt, { do: 'crash', node: off }),
+      ...at(offAt + 5 * second, { do: 'start', node: off }),
+      ...at(260 * second, { do: 'publish', value: 'beside the outage' }),
+      ...at(330 * second, { do: 'publish', name: 'release', value: 'the second' }),
+    ];
     return { plan, sites: { hubs: [1] } };
   },
 };

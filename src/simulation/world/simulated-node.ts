@@ -10,6 +10,7 @@ import {
   type GrovePorts,
   type GroveSystem,
   type OperatorRequest,
+  type RefusedFile,
   type SettledRequest,
   shareKeys,
 } from '../../../actors/index.ts';
@@ -114,6 +115,8 @@ export class SimulatedNode {
   hasApps = false;
   /** Duration, exit code and output of simulated commands, by app name. `hookManner` applies to all other apps. */
   readonly manners = new Map<string, SimulatedHooks['manner']>();
+  /** The mistyped definition files on the machine. */
+  refusedFiles: readonly RefusedFile[] = [];
   hookManner: SimulatedHooks['manner'] = () => ({});
   /** As `manners`, for apps that fail on a bad value. These failures go on after the plan's faults have ended. */
   readonly judges = new Map<string, SimulatedHooks['manner']>();
@@ -210,6 +213,7 @@ export class SimulatedNode {
       if (type.startsWith('grove.')) world.happened(this, { type, ...data } as GroveEvent);
       return true;
     });
+    if (this.refusedFiles.length > 0) system.reportRefusedFiles?.(this.refusedFiles);
     // Ends with the clock of the process.
     shareKeys({ system, store: this.store, clock, ownFingerprint: fingerprint });
     world.noted(this, 'started', `start ${this.starts}`);
