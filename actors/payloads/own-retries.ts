@@ -1,7 +1,7 @@
 /** Finds the leader's requests to retry that are new to this node. The commit of their payload stores their effect too. */
 import { hasSomethingToRetry } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
-import { askedBy, retriesMax, retryId } from '../../src/protocol/index.ts';
+import { askedBy, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
@@ -43,13 +43,14 @@ export function ownRetries(
 }
 
 // g[impl retry.scope]
-/** A request for a param names the apps that follow it and do not run with its value. */
+/** A request for a param names the app whose signed definition it is, or the apps that follow it and lack its value. */
 function names(
   { app, param }: Retry,
   { definition: { name }, toldGeneration }: AppRow,
   apps: AppStore,
 ): boolean {
   if (param === undefined) return app === undefined || app === name;
+  if (param === paramOfApp(name)) return true;
   const untold = apps.values(name).filter(({ generation }) => generation > toldGeneration);
   return apps
     .mappingsOf(name)

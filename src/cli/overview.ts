@@ -59,7 +59,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
   [
     'Configure programs on this machine',
     [
-      ['apps', 'define, show and run the apps of this node'],
+      ['apps', 'define and run apps here, or list those of all members'],
       ['map', 'let an app param follow a param of the grove'],
       ['unmap', 'stop following a param of the grove'],
       ['mappings', 'list the app params that follow the grove'],

@@ -25,6 +25,7 @@ import type {
 } from '../protocol/types.ts';
 import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
+import type { FleetControl } from './fleet-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 import type { TrialControl, TrialState } from './trial-control.ts';
 
@@ -340,6 +341,7 @@ export interface NodeControl extends TrialControl {
   readonly apps: AppsControl;
   /** Absent from controls that were written for an earlier release. */
   readonly changes?: ChangeControl;
+  readonly fleet?: FleetControl;
   /** Absent from controls that were written for an earlier release. */
   readonly recoveryKey?: RecoveryKeyControl;
   status(): GroveStatus;

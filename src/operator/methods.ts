@@ -6,6 +6,7 @@ import { type MethodName, roleNeededFor } from './contract/methods.ts';
 import { refuse } from './errors.ts';
 import { appsMethods } from './handlers/apps.ts';
 import { eventsMethods } from './handlers/events.ts';
+import { fleetMethods } from './handlers/fleet.ts';
 import { groveMethods } from './handlers/grove.ts';
 import { inviteMethods } from './handlers/invite.ts';
 import { keysMethods } from './handlers/keys.ts';
@@ -26,6 +27,7 @@ const handlers: { readonly [Name in MethodName]: Method } = byName([
   ...eventsMethods,
   ...keysMethods,
   ...groveMethods,
+  ...fleetMethods,
   ...inviteMethods,
   ...settingsMethods,
   ...settingsFileMethods,

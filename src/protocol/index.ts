@@ -53,6 +53,7 @@ export { editedGroups, joining } from './levels/level-members.ts';
 export * from './levels/level-rules.ts';
 export * from './levels/level-secrets.ts';
 export * from './levels/member-values.ts';
+export * from './levels/narrowed.ts';
 export * from './levels/places.ts';
 export * from './limits.ts';
 export * from './payload/draft-payload.ts';

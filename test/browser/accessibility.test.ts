@@ -37,6 +37,7 @@ const views: readonly { view: string; shows: string; unfold?: string; dialogs: r
     unfold: 'History of greeting',
     dialogs: variations('Change greeting', 'Change several…'),
   },
+  { view: 'apps', shows: '.card.fleet', dialogs: [] },
   { view: 'history', shows: '[data-version]', dialogs: [] },
   {
     view: 'node',

@@ -156,7 +156,12 @@ it('a member that was lost after the awaited version fails the wait, although a 
 it('an undo ends the wait at once', async () => {
   await fail(westport, { confirm: { command: ['/bin/healthy'], for: '5s', within: '20s' } });
   expect((await run('grove rollout --timeout 3600')).exitCode).toBe(4);
-  expect((await run('set greeting bad --timeout 3600')).exitCode).toBe(4);
+  // Setting the value again is a retry, which the member undoes too.
+  const { seq } = node.own;
+  const waiting = run('set greeting bad --timeout 3600');
+  await expect.poll(() => node.own.seq, { timeout: 20_000 }).toBe(seq + 1);
+  settle();
+  expect((await waiting).exitCode).toBe(4);
 });
 
 // g[verify report.change]

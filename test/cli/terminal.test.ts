@@ -65,6 +65,9 @@ describe('on 80 columns', () => {
   it.each([
     'status',
     'members',
+    'members office',
+    'apps fleet',
+    'apps fleet shop',
     'peers',
     'rollout',
     'params',
@@ -143,6 +146,7 @@ it.each([
   ['set greeting hi --try-on nroth', 'north'],
   ['group remove nroth clinic-1', 'north'],
   ['revoke clinci-7', 'clinic-7'],
+  ['members clinci-7', 'clinic-7'],
   ['get greting', 'greeting'],
   ['unset greting', 'greeting'],
   ['apps show shpo', 'shop'],

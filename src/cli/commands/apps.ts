@@ -15,6 +15,7 @@ import { fields, safe, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
+import { addFleetCommand } from './fleet.ts';
 import { valueHelp } from './params.ts';
 import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
@@ -62,6 +63,7 @@ export function addAppsCommands(program: Command, run: Run): void {
     )
     .action(run(createApp));
   addDeclaredAppCommands(apps, run);
+  addFleetCommand(apps, run);
   addReadingCommands(apps, run);
   addChangingCommands(apps, run);
   addSignCommand(apps, run);

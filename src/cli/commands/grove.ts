@@ -18,6 +18,7 @@ import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
 import { count, fields, named, safe, short, showNotes, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
+import { showMember } from './fleet.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
 /** Every change can be made conditional, or hurried past the wait after a start. */
@@ -102,8 +103,13 @@ export function addGroveCommands(grove: Command, run: Run): void {
 export function addMembersCommand(parent: Command, run: Run): void {
   const command = parent
     .command('members')
-    .description('the members of the grove, their groups, and how each stands');
-  withExamples(command, '').action(run(members));
+    .description('the members of the grove, their groups, and how each stands')
+    .argument('[member]', 'show this member with its apps, addresses and host name');
+  withExamples(command, '', 'clinic-7').action(
+    run((context: CommandContext, name: string | undefined) =>
+      name === undefined ? members(context) : showMember(context, name),
+    ),
+  );
 }
 
 /** How every command names a member. */

@@ -24,6 +24,7 @@ import { awaitMembers } from './await-members.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources } from './control-sources.ts';
+import { fleetControl } from './fleet-control.ts';
 import {
   connectedPeers,
   currentPayload,
@@ -59,6 +60,7 @@ export function createNodeControl(parts: ControlSources): NodeControl {
     ownFingerprint: parts.ownFingerprint,
     apps: createAppsControl(parts),
     changes: changeControl(parts),
+    fleet: fleetControl(parts),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),

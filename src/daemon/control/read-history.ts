@@ -7,11 +7,10 @@ import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
 import { describeRetry, diffPayloads, listChanges, payloadView, retryOf } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { entryReader, setAsideEntry } from './history-cache.ts';
+import { turnsOn } from './turns.ts';
 
 const limitDefault = 20;
 const limitMax = 200;
-/** Reading pauses after this time, so that the event loop can run. One payload of full size takes less. */
-const turnMsMax = 8;
 
 export interface HistoryWanted {
   readonly limit?: number;
@@ -30,17 +29,12 @@ export async function readHistory(
     const message = store.messageOf(stored.version.hash);
     return { ...entryOf(stored, before), ...(message === null ? {} : { message }) };
   });
-  let turnBeganMs = clock.monotonicMs();
-  const isTurnOver = () => clock.monotonicMs() - turnBeganMs >= turnMsMax;
-  const pause = async () => {
-    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), 0));
-    turnBeganMs = clock.monotonicMs();
-  };
+  const turns = turnsOn(clock);
   while (entries.length < most) {
     const entry = entryBefore(entries.at(-1)?.seq ?? beforeSeq);
     if (entry === null) break;
     entries.push(entry);
-    if (isTurnOver()) await pause();
+    if (turns.isOver()) await turns.pause();
   }
   const aside: HistoryEntry[] = [];
   const heads = store.setAsideHeads();
@@ -50,7 +44,7 @@ export async function readHistory(
       untilSeq >= (entries.at(-1)?.seq ?? 0) && untilSeq < (beforeSeq ?? Number.POSITIVE_INFINITY);
     const entry = isOnPage ? setAsideEntry(store, head, heads[index + 1], entryOf) : null;
     if (entry !== null) aside.push({ ...entry, actor: null, set_aside_by: untilSeq, hash });
-    if (isTurnOver()) await pause();
+    if (turns.isOver()) await turns.pause();
   }
   // One query for all publishers, because each query reads the whole event log.
   const publishers = store.publishers(entries.at(-1)?.seq ?? 0, entries[0]?.seq ?? 0);

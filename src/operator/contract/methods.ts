@@ -9,10 +9,11 @@ import * as z from 'zod';
 import { appDefinitionSchema } from '../../apps/definition-schema.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
 import type { ChangeProgress } from '../../protocol/gossip/change-progress.ts';
-import { paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
+import { membersMax, paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
+import type { Fleet } from '../fleet-control.ts';
 import { auditLinesMax, debugSecondsMax, historyEntriesMax } from '../limits.ts';
 import { type Role, roles } from '../roles.ts';
 import {
@@ -95,6 +96,7 @@ import type {
   Scheduled,
   ServerStatus,
   ShownApp,
+  ShownMember,
   StoredPayload,
   TakenOver,
   TokenCreated,
@@ -269,6 +271,24 @@ export const contract = {
   // Members
   /** The members of the version in force. */
   '/grove/members': { role: 'read', paged: true, params: none, result: result<readonly ListedMember[]>() },
+  /** One member: how it stands, its apps, its addresses and its host name. */
+  '/grove/members/show': {
+    role: 'read',
+    params: () => z.strictObject({ member: nameSchema }),
+    result: result<ShownMember>(),
+  },
+  /** On the leader: the apps of all members, counted by state and running value. Each app has one page of its members. */
+  '/grove/apps': {
+    role: 'read',
+    paged: 'apps',
+    params: () =>
+      z.strictObject({
+        app: paramNameSchema.optional(),
+        members_limit: countSchema(0, membersMax).default(25),
+        members_offset: countSchema(0, membersMax).default(0),
+      }),
+    result: result<Fleet>(),
+  },
   /** The fingerprints of revoked members, and their labels in lower case. */
   '/grove/members/revoked': {
     role: 'read',

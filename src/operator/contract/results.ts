@@ -9,6 +9,7 @@ import type {
   ParamStatus,
   PeerStatus,
 } from '../control.ts';
+import type { MemberApps } from '../fleet-control.ts';
 import type { Role } from '../roles.ts';
 import type { LevelParam, NamedMember, Published } from '../settings/types.ts';
 
@@ -157,6 +158,10 @@ export interface MemberProgress
 export interface ListedMember extends NamedMember, Partial<MemberProgress> {
   /** Absent for a member without groups. */
   readonly groups?: readonly string[];
+}
+
+export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {
+  readonly addresses: readonly string[];
 }
 
 export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}

@@ -1,10 +1,11 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. */
 import { describeRetry } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, RetryScope, Verdict } from '../../protocol/types.ts';
-import { naturalOrder } from '../../text/index.ts';
+import { didYouMean, naturalOrder } from '../../text/index.ts';
 import { type Caller, change, numbered } from '../change.ts';
 import type { RetriedMembers } from '../change-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
+import { type Refused, refuse } from '../errors.ts';
 import { someOf } from './change-effects.ts';
 import { Names } from './names.ts';
 import { type PublishOptions, withNotes } from './publish.ts';
@@ -22,9 +23,25 @@ export async function retryApps(
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
   if (!level.ok) return level;
+  const unknown = app === undefined || options.force === true ? null : await refuseUnknownApp(call, app);
+  if (unknown !== null) return unknown;
   const scope = { ...(app !== undefined && { app }), ...level.value };
   const members = (await call.control.changes?.retried(scope)) ?? nobody;
   return publishRetry(call, held.value, scope, members, options);
+}
+
+/** Refuses a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
+export async function refuseUnknownApp({ control }: Caller, app: string): Promise<Refused | null> {
+  const fleet = await control.fleet?.apps({ members_limit: 0, members_offset: 0 }, false);
+  if (fleet?.ok !== true) return null;
+  const { apps, gaps } = fleet.value;
+  const mayExist = apps.some((one) => one.app === app || 'refused' in one.states);
+  if (mayExist || gaps.some(({ cause }) => cause !== 'without')) return null;
+  const known = apps.map((one) => one.app);
+  return refuse(
+    'not_found',
+    `no member reports an app ${app}: ${didYouMean(app, known) ?? 'see `apps fleet`'}`,
+  );
 }
 
 // i[impl settings.set-again]

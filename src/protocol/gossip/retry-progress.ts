@@ -9,6 +9,7 @@ import type { ReportFacts, Retry } from '../types.ts';
 import type { ChangeProgress, GroveNow } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
+import { isInTrouble, listedAppsOf } from './report-apps.ts';
 import { type AppTrouble, detailsOf, failsApartFrom, troubleParamsMax } from './report-details.ts';
 
 /** The member is known to run a program that only forwards a request to retry. */
@@ -83,6 +84,10 @@ export function troublesToRetry(
     .filter((trouble) => app === undefined || trouble.app === app)
     .map(({ code }) => code);
   if (app !== undefined && codes.length > 0) return codes;
+  const list = listedAppsOf(report);
+  const listed = list?.apps.find((one) => one.app === app);
+  if (listed !== undefined) return listed.state === 'waiting' || isInTrouble(listed) ? ['unnamed'] : [];
+  if (app !== undefined && list?.cutCount === 0) return [];
   const namedCount = new Set(troubles.map((trouble) => trouble.app)).size;
   return namedCount < report.apps.failing + report.apps.waiting ? [...codes, 'unnamed'] : codes;
 }

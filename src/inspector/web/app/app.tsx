@@ -19,6 +19,7 @@ import { Strip } from './strip.tsx';
 const loaders: { readonly [view in Exclude<View, 'overview'>]: () => Promise<ComponentType> } = {
   params: async () => (await import('../params/params-view.tsx')).ParamsView,
   members: async () => (await import('../members/members-view.tsx')).MembersView,
+  apps: async () => (await import('../fleet/apps-view.tsx')).AppsView,
   history: async () => (await import('../history/history-view.tsx')).HistoryView,
   node: async () => (await import('../node/node-view.tsx')).NodeView,
   machines: async () => (await import('../machines/machines-view.tsx')).MachinesView,

@@ -12,13 +12,14 @@ export const titles: { readonly [name in View]: string } = {
   overview: 'Overview',
   params: 'Params',
   members: 'Members',
+  apps: 'Apps',
   history: 'History',
   node: 'This node',
   machines: 'Statecharts',
   convergence: 'Convergence',
 };
 
-const tabs = ['overview', 'params', 'members', 'history', 'node', 'machines'] as const;
+const tabs = ['overview', 'params', 'members', 'apps', 'history', 'node', 'machines'] as const;
 
 export function Header({ view, isTrace }: { readonly view: View; readonly isTrace: boolean }) {
   return (

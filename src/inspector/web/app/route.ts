@@ -1,7 +1,16 @@
 /** The view and what is chosen in it, kept in the address as `#/view/path?option=value`, so that it can be linked and reloaded. */
 import { signal } from '@preact/signals';
 
-export const views = ['overview', 'params', 'members', 'history', 'node', 'machines', 'convergence'] as const;
+export const views = [
+  'overview',
+  'params',
+  'members',
+  'apps',
+  'history',
+  'node',
+  'machines',
+  'convergence',
+] as const;
 export type View = (typeof views)[number];
 
 export interface Route {

@@ -1,9 +1,10 @@
-/** One member in the list: how it stands, and, unfolded, why, its addresses and its actions. */
+/** One member in the list: how it stands, and, unfolded, why, its apps, its addresses and its actions. */
 import { useState } from 'preact/hooks';
 import type { MemberRow } from '../../contract.ts';
 import { route } from '../app/route.ts';
 import { can, isStandby } from '../data/node.ts';
 import { standTones } from '../data/verdict.ts';
+import { MemberApps } from '../fleet/member-apps.tsx';
 import { Advice } from '../grove/advice.tsx';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
@@ -101,6 +102,7 @@ function Details({ member, status }: MemberProps) {
             </dd>
           </>
         )}
+        {member.stand !== 'revoked' && <MemberApps member={member} status={status} />}
         <dt>Has</dt>
         <dd>
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
@@ -119,10 +121,6 @@ function Details({ member, status }: MemberProps) {
                 ? `linked with this node over ${peer.carrier === 'tcp' ? 'TCP' : 'QUIC'}`
                 : 'not linked with this node'}
               {!peer.connected && peer.last_error !== null && <span class="faint">: {peer.last_error}</span>}
-            </dd>
-            <dt>Addresses</dt>
-            <dd>
-              <code class="wrap">{peer.addresses.join(', ') || 'none known'}</code>
             </dd>
           </>
         )}

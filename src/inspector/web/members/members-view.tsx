@@ -10,6 +10,7 @@ import { Find, findText } from '../grove/find.tsx';
 import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
+import { Pages } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { MemberLine } from './member-line.tsx';
 import { type Chosen, Selection } from './selection.tsx';
@@ -160,34 +161,13 @@ function List({ page, filter, status }: ListProps) {
           ))}
         </ul>
       )}
-      <Pages page={page} />
+      <Pages
+        of="members"
+        offset={page.offset}
+        size={rowsPerPage}
+        count={page.matching}
+        turnTo={(offset) => setOptions({ page: offset === 0 ? null : `${offset / rowsPerPage + 1}` })}
+      />
     </div>
-  );
-}
-
-function Pages({ page: { offset, rows, matching } }: { readonly page: MembersPage }) {
-  if (matching <= rowsPerPage) return null;
-  const number = offset / rowsPerPage + 1;
-  // Not `disabled`, which would take the keyboard's focus away on the last page.
-  const turn = (to: number, text: string) => {
-    const isThere = to >= 1 && (to - 1) * rowsPerPage < matching;
-    return (
-      <button
-        type="button"
-        aria-disabled={!isThere}
-        onClick={() => isThere && setOptions({ page: to === 1 ? null : `${to}` })}
-      >
-        {text}
-      </button>
-    );
-  };
-  return (
-    <nav class="pages" aria-label="Pages of members">
-      <span class="faint tabular" role="status">
-        {offset + 1}–{offset + rows.length} of {matching.toLocaleString('en')}
-      </span>
-      {turn(number - 1, 'Previous')}
-      {turn(number + 1, 'Next')}
-    </nav>
   );
 }

@@ -1,0 +1,156 @@
+/** `apps fleet` and `members NAME`: what the members run, and why it fails. */
+import type { Command } from 'commander';
+import type { AnswerOf } from '../../operator/index.ts';
+import { membersMax, shortDigest } from '../../protocol/index.ts';
+import { fleetStateWord, isRetriable } from '../../text/index.ts';
+import type { CommandContext } from '../context.ts';
+import { type Run, withExamples } from '../help.ts';
+import {
+  count,
+  fields,
+  memberTable,
+  type Output,
+  safe,
+  sentenceCharactersMax,
+  table,
+  terminalText,
+} from '../output.ts';
+
+type Fleet = AnswerOf<'/grove/apps'>;
+type FleetApp = Fleet['apps'][number];
+type MemberApp = AnswerOf<'/grove/members/show'>['apps'][number];
+
+/** Members of each app that the list of all apps names. */
+const namedMax = 10;
+const runningShownMax = 3;
+
+export function addFleetCommand(apps: Command, run: Run): void {
+  const command = apps
+    .command('fleet')
+    .description('the apps of all members, by state and running value, worst first (leader only)')
+    .argument('[app]', 'list every member that has this app');
+  withExamples(command, '', 'shop').action(run(showFleet));
+}
+
+async function showFleet(context: CommandContext, app: string | undefined): Promise<void> {
+  const { request, output } = context;
+  const fleet = await request('/grove/apps', {
+    app,
+    members_limit: app === undefined ? namedMax : membersMax,
+  });
+  if (output.json) return output.result(await withAllMembers(context, fleet));
+  if (fleet.apps.length === 0) output.line(`no member reports ${app === undefined ? 'an app' : safe(app)}`);
+  else output.line(table(output.style, ['APP', 'MEMBERS', 'STATE', 'RUNS'], fleet.apps.map(summaryRow)));
+  for (const one of fleet.apps) showApp(output, one, app !== undefined);
+  if (fleet.gaps.length > 0) output.line();
+  for (const { text, members, members_count } of fleet.gaps) {
+    const more = members_count > members.length ? ` and ${members_count - members.length} more` : '';
+    output.line(`${members.map(({ label }) => safe(label)).join(', ')}${more}: ${safe(text)}`);
+  }
+  if (fleet.apps.some(({ states }) => Object.keys(states).some(isRetriable)))
+    output.note('next: mend the cause, then run `seedling-ctl retry --wait`');
+}
+
+/** One request for each large app, so that no answer keeps the leader busy for long. */
+async function withAllMembers({ request }: CommandContext, fleet: Fleet): Promise<Fleet> {
+  const isWhole = ({ members, members_count }: FleetApp | Fleet['gaps'][number]) =>
+    members.length === members_count;
+  const apps: FleetApp[] = [];
+  for (const one of fleet.apps) {
+    if (isWhole(one)) apps.push(one);
+    else apps.push(...(await request('/grove/apps', { app: one.app, members_limit: membersMax })).apps);
+  }
+  const { gaps } = fleet.gaps.every(isWhole)
+    ? fleet
+    : await request('/grove/apps', { members_limit: membersMax, members_offset: membersMax, limit: 1 });
+  return { ...fleet, apps, gaps };
+}
+
+function summaryRow({ app, members_count, states, running }: FleetApp): readonly string[] {
+  const shown = running.slice(0, runningShownMax);
+  const others = members_count - shown.reduce((sum, one) => sum + one.members_count, 0);
+  const stateCells = Object.entries(states).map(([state, members]) => `${members} ${fleetStateWord(state)}`);
+  const runCells = [
+    ...shown.map((one) => `${one.members_count} × ${one.runs}`),
+    ...(others === 0 ? [] : [`${others} × other values`]),
+  ];
+  return [app, String(members_count), stateCells.join(', '), runCells.join('; ')];
+}
+
+function showApp(
+  output: Output,
+  { app, members, members_count, states, definitions }: FleetApp,
+  listsAll: boolean,
+): void {
+  if (listsAll) {
+    output.line();
+    output.line(
+      memberTable(
+        output.style,
+        ['MEMBER', ...columns],
+        members.map((one) => [one.label, ...cellsOf(one)]),
+      ),
+    );
+  }
+  const troubled = members.filter(({ reason }) => reason !== null);
+  if (troubled.length + definitions.length === 0) return;
+  output.line();
+  output.line(output.style.strong(safe(app)));
+  for (const definition of definitions)
+    output.line(`  ${count(definition.members_count, 'member')}: ${definitionText(definition)}`);
+  for (const member of troubled) showReason(output, member.label, member);
+  const more = members_count - (states.healthy ?? 0) - (states.unwatched ?? 0) - troubled.length;
+  if (more > 0) output.line(`  and ${more} more: see \`seedling-ctl apps fleet ${safe(app)}\``);
+}
+
+export async function showMember({ request, output }: CommandContext, name: string): Promise<void> {
+  const member = await request('/grove/members/show', { member: name });
+  output.result(member);
+  if (output.json) return;
+  const { apps, apps_gap, next } = member;
+  output.line(
+    fields([
+      ['member', member.is_leader ? `${member.label} (leader)` : member.label],
+      ['fingerprint', member.fingerprint],
+      ['state', member.text],
+      ...(next === null ? [] : [['next', next] as const]),
+      ['version', member.seq ?? '-'],
+      ['last heard', member.heard_at ?? '-'],
+      ['groups', member.groups?.join(', ') ?? '-'],
+      ['host name', member.hostname ?? '-'],
+      ['addresses', member.addresses.join(', ') || '-'],
+      ...(member.heard_through === null ? [] : [['heard through', member.heard_through] as const]),
+      ['program', member.program ?? (member.is_older === true ? 'older program' : '-')],
+      ...(apps_gap === null ? [] : [['apps', apps_gap.text] as const]),
+    ]),
+  );
+  if (apps.length === 0) return;
+  output.line();
+  output.line(
+    table(
+      output.style,
+      ['APP', ...columns],
+      apps.map((one) => [one.app, ...cellsOf(one)]),
+    ),
+  );
+  if (apps.some(({ reason, definition }) => reason !== null || definition !== undefined)) output.line();
+  for (const one of apps) {
+    showReason(output, one.app, one);
+    if (one.definition !== undefined) output.line(`  ${safe(one.app)}: ${definitionText(one.definition)}`);
+  }
+}
+
+const columns = ['STATE', 'VERSION', 'RUNS'];
+
+function cellsOf({ state, seq, runs }: MemberApp): readonly string[] {
+  return [fleetStateWord(state), String(seq ?? '-'), runs];
+}
+
+function showReason({ line }: Output, subject: string, { reason, output }: MemberApp): void {
+  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}`);
+  if (output !== undefined) for (const text of terminalText(output.trim()).split('\n')) line(`    | ${text}`);
+}
+
+function definitionText({ digest, signer }: NonNullable<MemberApp['definition']>): string {
+  return `definition ${safe(shortDigest(digest))}, signed by ${safe(signer)}`;
+}

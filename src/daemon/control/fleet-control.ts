@@ -1,0 +1,161 @@
+/** Counts the apps in the members' reports. A grove may have ten thousand of them, so the work is done in turns. */
+import { verdictsOf } from '../../../actors/index.ts';
+import type {
+  FleetApp,
+  FleetControl,
+  FleetGap,
+  FleetWanted,
+  MemberApp,
+} from '../../operator/fleet-control.ts';
+import { refuse } from '../../operator/index.ts';
+import { detailsOf, type JudgedMember } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+import { fleetStates, naturalOrder } from '../../text/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload } from './grove-view.ts';
+import { appsOf, type CountedApp, gapTexts, outputOf } from './member-apps.ts';
+import { type Running, readRunning } from './running-values.ts';
+import { turnsOn } from './turns.ts';
+
+const runningMax = 10;
+
+export function fleetControl(parts: ControlSources): FleetControl {
+  return {
+    apps: (wanted, showsOutput) => readFleet(parts, wanted, showsOutput),
+    member: async (fingerprint, showsOutput) => {
+      const turns = turnsOn(parts.clock);
+      const payload = currentPayload(parts);
+      const member = verdictsOf(parts.system, parts.clock)?.members.find(({ fp }) => fp === fingerprint);
+      if (payload === null || member === undefined) return null;
+      const { apps, gap, hostname } = appsOf(member, payload);
+      const runningOf = await readRunning(parts, payload, apps, turns);
+      if (turns.isOver()) await turns.pause();
+      const shown = worstFirst(apps).map((app) =>
+        shownApp(app, runningOf(app), showsOutput ? outputOf(parts, app) : null),
+      );
+      return {
+        hostname,
+        heard_through: forwarderOf(member, payload, parts.ownFingerprint),
+        apps: shown,
+        apps_gap: gap && { cause: gap, text: gapTexts[gap] },
+      };
+    },
+  };
+}
+
+function forwarderOf(
+  { evidence: { heard, link } }: JudgedMember,
+  { members }: Payload,
+  own: string,
+): string | null {
+  const witness = heard === null || link !== null ? undefined : detailsOf(heard.report).witness;
+  return (witness && members.find(({ fp }) => fp !== own && fp.startsWith(witness.prefix))?.label) ?? null;
+}
+
+// i[impl fleet.apps]
+async function readFleet(
+  parts: ControlSources,
+  { app: name, members_limit, members_offset }: FleetWanted,
+  showsOutput: boolean,
+): ReturnType<FleetControl['apps']> {
+  const turns = turnsOn(parts.clock);
+  const payload = currentPayload(parts);
+  if (payload === null) return refuse('not_found', 'this node is in no grove: run `init` or `join` first');
+  const { leader_fp } = payload;
+  if (leader_fp !== parts.ownFingerprint)
+    return refuse('requirements_invalid', 'not the leader', { leader_fp });
+  const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  if (turns.isOver()) await turns.pause();
+
+  const byName = new Map<string, CountedApp[]>();
+  const byGap = new Map<FleetGap['cause'], FleetGap['members'][number][]>();
+  for (const member of judged.toSorted((left, right) => naturalOrder(left.label, right.label))) {
+    if (member.verdict.state === 'invited') continue;
+    const { apps, gap } = appsOf(member, payload);
+    const meant = apps.filter(({ app }) => name === undefined || app === name);
+    for (const app of meant) addTo(byName, app.app, app);
+    const cause = gap ?? (meant.length === 0 ? 'without' : null);
+    if (cause !== null) addTo(byGap, cause, { fingerprint: member.fp, label: member.label });
+    if (turns.isOver()) await turns.pause();
+  }
+
+  const apps: FleetApp[] = [];
+  for (const [app, unsorted] of byName) {
+    const all = worstFirst(unsorted);
+    const runningOf = await readRunning(parts, payload, all, turns);
+    const members: FleetApp['members'][number][] = [];
+    for (const one of all.slice(members_offset, members_offset + members_limit)) {
+      const { fingerprint, label } = one;
+      members.push({
+        fingerprint,
+        label,
+        ...shownApp(one, runningOf(one), showsOutput ? outputOf(parts, one) : null),
+      });
+      if (turns.isOver()) await turns.pause();
+    }
+    apps.push({ app, ...countsOf(all, runningOf), members });
+    if (turns.isOver()) await turns.pause();
+  }
+  const gaps = [...byGap].map(([cause, members]) => ({
+    cause,
+    text: cause === 'without' && name !== undefined ? `does not have ${name}` : gapTexts[cause],
+    members_count: members.length,
+    members: members.slice(0, members_limit),
+  }));
+  return { ok: true, value: { apps_count: apps.length, apps: apps.sort(worseApp), gaps } };
+}
+
+function shownApp(
+  { app, state, seq, reason, definition }: CountedApp,
+  running: Running,
+  output: string | null,
+): MemberApp {
+  return {
+    app,
+    state,
+    seq,
+    ...running,
+    reason: reason(),
+    ...(output !== null && { output }),
+    ...(definition && { definition }),
+  };
+}
+
+function countsOf(
+  all: readonly CountedApp[],
+  runningOf: (app: CountedApp) => Running,
+): Omit<FleetApp, 'app' | 'members'> {
+  return {
+    members_count: all.length,
+    states: Object.fromEntries(countEach(all.map(({ state }) => state))),
+    running: countEach(all.map((app) => runningOf(app).runs))
+      .sort(([, left], [, right]) => right - left)
+      .slice(0, runningMax)
+      .map(([runs, members_count]) => ({ runs, members_count })),
+    definitions: countEach(all.flatMap(({ definition }) => definition ?? [])).map(
+      ([definition, members_count]) => ({ ...definition, members_count }),
+    ),
+  };
+}
+
+function worstFirst(apps: readonly CountedApp[]): readonly CountedApp[] {
+  return fleetStates.flatMap((state) => apps.filter((app) => app.state === state));
+}
+
+/** By the worst state of any member, and then by name, so that a row keeps its place while its counts change. */
+function worseApp(left: FleetApp, right: FleetApp): number {
+  const rank = ({ states }: FleetApp) => fleetStates.findIndex((state) => state in states);
+  return rank(left) - rank(right) || naturalOrder(left.app, right.app);
+}
+
+function countEach<Item>(items: readonly Item[]): [Item, number][] {
+  const counts = new Map<Item, number>();
+  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
+  return [...counts];
+}
+
+function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}

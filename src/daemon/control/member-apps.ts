@@ -1,0 +1,148 @@
+/** The apps of one member as the leader counts them: the list in its report, the verdict on the member, and the apps assigned to it. */
+import type { FleetGap, MemberApp, SignedDefinition } from '../../operator/fleet-control.ts';
+import {
+  appObstacle,
+  appOfParam,
+  assignedApps,
+  detailsOf,
+  type JudgedMember,
+  type ListedApp,
+  listedAppsOf,
+  readSignedApp,
+  troubleReason,
+} from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+import type { FleetState } from '../../text/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import type { RunningApp } from './running-values.ts';
+
+export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state'> {
+  readonly label: string;
+  readonly definition: SignedDefinition | undefined;
+  readonly sealedReason: string | undefined;
+  /** Only the apps that are shown are put into words. */
+  reason(): string | null;
+}
+
+export const gapTexts: { readonly [Cause in FleetGap['cause']]: string } = {
+  older: 'does not report its apps',
+  unreported: 'has sent no report to this node',
+  cut: 'the list of its apps is cut, because its report has no room for all',
+  without: 'has no apps',
+};
+
+export function appsOf(member: JudgedMember, payload: Payload) {
+  const { fp: fingerprint, label, evidence } = member;
+  const report = evidence.heard?.report;
+  const list = report === undefined ? null : listedAppsOf(report);
+  const definitions = definitionsOf(payload, fingerprint);
+  const apps = (list?.apps ?? []).map((listed): CountedApp => {
+    const { app, seq, follows, sealedReason } = listed;
+    const state = stateOf(listed, member);
+    const reason = () => reasonOf(listed, state, member);
+    return {
+      fingerprint,
+      label,
+      app,
+      state,
+      seq,
+      follows,
+      sealedReason,
+      definition: definitions.get(app),
+      reason,
+    };
+  });
+  const isCut = list !== null && list.cutCount > 0;
+  for (const [app, definition] of isCut ? [] : definitions) {
+    if (apps.some((one) => one.app === app)) continue;
+    const { state, reason } = unlisted[(report && appObstacle(report)) ?? 'awaited'];
+    apps.push({
+      fingerprint,
+      label,
+      app,
+      state,
+      seq: null,
+      follows: '',
+      sealedReason: undefined,
+      definition,
+      reason: () => reason,
+    });
+  }
+  const isOlder = report !== undefined || evidence.link?.sendsReports === false;
+  const gap: FleetGap['cause'] | null =
+    list === null ? (isOlder ? 'older' : 'unreported') : isCut ? 'cut' : apps.length === 0 ? 'without' : null;
+  return { apps, gap, hostname: list?.hostname ?? null };
+}
+
+/** Why a report lacks an app that the grove assigns to its author. */
+const unlisted = {
+  'no-app-kind': { state: 'refused', reason: 'its older program cannot run signed apps' },
+  'no-signers': { state: 'refused', reason: 'the machine trusts no signer' },
+  awaited: { state: 'waiting', reason: 'the member has not reported this app yet' },
+} as const;
+
+/** A failure stays on the list when its member falls silent. Good news counts only while the member is heard. */
+function stateOf({ state, health }: ListedApp, { verdict }: JudgedMember): FleetState {
+  if (state === 'refused' || state === 'failing' || state === 'undone') return state;
+  if (health === 'unhealthy') return 'unhealthy';
+  if (state === 'held') return state;
+  if (verdict.state === 'off' || verdict.state === 'silent') return 'not-heard';
+  return state === 'waiting' || health === 'unchecked' ? 'waiting' : health;
+}
+
+/** For an app whose trouble the report has no room for, or that has none. */
+const plainReasons: { readonly [State in FleetState]: string | null } = {
+  refused: 'its definition was refused',
+  failing: 'it does not take the newest values',
+  unhealthy: 'its health check fails',
+  undone: 'it has undone a change',
+  held: 'it is held on site',
+  'not-heard': 'the member is off or does not answer',
+  waiting: 'it is taking new values, or awaits its health check',
+  unwatched: null,
+  healthy: null,
+};
+
+function reasonOf(
+  { app, health, digest }: ListedApp,
+  state: FleetState,
+  { evidence: { heard } }: JudgedMember,
+): string | null {
+  const plain = plainReasons[state];
+  if (plain === null || heard === null || state === 'not-heard') return plain;
+  const troubles = detailsOf(heard.report).troubles.filter((trouble) => trouble.app === app);
+  const isHealthUntold =
+    health === 'unhealthy' && state !== 'unhealthy' && !troubles.some(({ code }) => code === 'app-unhealthy');
+  return [
+    ...(troubles.length === 0 ? [plain] : troubles.map((trouble) => troubleReason(trouble).reason)),
+    ...(isHealthUntold ? [plainReasons.unhealthy] : []),
+    ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
+  ].join('; ');
+}
+
+/** By payload and signed text. Members with the same definition share one object, by which they are counted. */
+const readDefinitions = new WeakMap<Payload, Map<string, SignedDefinition | null>>();
+
+/** By the names of their apps. */
+function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, SignedDefinition> {
+  const known = readDefinitions.get(payload) ?? new Map<string, SignedDefinition | null>();
+  readDefinitions.set(payload, known);
+  const definitions = new Map<string, SignedDefinition>();
+  for (const [param, value] of assignedApps(payload, fingerprint)) {
+    if (!known.has(value)) {
+      const read = readSignedApp(value);
+      known.set(value, read.ok ? { digest: read.value.digest, signer: read.value.signer } : null);
+    }
+    const [app, definition] = [appOfParam(param), known.get(value)];
+    if (app !== null && definition != null) definitions.set(app, definition);
+  }
+  return definitions;
+}
+
+/** Null without `tell_leader`, and when the output was sealed for another leader. */
+export function outputOf(
+  { system }: ControlSources,
+  { app, fingerprint, sealedReason }: CountedApp,
+): string | null {
+  return sealedReason === undefined ? null : system.reporter.openReason(fingerprint, { app, sealedReason });
+}

@@ -1,0 +1,83 @@
+/** One app on one member: its state, what it runs, and why it fails. */
+import '../styles/fleet.css';
+import type { ComponentChildren } from 'preact';
+import { type FleetState, fleetStateWord, isRetriable } from '../../../text/index.ts';
+import type { MemberName, ResultOf } from '../../contract.ts';
+import { openDialog } from '../grove/dialog-state.ts';
+import { leads, type Membership } from '../grove/leader-only.tsx';
+
+type MemberApp = ResultOf<'/grove/members/show'>['apps'][number];
+
+/** An app that nobody watches is not green. */
+const tones: { readonly [State in FleetState]: string } = {
+  refused: 'bad',
+  failing: 'bad',
+  unhealthy: 'bad',
+  undone: 'bad',
+  held: 'warn',
+  'not-heard': 'warn',
+  waiting: 'busy',
+  unwatched: 'quiet',
+  healthy: 'good',
+};
+
+export function StateChip({ state, count }: { readonly state: FleetState; readonly count?: number }) {
+  return (
+    <span class={`chip ${tones[state]}`}>
+      {count !== undefined && `${count.toLocaleString('en')} `}
+      {fleetStateWord(state)}
+    </span>
+  );
+}
+
+interface AppLineProps {
+  readonly app: MemberApp;
+  readonly member: MemberName;
+  readonly status: Membership;
+  /** Names the member in a list of one app, and the app in a list of one member. */
+  readonly children: ComponentChildren;
+}
+
+export function AppLine({
+  app: { app, state, runs, reason, output, definition },
+  member,
+  status,
+  children,
+}: AppLineProps) {
+  return (
+    <li class="app-line" data-app-line={`${app} on ${member.label}`}>
+      <span>{children}</span>
+      <span>
+        <StateChip state={state} />
+      </span>
+      <span>
+        <bdi class="mono">{runs}</bdi>
+        {definition !== undefined && (
+          <span class="faint"> · definition {definition.digest.slice(0, 12)}</span>
+        )}
+      </span>
+      <span>{isRetriable(state) && <RetryButton status={status} app={app} member={member} />}</span>
+      {reason !== null && <p class="app-reason">{reason}</p>}
+      {output !== undefined && <pre class="app-output">{output}</pre>}
+    </li>
+  );
+}
+
+interface RetryButtonProps {
+  readonly status: Membership;
+  readonly app?: string;
+  readonly member?: MemberName;
+}
+
+export function RetryButton({ status, app, member }: RetryButtonProps) {
+  if (!leads(status, '/grove/retry')) return null;
+  return (
+    <button
+      type="button"
+      aria-label={`Retry ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`}
+      onClick={() => (openDialog.value = { kind: 'retry', app, member })}
+    >
+      {app === undefined ? 'Retry all…' : 'Retry…'}
+    </button>
+  );
+}

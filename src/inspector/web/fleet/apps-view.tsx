@@ -1,0 +1,194 @@
+/** The apps of all members: a row for each app, worst first, which unfolds to its members. */
+import { Fragment } from 'preact';
+import { useState } from 'preact/hooks';
+import { fleetStates, isRetriable } from '../../../text/index.ts';
+import type { MemberName, ResultOf } from '../../contract.ts';
+import { addressOf, route, setOptions } from '../app/route.ts';
+import { nameOf } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import type { Membership } from '../grove/leader-only.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Loaded, useLast } from '../parts/loaded.tsx';
+import { Pages } from '../parts/pages.tsx';
+import { InGrove, View } from '../parts/view.tsx';
+import { AppLine, RetryButton, StateChip } from './app-line.tsx';
+
+type Fleet = ResultOf<'/grove/apps'>;
+type FleetApp = Fleet['apps'][number];
+
+const rowsPerPage = 25;
+/** Members in trouble that a folded row shows. */
+const troubledMax = 5;
+const runningShownMax = 3;
+
+export function AppsView() {
+  return (
+    <InGrove title="Apps">
+      {(status) =>
+        status.role === 'leader' ? (
+          <Apps status={status} />
+        ) : (
+          <View title="Apps">
+            <p class="empty">
+              Only the leader, <strong>{nameOf(status.leader_fp)}</strong>, hears what every member runs. See{' '}
+              <a href={addressOf('node')}>what runs here</a>.
+            </p>
+          </View>
+        )
+      }
+    </InGrove>
+  );
+}
+
+// w[impl view.fleet]
+function Apps({ status }: { readonly status: Membership }) {
+  const [offset, turnTo] = useState(0);
+  const reading = useLast(query('/grove/apps', { offset, limit: rowsPerPage, members_limit: troubledMax }));
+  return (
+    <View
+      title="Apps"
+      count={reading.value?.apps_count}
+      actions={reading.value?.apps.some(hasRetriable) === true && <RetryButton status={status} />}
+    >
+      <Loaded of={reading} what="the apps">
+        {({ apps, apps_count, gaps }) => (
+          <>
+            <div class="card fleet">
+              {apps_count === 0 ? (
+                <p class="empty">No member reports an app.</p>
+              ) : (
+                <ul aria-label="Apps, worst first">
+                  {apps.map((app) => (
+                    <AppRow key={app.app} app={app} status={status} />
+                  ))}
+                </ul>
+              )}
+              <Pages of="apps" offset={offset} size={rowsPerPage} count={apps_count} turnTo={turnTo} />
+            </div>
+            <Gaps gaps={gaps} />
+          </>
+        )}
+      </Loaded>
+    </View>
+  );
+}
+
+function hasRetriable({ states }: FleetApp): boolean {
+  return Object.keys(states).some(isRetriable);
+}
+
+function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Membership }) {
+  const { app: name, members_count, states, definitions } = app;
+  const isOpen = route.value.options.open === name;
+  const running = app.running.slice(0, runningShownMax);
+  const others = members_count - running.reduce((sum, one) => sum + one.members_count, 0);
+  return (
+    <li data-fleet-app={name}>
+      <div class="fleet-app">
+        <button
+          type="button"
+          class="unfold"
+          aria-expanded={isOpen}
+          aria-label={`All members with ${name}`}
+          onClick={() => setOptions({ open: isOpen ? null : name })}
+        >
+          <Icon name="more" />
+          {name}
+        </button>
+        <span class="fleet-states">
+          {fleetStates.map((state) => {
+            const count = states[state];
+            return count !== undefined && <StateChip key={state} state={state} count={count} />;
+          })}
+        </span>
+        <span class="fleet-running">
+          {running.map(({ runs, members_count: count }) => (
+            <span key={runs}>
+              {count.toLocaleString('en')} × <bdi class="mono">{runs}</bdi>
+            </span>
+          ))}
+          {others > 0 && <span class="faint">{others.toLocaleString('en')} × other values</span>}
+        </span>
+        <span>{hasRetriable(app) && <RetryButton status={status} app={name} />}</span>
+      </div>
+      {definitions.map(({ digest, signer, members_count: count }) => (
+        <p key={digest + signer} class="note">
+          {count.toLocaleString('en')} × definition <code>{digest.slice(0, 12)}</code>, signed by{' '}
+          <code>{signer}</code>
+        </p>
+      ))}
+      {isOpen ? (
+        <AllMembers app={name} status={status} />
+      ) : (
+        <Members members={app.members.filter(({ reason }) => reason !== null)} status={status} />
+      )}
+    </li>
+  );
+}
+
+function AllMembers({ app, status }: { readonly app: string; readonly status: Membership }) {
+  const [offset, turnTo] = useState(0);
+  const reading = useLast(query('/grove/apps', { app, members_offset: offset, members_limit: rowsPerPage }));
+  return (
+    <Loaded of={reading} what={`the members with ${app}`}>
+      {({ apps: [found], gaps }) => (
+        <>
+          <Members members={found?.members ?? []} status={status} />
+          <Gaps gaps={gaps.filter(({ cause }) => cause === 'without')} />
+          <Pages
+            of="members"
+            offset={offset}
+            size={rowsPerPage}
+            count={found?.members_count ?? 0}
+            turnTo={turnTo}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Members({
+  members,
+  status,
+}: {
+  readonly members: FleetApp['members'];
+  readonly status: Membership;
+}) {
+  if (members.length === 0) return null;
+  return (
+    <ul class="app-lines">
+      {members.map((member) => (
+        <AppLine key={member.fingerprint} app={member} member={member} status={status}>
+          <MemberLink member={member} />
+        </AppLine>
+      ))}
+    </ul>
+  );
+}
+
+function Gaps({ gaps }: Pick<Fleet, 'gaps'>) {
+  return (
+    <>
+      {gaps.map(({ cause, text, members, members_count }) => (
+        <p key={cause} class="note">
+          {members.map((member, place) => (
+            <Fragment key={member.fingerprint}>
+              {place > 0 && ', '}
+              <MemberLink member={member} />
+            </Fragment>
+          ))}
+          {members_count > members.length && ` and ${members_count - members.length} more`}: {text}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function MemberLink({ member: { fingerprint, label } }: { readonly member: MemberName }) {
+  return (
+    <a href={addressOf('members', { options: { find: label, open: fingerprint.slice(0, 12) } })}>
+      <bdi>{label}</bdi>
+    </a>
+  );
+}

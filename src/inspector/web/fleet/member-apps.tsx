@@ -1,0 +1,46 @@
+/** The entries of an unfolded member for its apps, host name and addresses. */
+import type { MemberName } from '../../contract.ts';
+import { addressOf } from '../app/route.ts';
+import { query } from '../data/query.ts';
+import type { Membership } from '../grove/leader-only.tsx';
+import { Loaded } from '../parts/loaded.tsx';
+import { AppLine } from './app-line.tsx';
+
+export function MemberApps({ member, status }: { readonly member: MemberName; readonly status: Membership }) {
+  const reading = query('/grove/members/show', { member: member.fingerprint }).value;
+  const shown = reading.value;
+  return (
+    <>
+      <dt>Apps</dt>
+      <dd class="member-apps">
+        <Loaded of={reading} what="the apps">
+          {({ apps, apps_gap }) => (
+            <>
+              {apps.length > 0 && (
+                <ul class="app-lines">
+                  {apps.map((app) => (
+                    <AppLine key={app.app} app={app} member={member} status={status}>
+                      <a href={addressOf('apps', { options: { open: app.app } })}>{app.app}</a>
+                    </AppLine>
+                  ))}
+                </ul>
+              )}
+              {apps_gap !== null && <p class="faint">{apps_gap.text}</p>}
+            </>
+          )}
+        </Loaded>
+      </dd>
+      <dt>Host name</dt>
+      <dd class="wrap">{shown && (shown.hostname ?? <span class="faint">not reported</span>)}</dd>
+      <dt>Addresses</dt>
+      <dd>
+        <code class="wrap">{shown && (shown.addresses.join(', ') || 'none known')}</code>
+        {shown?.heard_through != null && (
+          <span class="faint">
+            ; heard through <bdi>{shown.heard_through}</bdi>
+          </span>
+        )}
+      </dd>
+    </>
+  );
+}

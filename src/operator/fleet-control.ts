@@ -1,0 +1,94 @@
+/** What the members' reports say about their apps. The daemon implements it. */
+import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { FleetState } from '../text/fleet-words.ts';
+
+interface Named {
+  readonly fingerprint: string;
+  readonly label: string;
+}
+
+/** A value that an app runs with. */
+export interface RunningValue {
+  readonly name: string;
+  /** The first 60 characters. Null for a secret. */
+  readonly value: string | null;
+}
+
+export interface SignedDefinition {
+  /** SHA-256 of the signed text. */
+  readonly digest: string;
+  /** The fingerprint of the signing key, as `ssh-keygen -l` prints it. */
+  readonly signer: string;
+}
+
+/** One app on one member, by the member's last report. */
+export interface MemberApp {
+  readonly app: string;
+  readonly state: FleetState;
+  /** The version whose values the app runs; null when it runs none of the grove. */
+  readonly seq: number | null;
+  /** Of the first three params that the app follows. Empty when the report or the history does not have them. */
+  readonly values: readonly RunningValue[];
+  /** `values` or `seq` as text, such as `release=1.6`. */
+  readonly runs: string;
+  /** Why the app is in this state; null when it is well. */
+  readonly reason: string | null;
+  /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
+  readonly output?: string;
+  /** The signed definition that the grove assigns to the member. */
+  readonly definition?: SignedDefinition;
+}
+
+export interface FleetApp {
+  readonly app: string;
+  readonly members_count: number;
+  /** How many members are in each state, worst first. */
+  readonly states: { readonly [State in FleetState]?: number };
+  /** The ten most common texts of `runs`. */
+  readonly running: readonly { readonly runs: string; readonly members_count: number }[];
+  readonly definitions: readonly (SignedDefinition & { readonly members_count: number })[];
+  /** Worst first, from `members_offset` on and at most `members_limit`. */
+  readonly members: readonly (Named & MemberApp)[];
+}
+
+/** Members that are missing from the counts for one cause. */
+export interface FleetGap {
+  /** `older`: version 0.2.0 or earlier. `cut`: the report had no room for all apps. `without`: has no app, or not the named one. */
+  readonly cause: 'older' | 'unreported' | 'cut' | 'without';
+  /** Such as `does not report its apps`. */
+  readonly text: string;
+  readonly members_count: number;
+  /** At most `members_limit`. */
+  readonly members: readonly Named[];
+}
+
+export interface Fleet {
+  readonly apps_count: number;
+  /** Worst first. */
+  readonly apps: readonly FleetApp[];
+  readonly gaps: readonly FleetGap[];
+}
+
+export interface MemberApps {
+  /** Null when the member has not reported it. */
+  readonly hostname: string | null;
+  /** Of a member without a link to this node: the label of the neighbour that forwards its reports. */
+  readonly heard_through: string | null;
+  /** Worst first. */
+  readonly apps: readonly MemberApp[];
+  /** Why `apps` is empty or lacks some; null when it has them all. */
+  readonly apps_gap: Pick<FleetGap, 'cause' | 'text'> | null;
+}
+
+export interface FleetWanted {
+  readonly app?: string | undefined;
+  readonly members_limit: number;
+  readonly members_offset: number;
+}
+
+export interface FleetControl {
+  /** Refused on a node that does not lead. */
+  apps(wanted: FleetWanted, showsOutput: boolean): Promise<Verdict<Fleet, Refusal>>;
+  /** Null for a fingerprint that is no member's. */
+  member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
+}

@@ -1,0 +1,38 @@
+/** `/grove/apps` and `/grove/members/show`: what the members run, and why it fails. */
+import { namingTheLeader } from '../change.ts';
+import { refuse } from '../errors.ts';
+import { findMember } from '../find-member.ts';
+import { implement, type Method, type MethodCall } from '../method.ts';
+import { refuseUnknownApp } from '../settings/retry.ts';
+
+const unavailable = refuse('not_found', 'this node has no reports of members');
+
+// i[impl fleet.output]
+function showsOutput({ role }: MethodCall): boolean {
+  return role !== 'read';
+}
+
+export const fleetMethods = [
+  implement('/grove/apps', async (call, wanted) => {
+    const fleet = (await call.control.fleet?.apps(wanted, showsOutput(call))) ?? unavailable;
+    if (!fleet.ok) return { ok: false, reason: namingTheLeader(call, fleet.reason) };
+    if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
+    return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
+  }),
+  // i[impl fleet.member]
+  implement('/grove/members/show', async (call, { member }) => {
+    const { control } = call;
+    const found = findMember(control, member);
+    if (!found.ok) return found;
+    const { fingerprint } = found.value;
+    const apps = await control.fleet?.member(fingerprint, showsOutput(call));
+    const [standing] = control.standings(new Set([fingerprint]));
+    const peers = control.peers();
+    if (!peers.ok) return peers;
+    if (apps == null || standing === undefined) return unavailable;
+    const addresses = standing.is_self
+      ? call.dialableAddresses()
+      : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);
+    return { ok: true, value: { ...standing, addresses, ...apps } };
+  }),
+] satisfies Method[];

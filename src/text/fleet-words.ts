@@ -1,0 +1,27 @@
+/** The states in which the leader counts the apps of its members, with their words for the command line and the page. */
+
+/** Worst first. */
+export const fleetStates = [
+  'refused',
+  'failing',
+  'unhealthy',
+  'undone',
+  'held',
+  'not-heard',
+  'waiting',
+  'unwatched',
+  'healthy',
+] as const;
+
+export type FleetState = (typeof fleetStates)[number];
+
+const words: { readonly [state: string]: string } = { 'not-heard': 'not heard', unwatched: 'not watched' };
+
+export function fleetStateWord(state: string): string {
+  return words[state] ?? state;
+}
+
+/** A retry may end this state. */
+export function isRetriable(state: string): boolean {
+  return ['refused', 'failing', 'undone'].includes(state);
+}

@@ -1,0 +1,100 @@
+/** `apps fleet` and `members NAME`. The members are real nodes, whose time passes when a test says so. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import type { TestNode } from '../actors/test-grove.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+let node: OperatorNode;
+let nelson: TestNode;
+let westport: TestNode;
+
+const run = (words: string) => ctl(['--data-dir', node.directory, ...words.split(' ')]);
+const json = async (words: string) => JSON.parse((await run(`--json ${words}`)).stdout);
+const settle = () => node.grove.advance(120_000);
+
+async function install(member: TestNode, app: string, param: string, more: object = {}): Promise<void> {
+  const follows = { params: [{ name: 'value', secret: param === 'password' }], follow: { value: param } };
+  const definition = appDefinitionSchema.parse({ app, ...follows, on_change: ['/bin/changed'], ...more });
+  expect(await member.askApp(app, { what: 'apply', definition })).toMatchObject({ ok: true });
+}
+
+/** Nelson runs release 2 of web and an app with a secret. Westport has undone release 2. */
+beforeEach(async () => {
+  node = await startNode();
+  await run('init --label office');
+  await node.own.set('release', '1');
+  nelson = await node.addMember('nelson');
+  westport = await node.addMember('westport');
+  await run('set password hunter2-hunter2 --kind password');
+  westport.hooks.manner = ({ environment }) =>
+    environment.PARAM_VALUE === '2' ? { exitCode: 3, output: 'no route to the \u001b[2Jbackend' } : {};
+  const watched = { tell_leader: true, confirm: { command: ['/bin/healthy'], for: '1s', every: '1m' } };
+  for (const member of [nelson, westport]) await install(member, 'web', 'release', watched);
+  await install(nelson, 'backup', 'password');
+  settle();
+  await node.own.set('release', '2');
+  settle();
+});
+afterEach(() => node.stop());
+
+// i[verify fleet.apps] i[verify fleet.running]
+it('apps fleet counts by state and running value, worst first, and a member that is off is not healthy', async () => {
+  expect(await json('apps fleet')).toMatchObject({
+    apps: [
+      {
+        app: 'web',
+        states: { undone: 1, healthy: 1 },
+        members: [
+          { label: 'westport', runs: 'release=1', reason: 'undid release: on_change exited with 3' },
+          { label: 'nelson', runs: 'release=2', reason: null },
+        ],
+      },
+      { app: 'backup', states: { unwatched: 1 }, members: [{ values: [{ name: 'password', value: null }] }] },
+    ],
+    gaps: [{ cause: 'without', members: [{ label: 'office' }] }],
+  });
+  expect((await run('apps fleet backup')).stdout).toContain('office, westport: does not have backup');
+  const page = await (await node.connect()).request('/grove/apps', { limit: 1, members_offset: 1 });
+  expect(page).toMatchObject({ value: { apps_count: 2, apps: [{ members: [{ label: 'nelson' }] }] } });
+  for (const words of ['apps fleet backpu', 'retry backpu'])
+    expect(await run(words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('backup?') });
+  await nelson.stop();
+  settle();
+  expect((await run('apps fleet')).stdout).toContain('1 undone, 1 not heard');
+});
+
+// i[verify fleet.member] i[verify fleet.output]
+it('the output of a failed command is shown as harmless text, and never to a key that only reads', async () => {
+  expect(await json('members westport')).toMatchObject({
+    addresses: [expect.any(String)],
+    apps: [{ app: 'web', state: 'undone' }],
+  });
+  for (const words of ['members westport', 'apps fleet']) {
+    const { stdout } = await run(words);
+    expect(stdout).toContain('no route to the');
+    expect(stdout).not.toContain('\u001b');
+  }
+  const key = createEphemeralIdentity();
+  await run(`keys authorise ${key.fingerprint} viewer --role read`);
+  const reader = await node.connect(key);
+  for (const answer of [
+    await reader.request('/grove/apps', {}),
+    await reader.request('/grove/members/show', { member: 'westport' }),
+  ]) {
+    expect(JSON.stringify(answer)).toContain('undid release');
+    expect(JSON.stringify(answer)).not.toContain('no route');
+  }
+  expect(await reader.request('/grove/retry', {})).toMatchObject({ reason: { code: 'unauthorized' } });
+});
+
+// i[verify fleet.apps]
+it('a cut list is named, and keeps the app that is in trouble', async () => {
+  for (let count = 0; count < 25; count += 1)
+    await install(westport, `${'a'.repeat(60)}-${count}`, 'password');
+  settle();
+  const { apps, apps_gap } = await json('members westport');
+  expect([apps[0].app, apps_gap.cause]).toEqual(['web', 'cut']);
+  expect((await run('apps fleet')).stdout).toContain('westport: the list of its apps is cut');
+});
