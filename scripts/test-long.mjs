@@ -78,6 +78,8 @@ const steps = [
       'test/models',
       'test/processes',
       'test/browser/two-hops',
+      'test/browser/roles',
+      'test/browser/sites-behind-nat',
       'test/browser/screenshots',
     ],
     env: { LONG_RUN: '1', TREE_SEEDS: '20' },

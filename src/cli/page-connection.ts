@@ -46,7 +46,7 @@ export class PageConnection {
 
   async #connect(): Promise<OperatorClient> {
     const client = await this.#context.reconnect();
-    // The node records its actors only while a feed is open. This idle one lets a browser that comes later see the last publish.
+    // The node records its actors only while a feed is open. This idle feed lets a later browser see the last publish.
     const feed = await openFeed(client);
     if (!feed.ok) throw refusalOf(feed.reason);
     feed.value.open({ lineBytesMax: operatorLimits.answerBytesMax, line: () => true, closed: () => {} });

@@ -25,7 +25,7 @@ export function invitationLines(
     ctl(second.dataDir, 'apps show sign'),
     `  tail ${quoted(relative(workingDirectory, second.signFile))}`,
     'see who is linked to whom, or what happens as it happens:',
-    ctl(second.dataDir, 'grove peers'),
+    ctl(second.dataDir, 'peers'),
     ctl(second.dataDir, 'events --follow'),
     '',
     ...(pageAddress === undefined ? [] : pageLines(pageAddress)),

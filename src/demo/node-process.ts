@@ -77,11 +77,13 @@ export function killAllNodes(): void {
 }
 
 function spawnNode({ dataDir, logFile, listen }: NodeProcessOptions): ChildProcess {
+  // Once its port is known the node advertises it. Its page then does not warn of loopback, which is intended here.
+  const advertise = listen.endsWith(':0') ? [] : ['--advertise', listen];
   const log = openSync(logFile, 'a', 0o600);
   try {
     const child = spawn(
       process.execPath,
-      ['--import', guard, program, '--data-dir', dataDir, '--listen', listen],
+      ['--import', guard, program, '--data-dir', dataDir, '--listen', listen, ...advertise],
       // A process group of its own keeps Ctrl-C away from the node. The demo stops it in order.
       { stdio: ['pipe', 'pipe', log], detached: true, env: environment() },
     );

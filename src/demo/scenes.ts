@@ -136,6 +136,7 @@ function tillDefinition(failsWithBeta: boolean): object {
     params: [{ name: param }],
     follow: { [param]: param },
     on_change: ['/bin/sh', '-c', 'echo "till runs $PARAM_RELEASE"'],
-    confirm: { command: ['/bin/sh', '-c', failsWithBeta ? refuseBeta : 'true'], within: '3s' },
+    confirm: { command: ['/bin/sh', '-c', failsWithBeta ? refuseBeta : 'true'], within: '3s', every: '1m' },
+    tell_leader: true,
   };
 }

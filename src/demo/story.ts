@@ -32,22 +32,22 @@ export async function tellStory(cast: Cast, report: Report, publishes: number): 
 
 async function gather({ leader, second, third }: Cast, report: Report): Promise<void> {
   report.why('The first node founds a grove and leads it: members accept only versions that it has signed.');
-  await step(report, leader, ['grove', 'init', '--label', leader.name], [leader]);
+  await step(report, leader, ['init', '--label', leader.name], [leader]);
 
   report.why('The leader adds a member by its fingerprint and prints an invite, which is not secret.');
-  const invited = await step(report, leader, ['grove', 'invite', second.fingerprint, second.name], [leader]);
+  const invited = await step(report, leader, ['invite', second.fingerprint, second.name], [leader]);
 
   report.why(
     "The invite contains the leader's address, and the key whose signature the new node will accept.",
   );
-  await step(report, second, ['grove', 'join', inviteOf(invited)], [leader, second]);
+  await step(report, second, ['join', inviteOf(invited)], [leader, second]);
 
   report.why(
     "A third node joins in the same way. It learns the second node's address and links to it as well.",
   );
-  const again = ['grove', 'invite', third.fingerprint, third.name];
+  const again = ['invite', third.fingerprint, third.name];
   const alsoInvited = await step(report, leader, again, [leader, second]);
-  await step(report, third, ['grove', 'join', inviteOf(alsoInvited)], [leader, second, third]);
+  await step(report, third, ['join', inviteOf(alsoInvited)], [leader, second, third]);
   await third.linked([leader, second]);
 }
 
@@ -85,7 +85,7 @@ async function follow({ second, third }: Cast, report: Report): Promise<void> {
     );
     await node.run(['apps', 'apply', file]);
     if (node === second) report.told(node, 'seedling-ctl apps apply sign.json', '');
-    const map = ['grove', 'map', 'sign', 'text', 'greeting'];
+    const map = ['map', 'sign', 'text', 'greeting'];
     const line = await node.told(seqOf(await node.run(map)));
     report.told(node, ['seedling-ctl', ...map].join(' '), line);
   }

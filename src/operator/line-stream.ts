@@ -7,7 +7,7 @@ import { writeChunkBytesMax } from './limits.ts';
 export interface LineHandler {
   /** A longer line closes the stream. */
   readonly lineBytesMax: number;
-  /** Gets each line without its end. False stops the reading until `resume`; lines that have arrived are still delivered. */
+  /** Receives each line without the newline. False stops the reading until `resume`; lines that have arrived are still delivered. */
   line(bytes: Uint8Array): boolean;
   /** Called once, whichever side closed the stream. */
   closed(): void;

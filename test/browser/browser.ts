@@ -46,10 +46,14 @@ export async function launchBrowser(): Promise<Browser> {
   };
 }
 
-export function startChromium(): Promise<Chromium> {
+export function findChromium(): string {
   const executablePath = executables.find((path) => existsSync(path));
   if (executablePath === undefined)
     throw new Error('no Chromium: `apt-get install chromium-headless-shell`, or run .ci/run');
+  return executablePath;
+}
+
+export function startChromium(executablePath = findChromium()): Promise<Chromium> {
   return chromium.launch({
     executablePath,
     args: [

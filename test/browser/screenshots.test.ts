@@ -6,7 +6,15 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createPlace, type Daemon, type Place } from '../processes/support.ts';
+import { loadUserKey } from '../../src/operator/index.ts';
+import {
+  createPlace,
+  ctlProgram,
+  type Daemon,
+  deadlineMs,
+  type Place,
+  startChild,
+} from '../processes/support.ts';
 import { type Browser, launchBrowser, type PageOptions } from './browser.ts';
 import { growGrove } from './nodes.ts';
 
@@ -37,8 +45,18 @@ beforeAll(async () => {
     'clinic-4',
     'clinic-5',
   ]);
+  // With an advertised address the leader does not warn that it listens on loopback.
+  await leader.stop();
+  const [address] = leader.listening;
+  leader = await place.start('office', {
+    listen: [address],
+    argv: ['--inspect', '127.0.0.1:0', '--advertise', address],
+  });
+  await leader.ask('keys', 'authorise', loadUserKey({ HOME: place.path }).fingerprint, 'ana');
+  await leader.ask('standby', 'none');
   await leader.ask('grove', 'group', 'add', 'north', 'clinic-1', 'clinic-2');
   await set('release', '1.4.2');
+  await set('backup-time', '02:30');
   await set('till-hours', hours, '--kind', 'multiline');
   await set('ntp-server', '192.0.2.1');
   await set('ntp-server', '192.0.2.9', '--on', 'north', '--message', 'The north has its own time server');
@@ -51,7 +69,11 @@ beforeAll(async () => {
     'Summer hours',
   );
   await set('smtp-password', 'correct-horse', '--kind', 'password');
-  for (const [index, clinic] of clinics.entries()) await addTill(clinic, index === 2 ? '1.5.0' : 'none');
+  for (const [index, clinic] of clinics.entries()) {
+    await addApp(clinic, 'till', 'release', index === 2 ? '1.5.0' : 'none');
+    await addApp(clinic, 'chrony', 'ntp-server');
+    await addApp(clinic, 'backup', 'backup-time');
+  }
 }, 240_000);
 afterEach(() => browser.closePages());
 afterAll(async () => {
@@ -60,12 +82,21 @@ afterAll(async () => {
   expect(browser.complaints).toEqual([]);
 });
 
+describe('while all members are well', () => {
+  picture('fleet', 'apps?open=till', async (page) => {
+    await expect.poll(() => page.getByText('5 healthy').count(), { timeout: deadlineMs }).toBe(3);
+    await page.locator('.app-line').first().waitFor();
+    await page.locator('header .chip.good').waitFor();
+  });
+});
+
 describe('after a release that one member undid, with another member off', () => {
   beforeAll(async () => {
     await clinics[4].stop();
     await set('release', '1.5.0', '--message', 'New receipt printer');
   });
   picture('grove', 'overview', (page) => page.getByText('1 undid it').first().waitFor());
+  picture('apps', 'apps', (page) => page.getByText('no driver for the receipt printer').first().waitFor());
   picture('members', 'members', (page) => page.locator('.member-name').first().waitFor());
   picture('history', 'history', (page) => page.getByText('Summer hours').waitFor());
   picture('revert', 'history', async (page) => {
@@ -86,7 +117,7 @@ describe('after a release that one member undid, with another member off', () =>
     'node',
     'node',
     async (page) => {
-      await page.getByText('Last runs').click();
+      await page.getByText('Last runs').last().click();
       await page.locator('#apps').evaluate((section) => section.scrollIntoView());
     },
     () => clinics[2],
@@ -95,7 +126,7 @@ describe('after a release that one member undid, with another member off', () =>
 
 describe('during a trial', () => {
   beforeAll(() => set('release', '1.5.1', '--try-on', 'clinic-1,clinic-3', '--bake', '5m', '--promote'));
-  afterAll(() => leader.ask('grove', 'trial', 'promote'));
+  afterAll(() => leader.ask('trial', 'promote', '--force'));
   picture('params', 'params', (page) => page.locator('[data-trial="baking"]').waitFor());
 });
 
@@ -111,7 +142,7 @@ describe('inside a node', () => {
     async (page) => {
       await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
       await publish();
-      await page.locator('.event.of-app', { hasText: 'idle' }).waitFor();
+      await page.locator('.event.of-app', { hasText: 'idle' }).last().waitFor();
     },
     () => clinics[0],
   );
@@ -152,18 +183,26 @@ function picture(
 }
 
 async function set(...args: readonly string[]): Promise<void> {
-  await leader.ask('grove', 'param', 'set', ...args);
+  const env = {
+    HOME: place.path,
+    SEEDLING_HOST: leader.listening[0],
+    SEEDLING_FINGERPRINT: leader.fingerprint,
+  };
+  const ctl = startChild(ctlProgram, ['set', ...args], env);
+  expect((await ctl.exited).code, ctl.stderr.join('\n')).toBe(0);
 }
 
-/** An app that follows the release, and whose health check fails for the release `broken`. */
-async function addTill(node: Daemon, broken: string): Promise<void> {
-  const file = join(place.path, 'till.json');
+/** An app that follows one param, and whose health check fails for the value `broken`. */
+async function addApp(node: Daemon, name: string, param: string, broken = 'none'): Promise<void> {
+  const file = join(place.path, 'app.json');
+  const check = `test "$PARAM_VALUE" != ${broken} || { echo "${name}: no driver for the receipt printer"; exit 1; }`;
   const app = {
-    app: 'till',
-    params: [{ name: 'release' }, { name: 'ntp-server' }],
-    follow: { release: 'release', 'ntp-server': 'ntp-server' },
+    app: name,
+    params: [{ name: 'value' }],
+    follow: { value: param },
     on_change: ['/bin/true'],
-    confirm: { command: ['/bin/sh', '-c', `test "$PARAM_RELEASE" != ${broken}`], within: '2s' },
+    confirm: { command: ['/bin/sh', '-c', check], within: '2s', every: '1m' },
+    tell_leader: true,
   };
   writeFileSync(file, JSON.stringify(app));
   await node.ask('apps', 'apply', file);

@@ -63,7 +63,7 @@ export class Timeline {
     for (const actor of actors) this.actors.set(actor.id, started(actor, 0));
     const listedUntil = this.entries.at(-1)?.record.at ?? 0;
     for (const record of earlier) {
-      // An actor that has ended since has no name to be listed under.
+      // Skip the records of ended actors: their names are unknown.
       const isNamed =
         record.kind === 'event'
           ? running.has(record.to) && running.has(record.from ?? record.to)
