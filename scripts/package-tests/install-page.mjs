@@ -41,10 +41,10 @@ export async function tryInstallPage(site, packages) {
   await Promise.all([leader.run(install), member.run(install)]);
   assert.equal(await member.run('stat --format="%U:%G %a" /var/lib/seedling'), 'seedling:seedling 700');
   const token = (await leader.run(nextBlock('First start'))).split('\n').at(-1) ?? '';
-  // The node joins a moment after it answers.
-  const [enrol, params] = nextBlock('First start').split(/(?=^seedling-ctl)/m);
-  await member.run(String(enrol).replace('TOKEN', token));
-  await member.shows(String(params), /ntp-server.*192\.0\.2\.1/);
+  assert.match(
+    await member.run(nextBlock('First start').replace('TOKEN', token)),
+    /ntp-server.*192\.0\.2\.1/,
+  );
   say('two machines install the package, and the second joins the first');
   const disk = Number(await leader.run("dpkg-query --show --showformat='$''{Installed-Size}' grove-node"));
   const memory = Number(
@@ -57,7 +57,7 @@ export async function tryInstallPage(site, packages) {
   await tryCompletions(leader);
   await Promise.all([
     tryUnit(member).then(() => trySandbox(member)),
-    tryFifty(site, leader, packages),
+    tryReplacement(site, leader, packages),
     tryUpgrade(site, packages),
     tryArchive(site, packages),
   ]);
@@ -177,19 +177,17 @@ async function trySandbox(machine) {
  * @param {Machine} leader
  * @param {Packages} packages
  */
-async function tryFifty(site, leader, { deb }) {
+async function tryReplacement(site, leader, { deb }) {
   const [lost, spare] = await Promise.all([site.boot('clinic-8', 8), site.boot('spare', 9)]);
-  await leader.run(`mkdir -p .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan ${lost.address} >.ssh/known_hosts
-    echo ${lost.address} >hosts.txt; mkdir apps`);
-  lost.write('.ssh/authorized_keys', leader.read('.ssh/id_ed25519.pub'));
+  lost.receive(deb);
+  const { token } = JSON.parse(await leader.run('seedling-ctl --json token create'));
+  await lost.run(`apt-get install ./grove-node_*_amd64.deb; seedling-ctl join ${token}; mkdir apps`);
   const fields =
     'params: [{name: text}]\nfollow: {text: ntp-server}\nrender: [{target: /etc/sign, template_file: sign.tpl}]';
-  leader.write('apps/sign.yaml', `app: sign\nuser: root\n${fields}\n`);
-  leader.write('apps/sign.tpl', 'time from {{text}}');
-  // Whether `grove rollout` ends well depends on the member whose unit is being tried meanwhile.
-  await leader.run(nextBlock('Fifty machines').replace(/^seedling-ctl grove rollout$/m, '$& || test $? = 4'));
+  lost.write('apps/sign.yaml', `app: sign\nuser: root\n${fields}\n`);
+  lost.write('apps/sign.tpl', 'time from {{text}}');
+  await lost.run('seedling-ctl apps apply apps');
   await lost.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
-  say('the loop for fifty machines makes one a member, with its apps');
 
   await lost.run('echo "log_level: warn" >>/etc/seedling/seedling.yaml; seedling-ctl backup clinic-7.backup');
   const fingerprint = await lost.run('seedling-ctl fingerprint');

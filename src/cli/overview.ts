@@ -25,7 +25,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['unset', 'remove a param, or the value of a group or a member'],
       ['params', 'list the params and their values'],
       ['members', 'list the members and how each stands'],
-      ['rollout', 'show which members follow the newest version'],
+      ['rollout', 'show which members run the newest version'],
       ['history', 'list the versions and what each changed'],
       ['undo', 'take back what one version changed'],
       ['retry', 'have members try again what they undid or failed'],

@@ -10,7 +10,7 @@ import { startInspected } from './nodes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const folder = join(root, 'dist/inspector');
-/** Compressed. docs/inspector.md says the same. */
+/** Compressed. bench/measurements.md says the same. */
 const firstViewKiBMax = 100;
 /**
  * 10 KiB of it are Ed25519 in JavaScript, loaded with the dialogs about leaders: the recovery key is used in the browser and sent to no

@@ -78,7 +78,7 @@ type RolloutMember = RolloutAnswer['members'][number];
 export function addRolloutCommand(parent: Command, run: Run): void {
   const rollout = parent
     .command('rollout')
-    .description('which members follow the newest version, and which are behind, since when and why');
+    .description('which members run the newest version, and which are behind, since when and why');
   addWaitOptions(withExamples(rollout, '', '--wait --all --timeout 30')).action(run(showRollout));
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { diskOf, isCode, isLink } from '../../files/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
-/** As the table of files to watch in docs/operating/running.md says. */
+/** As "What a node needs" in docs/install.md says. */
 const freeBytesMin = 200 * 1_048_576;
 
 /** Files that only the node's user may read. */
