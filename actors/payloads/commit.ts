@@ -24,6 +24,9 @@ import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
 export type CommitNeeds = Needs<'shelf' | 'work' | 'patches', 'store' | 'clock' | 'signer'>;
 
+/** As many as a rollout lists. */
+const lastRemovedMax = 8;
+
 export interface Committed {
   readonly standing: Standing;
   readonly membersAdded: readonly string[];
@@ -114,6 +117,11 @@ function prepare(
   if (formerLabels.length > 0) commit.formerLabels = formerLabels;
   commit.notes = {
     ...leaderNotes(needs.ports.store, before?.payload ?? null, payload, membersRemoved.length > 0),
+    ...(membersRemoved.length > 0 && {
+      lastRemoved: [...(needs.ports.store.notes().lastRemoved ?? []), ...diff.membersRemoved].slice(
+        -lastRemovedMax,
+      ),
+    }),
     ...options.notes,
   };
   const committed: Writable<Committed> = {

@@ -1,6 +1,8 @@
 /** The part of the store for what a node has seen of its grove, and no payload says. Notes end with the membership. */
+
 import type { RecoveryKeyOrigin, RemovedLeader } from '../protocol/leaders/removed-leader.ts';
 import type { TrialNotes } from '../protocol/trials/trial-notes.ts';
+import type { Member } from '../protocol/types.ts';
 
 /** A leader that took over or was restored waits for reports, because a member may hold a removal that the leader lacks. */
 export interface RollCall {
@@ -13,6 +15,8 @@ export interface RollCall {
 
 /** Absent and null are the same. */
 export interface GroveNotes {
+  /** The members that were removed last, oldest first. Finding their labels in the history would take a whole payload for each. */
+  readonly lastRemoved?: readonly Member[];
   readonly rollCall?: RollCall | null;
   /** The ids of the leader's last requests to retry that this node has taken. */
   readonly retriesTaken?: readonly string[];

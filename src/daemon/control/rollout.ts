@@ -286,12 +286,15 @@ function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene) {
     );
 }
 
-/** The label of each takes the reading of a whole payload: the last one that listed the member. */
+/** An earlier program noted no label, which is then read from the last payload that listed the member. */
 function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStanding[] {
   const { parts, offsetMs, say: moment } = scene;
   const revoked: MemberStanding[] = [];
+  const noted = removals.length === 0 ? [] : parts.store.notes().lastRemoved;
   for (const { fingerprint, removedAtSeq, removedMs } of removals) {
-    const label = labelAt(parts.store, removedAtSeq - 1, fingerprint);
+    const label =
+      noted?.findLast(({ fp }) => fp === fingerprint)?.label ??
+      labelAt(parts.store, removedAtSeq - 1, fingerprint);
     if (label === null) continue;
     revoked.push({
       fingerprint,
