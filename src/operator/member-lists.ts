@@ -46,7 +46,7 @@ export function withStanding(method: Method): Method {
 
 const membersPerTurnMax = 500;
 
-/** Judging a large grove and encoding the answer each take tens of milliseconds, so links and timers get a turn in between. */
+/** In a large grove, the work for a request and the making of its answer each take tens of milliseconds, so links and timers get a turn in between. */
 export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
   if (judged.length > membersPerTurnMax) await setTimeout();
 }

@@ -15,6 +15,7 @@ import {
 } from '../change.ts';
 import type { MembersChanged } from '../contract/results.ts';
 import { type Refused, refuse } from '../errors.ts';
+import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
@@ -145,6 +146,7 @@ export async function publishChange(
   const previous = held.ok && held.value.seq === seq - 1 ? held : control.version(seq - 1);
   const before = previous.ok ? previous : held;
   if (!before.ok) return before;
+  await pauseAfter(after.value.members);
   const trial = after.value.trial?.id === seq ? { trial: seq } : {};
   return {
     ok: true,
