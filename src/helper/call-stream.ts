@@ -5,6 +5,7 @@
 import type { Duplex } from 'node:stream';
 import * as z from 'zod';
 import type { RunningTask } from '../ports/index.ts';
+import { jsonValuesMax, parseStrictJson } from '../protocol/index.ts';
 import { type Answer, type Hear, type Perform, refuseCall } from './calls.ts';
 
 /** Of one line, and of all calls under way on one stream. The old and new values of the largest app have 16 MiB. */
@@ -27,7 +28,12 @@ interface Reply {
 
 // i[impl helper.bounds]
 /** The end of the stream cancels its tasks. A line that is no order ends the stream. */
-export function serveCalls(stream: Duplex, perform: Perform<unknown>, warn: (message: string) => void): void {
+export function serveCalls(
+  stream: Duplex,
+  perform: Perform<unknown>,
+  warn: (message: string) => void,
+  parse: ParseLine = parseOwnLine,
+): void {
   const schema = orderSchema();
   const tasks = new Map<number, { running: RunningTask | null; readonly bytes: number }>();
   const reply = (line: Reply) => {
@@ -49,11 +55,11 @@ export function serveCalls(stream: Duplex, perform: Perform<unknown>, warn: (mes
     entry.running = isBusy ? refuseCall(hear, 'the helper has too many calls at once') : perform(call, hear);
   }
 
-  readLines(stream, (line, bytes) => {
-    const parsed = schema.safeParse(line);
+  readLines(stream, (line) => {
+    const parsed = schema.safeParse(parse(line));
     if (!parsed.success) throw new Error('a line is no order');
     const order = parsed.data;
-    if (order.type === 'call') return begin(order.task, order.call, bytes);
+    if (order.type === 'call') return begin(order.task, order.call, line.length);
     tasks.get(order.task)?.running?.[order.type]();
     if (order.type === 'cancel' && tasks.delete(order.task)) reply({ task: order.task, answer: null });
   });
@@ -92,7 +98,7 @@ export function createCaller({ open, closed, endsWhenIdle }: CallerOptions): Cal
     const { stream, tasks } = connection;
     let failure: Error | null = null;
     readLines(stream, (line) => {
-      const { task, answer } = line as Reply;
+      const { task, answer } = parseOwnLine(line) as Reply;
       const hear = tasks.get(task);
       if (answer?.type !== 'begins') tasks.delete(task);
       if (answer !== null) hear?.(answer);
@@ -146,8 +152,8 @@ export function createCaller({ open, closed, endsWhenIdle }: CallerOptions): Cal
   };
 }
 
-/** A line that is too long or no JSON, or that `take` throws at, destroys the stream with that error. */
-function readLines(stream: Duplex, take: (line: unknown, bytes: number) => void): void {
+/** A line that is too long, or that `take` throws at, destroys the stream with that error. */
+function readLines(stream: Duplex, take: (line: Buffer) => void): void {
   let parts: Buffer[] = [];
   let bytes = 0;
   stream.on('data', (chunk: Buffer) => {
@@ -163,7 +169,7 @@ function readLines(stream: Duplex, take: (line: unknown, bytes: number) => void)
         const line = Buffer.concat(parts);
         parts = [];
         bytes = 0;
-        take(parseLine(line), line.length);
+        take(line);
       }
     } catch (error) {
       stream.destroy(error as Error);
@@ -171,7 +177,18 @@ function readLines(stream: Duplex, take: (line: unknown, bytes: number) => void)
   });
 }
 
-function parseLine(line: Buffer): unknown {
+/** Throws for a line that it refuses, with a message that quotes no value. */
+type ParseLine = (line: Buffer) => unknown;
+
+/** The helper does not trust the node, so it reads the node's lines with the strict reader. */
+export function parseNodeLine(line: Buffer): unknown {
+  const read = parseStrictJson(line, { jsonValuesMax, hasNamesAsKeys: true });
+  if (!read.ok) throw new Error(`a line is no strict JSON: ${read.reason.message}`);
+  return read.value;
+}
+
+/** For lines that the helper or its worker wrote. They hold whole definitions and output of commands, which have other limits. */
+function parseOwnLine(line: Buffer): unknown {
   try {
     return JSON.parse(line.toString());
   } catch {

@@ -11,7 +11,7 @@ import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason, isCode, replaceFileDurably } from '../files/index.ts';
 import type { ChangeRequest, Comparison, RunningTask } from '../ports/index.ts';
 import { findAccount } from './accounts.ts';
-import { serveCalls } from './call-stream.ts';
+import { parseNodeLine, serveCalls } from './call-stream.ts';
 import { type Answer, type Call, type Hear, needsNoProbation, type Perform, refuseCall } from './calls.ts';
 import { InstalledAppsReader } from './installed-apps.ts';
 import { type AppRequest, callOf, digestOf, nodeRequestSchema } from './node-requests.ts';
@@ -72,7 +72,7 @@ export class Helper {
   }
 
   serve(stream: Duplex): void {
-    serveCalls(stream, (asked, hear) => this.#take(asked, hear), this.#options.warn);
+    serveCalls(stream, (asked, hear) => this.#take(asked, hear), this.#options.warn, parseNodeLine);
   }
 
   /** Cancels what runs, and resolves when unchecked files are back. */

@@ -130,12 +130,24 @@ describe('a caller of the helper', () => {
   it.each([
     ['is no JSON', () => 'hello\n'],
     ['is no order', () => '{"type":"exec"}\n'],
+    ['has a key twice', () => '{"type":"stop","task":1,"task":2}\n'],
+    ['has the key __proto__', () => '{"type":"call","task":1,"call":{"__proto__":{}}}\n'],
+    ['has too many values', () => `{"type":"call","task":1,"call":[${'0,'.repeat(20_000)}0]}\n`],
     ['does not end', () => Buffer.alloc(callBytesMax + 1, 'x')],
   ])('loses its connection after a line that %s, and the helper goes on', async (_how, line) => {
     const stream = connect(socket).resume();
     stream.write(line());
     await once(stream, 'close');
     expect(await ask(change)).toMatchObject(succeeded);
+  });
+
+  it('may give a value to a param named prototype', async () => {
+    install({
+      params: [{ name: 'prototype' }],
+      render: [{ target: path('web.conf'), template: '{{prototype}}' }],
+    });
+    expect(await ask({ ...change, values: { prototype: 'yes' } })).toMatchObject(succeeded);
+    expect(readFileSync(path('web.conf'), 'utf8')).toBe('yes');
   });
 
   // i[verify helper.no-contents]

@@ -30,7 +30,10 @@ export interface JsonWithNonce {
   readonly nonce: string | null;
 }
 
-type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
+interface Limits extends Pick<PayloadLimits, 'jsonValuesMax'> {
+  /** Keys are names of params, so `constructor` and `prototype` are allowed. `__proto__` never is. */
+  readonly hasNamesAsKeys?: boolean;
+}
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -65,12 +68,12 @@ function parse(
   if (text === null) return refuse('invalid_utf8', 'the bytes are not UTF-8', null);
   if (text.charCodeAt(0) === 0xfeff)
     return refuse('byte_order_mark', 'the text begins with a byte order mark', 0);
-  return new Reader(text, nonceAsDigits, limits.jsonValuesMax).read();
+  return new Reader(text, nonceAsDigits, limits).read();
 }
 
 /** The same reader for text that `decodeStrictly` gave. */
 export function parseStrictText(text: string, limits: Limits): Verdict<JsonWithNonce, JsonRefusal> {
-  return new Reader(text, false, limits.jsonValuesMax).read();
+  return new Reader(text, false, limits).read();
 }
 
 /** Null for bytes that are not UTF-8. */
@@ -117,6 +120,7 @@ const escapes: { readonly [letter: string]: string } = {
   t: '\t',
 };
 const forbiddenKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
+const forbiddenAmongNames: ReadonlySet<string> = new Set(['__proto__']);
 const literals: readonly (readonly [string, Json])[] = [
   ['true', true],
   ['false', false],
@@ -127,13 +131,15 @@ class Reader {
   private readonly text: string;
   private readonly nonceAsDigits: boolean;
   private readonly valuesMax: number;
+  private readonly forbiddenKeys: ReadonlySet<string>;
   private position = 0;
   private values = 0;
   private nonce: string | null = null;
   private refusal: JsonRefusal | null = null;
 
-  constructor(text: string, nonceAsDigits: boolean, valuesMax: number) {
-    this.valuesMax = valuesMax;
+  constructor(text: string, nonceAsDigits: boolean, limits: Limits) {
+    this.valuesMax = limits.jsonValuesMax;
+    this.forbiddenKeys = limits.hasNamesAsKeys === true ? forbiddenAmongNames : forbiddenKeys;
     this.text = text;
     this.nonceAsDigits = nonceAsDigits;
   }
@@ -183,7 +189,8 @@ class Reader {
       const keyAt = this.position;
       const key = this.readString();
       if (key === refused) return refused;
-      if (forbiddenKeys.has(key)) return this.fail('forbidden_key', `the key ${key} is not allowed`, keyAt);
+      if (this.forbiddenKeys.has(key))
+        return this.fail('forbidden_key', `the key ${key} is not allowed`, keyAt);
       const takesNonce = this.nonceAsDigits && depth === 1 && key === 'nonce';
       if (Object.hasOwn(object, key) || (takesNonce && this.nonce !== null)) {
         return this.fail('duplicate_key', 'a key appears twice in one object', keyAt);
