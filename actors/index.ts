@@ -16,6 +16,7 @@ export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
+export { notesIn } from './stored-notes.ts';
 export {
   type AppAsked,
   createGroveSystem,

@@ -35,7 +35,7 @@ export interface NodeResources extends AppResources {
   readonly secretInputs: Map<string, SecretInput>;
   /** The public key in the newest report of a member; null without a report. */
   readonly reportedKey: (fingerprint: string) => string | null;
-  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+  readonly reportOf?: (fingerprint: string) => KnownReport | undefined;
 
   /** The node is on a metered line. */
   readonly metered: boolean;

@@ -113,7 +113,7 @@ export interface GroveSystem {
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
   /** The values that `after` puts in force, and that have failed on trial. */
-  failedValues(before: Payload, after: Payload): ReturnType<typeof failedValuesIn>;
+  failedValues?(before: Payload, after: Payload): ReturnType<typeof failedValuesIn>;
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
   carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */

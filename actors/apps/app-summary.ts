@@ -81,7 +81,7 @@ export function reportedApps(
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   const troubled = [...failing, ...differing.map(({ app }) => app)];
-  const checked = [...apps.checkedParams(), ...checkedAssignments(apps, assigned)];
+  const checked = [...(apps.checkedParams?.() ?? []), ...checkedAssignments(apps, assigned)];
   const troubles = [...failures, ...differing, ...unready];
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },

@@ -63,7 +63,7 @@ export interface AppSurvey {
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
   /** The values that the app runs with, where it should have others. Null for none, and for a secret. */
-  runsWith(row: AppRow): AppValues;
+  runsWith?(row: AppRow): AppValues;
   /** Files that several of these apps write. */
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }

@@ -15,7 +15,7 @@ export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: 
   whenStoreFails(
     () => {
       const [operation] = apps.operations(app, 1);
-      if (operation !== undefined && checks !== undefined) apps.noteChecks(operation.id, checks);
+      if (operation !== undefined && checks !== undefined) apps.noteChecks?.(operation.id, checks);
     },
     (detail) => log?.warn('the result of a health check could not be stored', { app, detail }),
   );

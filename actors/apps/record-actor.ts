@@ -61,7 +61,7 @@ function record(needs: RecordNeeds, { app, operation }: RunInput, outcome: Opera
   // The store knows the ending of a plain run by itself, and need not flush it: after a power cut it runs once more.
   const isPlain =
     before.phase.is === 'settled' && step.phase.is === 'settled' && (run === 'change' || run === 'install');
-  if (outcome.checks !== undefined) apps.noteChecks(operation.id, outcome.checks);
+  if (outcome.checks !== undefined) apps.noteChecks?.(operation.id, outcome.checks);
   const state = failure === null ? 'succeeded' : 'failed';
   apps.finishOperation({
     id: operation.id,

@@ -23,6 +23,7 @@ import type { RoutineChecks } from '../apps/routine-checks.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { notesIn } from '../stored-notes.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
@@ -185,7 +186,7 @@ export class Reporter {
     const followsRemoved =
       payload?.terms !== undefined &&
       whenStoreFails(
-        () => ports.store.notes().removedLeader != null,
+        () => notesIn(ports.store).removedLeader != null,
         () => false,
       );
     const ofNode = [

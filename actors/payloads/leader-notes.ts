@@ -8,6 +8,7 @@ import {
   removedLeaderAfter,
 } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
+import { notesIn } from '../stored-notes.ts';
 import { storedVersions } from './last-listing.ts';
 
 /** The notes that change when `next` replaces `held`. */
@@ -21,7 +22,7 @@ export function leaderNotes(
   const ofKey = isKeyNew ? { recoveryKeyOrigin: recoveryKeyOrigin(held, next) } : {};
   if (held === null || next.terms === undefined || (lineOf(held) === lineOf(next) && !removesMembers))
     return ofKey;
-  const { removedLeader: alarm = null } = store.notes();
+  const { removedLeader: alarm = null } = notesIn(store);
   const removedLeader = removedLeaderAfter(held, next, {
     alarm,
     removedAtSeq: (key) => store.formerMembers().find(({ fingerprint }) => fingerprint === key)?.removedAtSeq,
@@ -34,7 +35,7 @@ export function leaderNotes(
 export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOrigin | null {
   return held.recovery_key === undefined
     ? null
-    : (store.notes().recoveryKeyOrigin ?? originInHistory(store, held));
+    : (notesIn(store).recoveryKeyOrigin ?? originInHistory(store, held));
 }
 
 /** An earlier program took no note when the key was made. */

@@ -4,6 +4,7 @@ import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
 import { askedBy, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
+import { notesIn } from '../stored-notes.ts';
 
 export interface OwnRetries {
   readonly retries: readonly Retry[];
@@ -26,7 +27,7 @@ export function ownRetries(
   const arrived = next.retries.filter((retry) => !held.has(retryId(retry)));
   if (arrived.length === 0 || !next.members.some(({ fp }) => fp === fingerprint)) return null;
   // A restored leader, or a standby that was behind, brings back requests that a later one had replaced.
-  const taken = store.notes().retriesTaken ?? [];
+  const taken = notesIn(store).retriesTaken ?? [];
   const retries = arrived.filter(
     (retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint),
   );

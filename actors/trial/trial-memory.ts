@@ -15,6 +15,7 @@ import {
 import type { Payload, Value } from '../../src/protocol/types.ts';
 import { secretText } from '../apps/grove-value.ts';
 import type { GrovePorts } from '../grove-ports.ts';
+import { notesIn } from '../stored-notes.ts';
 
 type MemoryPorts = Pick<GrovePorts, 'store' | 'signer'>;
 
@@ -27,7 +28,7 @@ export function trialNotesAfter(
 ): GroveNotes {
   if (change.kind === 'found' || before === null || (before.trial ?? after.trial) === undefined) return {};
   const publish = { change, before, after, digestOf: digestIn(ports, before) };
-  const trials = nextTrialNotes(ports.store.notes().trials ?? noTrialNotes, publish);
+  const trials = nextTrialNotes(notesIn(ports.store).trials ?? noTrialNotes, publish);
   return trials === null ? {} : { trials };
 }
 
@@ -35,7 +36,7 @@ export function trialNotesAfter(
 /** The failures of the values that `after` puts in force. */
 export function failedValuesIn(ports: MemoryPorts, before: Payload, after: Payload): readonly FailedValue[] {
   const values = digestedValues(differenceOf(allValues(before), allValues(after)), digestIn(ports, after));
-  const { failed } = ports.store.notes().trials ?? noTrialNotes;
+  const { failed } = notesIn(ports.store).trials ?? noTrialNotes;
   return failed.filter((known) => values.some((value) => isSameFailure(value, known)));
 }
 

@@ -66,5 +66,5 @@ function beginRollCall(store: GroveStore): void {
   const { seq, members, leader_fp } = payloadView(membership.signed.payload);
   const stored = new Map(store.reports().map(({ fingerprint, report }) => [fingerprint, report.count]));
   const counts = members.filter(({ fp }) => fp !== leader_fp).map(({ fp }) => [fp, stored.get(fp) ?? -1]);
-  store.keepNotes({ rollCall: { after: 'restore', seq, counts: Object.fromEntries(counts) } });
+  store.keepNotes?.({ rollCall: { after: 'restore', seq, counts: Object.fromEntries(counts) } });
 }

@@ -37,6 +37,8 @@ export interface CommandContext {
   reconnect(): Promise<OperatorClient>;
   /** One request. A refusal of the node ends the command with exit code 1. */
   request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<AnswerFor<Name>>;
+  /** No call resolves to this overload. It lets a function that answers any JSON implement `request`, as in 0.2.0. */
+  request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<Json>;
 }
 
 /** A method that the contract lacks takes and gives any JSON. */

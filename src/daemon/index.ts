@@ -16,4 +16,4 @@ export type * from '../operator/settings/types.ts';
 export type { TrialStatus } from '../operator/trial-control.ts';
 export type { Change, HistoryChange, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 export type { NodeLog } from './log.ts';
-export { type GroveNode, type NodeOptions, startNode } from './node.ts';
+export { type GroveNode, type NodeOptions, type StartedNode, startNode } from './node.ts';

@@ -128,8 +128,13 @@ export interface GroveNode {
 }
 
 // i[impl daemon.restart]
+/** A real node has all functions of `GroveSettings`, also those that a stand-in written for 0.2.0 lacks. */
+export interface StartedNode extends GroveNode {
+  readonly settings: Required<GroveSettings>;
+}
+
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do. */
-export async function startNode(options: NodeOptions): Promise<GroveNode> {
+export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const { dataDir, log = silentNodeLog, listen = listenUnset, quic = true, tcp = true } = options;
   refuseUnsafeLinks(dataDir);
   const store = openStore({
@@ -219,7 +224,7 @@ async function withInspector(
   instruments: InspectorInstruments | null,
   dataDir: string,
   log: NodeLog,
-): Promise<GroveNode> {
+): Promise<StartedNode> {
   if (instruments === null) return { ...node, inspector: null, metricsUrl: null };
   try {
     const served = await instruments.serve({ dataDir, log, operators, uptimeSeconds, ...node });
@@ -235,7 +240,7 @@ async function withInspector(
   }
 }
 
-interface AssembledNode extends Omit<GroveNode, 'inspector' | 'metricsUrl'> {
+interface AssembledNode extends Omit<StartedNode, 'inspector' | 'metricsUrl'> {
   inspectedBy(inspector: Inspector): void;
   readonly operators: OperatorServer;
   readonly uptimeSeconds: () => number;

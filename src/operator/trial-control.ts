@@ -51,19 +51,20 @@ export interface TrialStatus extends NextSteps {
   readonly note?: string;
 }
 
+/** The optional methods are those that a control written for 0.2.0 lacks. Its trials have one wave, and it remembers no failures. */
 export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
   trial(id?: number): Promise<Verdict<TrialStatus | null, Refusal>>;
   /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
-  firstWave(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
+  firstWave?(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */
-  nextWave(wave?: Wave): Widening | null;
+  nextWave?(wave?: Wave): Widening | null;
   /** The params of which some value has failed on trial. */
-  failedParams(): readonly string[];
+  failedParams?(): readonly string[];
   /** The values that `after` puts in force, and that have failed on trial. */
-  failedValues(before: Payload, after: Payload): readonly FailedValue[];
+  failedValues?(before: Payload, after: Payload): readonly FailedValue[];
   /** Pauses the running trial if the key that began it may no longer publish. */
-  recheckTrialKey(mayPublish: (fingerprint: string) => boolean): void;
+  recheckTrialKey?(mayPublish: (fingerprint: string) => boolean): void;
   /** @deprecated Use `firstWave`, which finds members for each level of a param. */
   chooseTrialMembers(before: Payload, after: Payload, count: number): Verdict<readonly string[], Refusal>;
 }

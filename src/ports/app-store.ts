@@ -241,7 +241,7 @@ export interface AppStore {
   /** The unit of a running operation is restarted from now on. Survives a killed process. */
   noteRestart(operation: number): void;
   /** Adds them to the operation, in place of earlier ones with the same name and result. */
-  noteChecks(operation: number, checks: readonly CheckResult[]): void;
+  noteChecks?(operation: number, checks: readonly CheckResult[]): void;
   /** Pauses retries for the app until an operator asks or a newer value arrives. */
   hold(app: string, why: string): void;
   /** Records that a command has to run for the app. */
@@ -290,7 +290,7 @@ export interface AppStore {
   /** Names of the grove params that apps of this node follow, ascending. */
   followedParams(): readonly string[];
   /** Those of `followedParams` that an app with a `confirm` command follows. */
-  checkedParams(): readonly string[];
+  checkedParams?(): readonly string[];
 
   /** Ascending by app and param. */
   mappings(): readonly MappingRow[];

@@ -238,7 +238,8 @@ export interface LeadingKeyRow {
   readonly isDestroyed: boolean;
 }
 
-export interface GroveStore extends ReplacedStore, NotesStore {
+/** The optional methods are those that a store written for 0.2.0 lacks. */
+export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   membership(): Membership | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;

@@ -56,7 +56,7 @@ export interface SettingsPlan {
   /** The names of the file that are secrets. */
   readonly secrets: readonly string[];
   /** Those of them that a flat file makes secrets. */
-  readonly sealed: readonly string[];
+  readonly sealed?: readonly string[];
   /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
   readonly prunesAll: boolean;
   /** Files and variables that give no value. */
@@ -70,7 +70,11 @@ export interface SettingsPlan {
 export const emptyFileProblem =
   'is empty of values and groups, so pruning would remove them all: if that is meant, name the params under unset, without pruning';
 
-export function planSettings(parsed: ParsedSettings, payload: Payload, options: PlanOptions): SettingsPlan {
+export function planSettings(
+  parsed: ParsedSettings,
+  payload: Payload,
+  options: PlanOptions,
+): Required<SettingsPlan> {
   return new Planner(parsed, payload, options).plan();
 }
 
@@ -113,7 +117,7 @@ class Planner {
     this.#kinds = new Map([...(payload.trial?.set ?? []), ...values].map(({ name, kind }) => [name, kind]));
   }
 
-  plan(): SettingsPlan {
+  plan(): Required<SettingsPlan> {
     const { file, warnings } = this.#parsed;
     const { groups = [], members = [] } = file;
     // A kind that the file gives on one level holds on the others too.

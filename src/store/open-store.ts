@@ -158,7 +158,7 @@ function refuseEmpty(path: string): void {
   );
 }
 
-function createTables({ durable, relaxed }: Connections, reading: HistoryReading): GroveTables {
+function createTables({ durable, relaxed }: Connections, reading: HistoryReading): Required<GroveTables> {
   const { cells, isAuthentic, damage } = reading;
   const membership = membershipTable(durable, cells, isAuthentic);
   return {
@@ -194,7 +194,7 @@ function assemble(
     repaired,
     wasInterrupted,
   }: {
-    readonly tables: GroveTables;
+    readonly tables: Required<GroveTables>;
     readonly flush: LogFlush | null;
     readonly damage: DamageReport;
     readonly repaired: GroveRepair | null;

@@ -70,7 +70,7 @@ describe('join --instead', () => {
     grove.network.mend(leader.transport, again.transport);
     await leader.change({ kind: 'invite', member: again.member });
     grove.advance(700_000);
-    expect([again.seq, again.store.notes().revocationVoices]).toEqual([leader.seq, []]);
+    expect([again.seq, again.store.notes?.().revocationVoices]).toEqual([leader.seq, []]);
   });
 
   it('leaves a leader its whole grove when the join fails, and the members follow it on', async () => {

@@ -200,7 +200,7 @@ describe('a database of a newer version', () => {
 it('takes the labels that no token may give out from the history of an earlier program', () => {
   writeAtVersion(3);
   const store = openStore({ directory: directory.path });
-  const labels = store.formerLabels();
+  const labels = store.formerLabels?.();
   store.close();
   expect(labels).toContain('node-2');
 });

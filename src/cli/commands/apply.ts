@@ -180,7 +180,7 @@ async function planFile(
   { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
   { prune, secret, plain }: ApplyOptions,
-): Promise<SettingsPlan> {
+): Promise<Required<SettingsPlan>> {
   const name = inputName(path);
   const misnamed = choicesProblem(parsed.file, { secret, plain });
   if (misnamed !== null) throw usageError(misnamed);

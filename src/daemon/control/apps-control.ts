@@ -121,7 +121,7 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
         : {
             ok: true,
             value: {
-              ...viewOf(store, row, ownSources(parts), system.survey.runsWith(row)),
+              ...viewOf(store, row, ownSources(parts), system.survey.runsWith?.(row) ?? {}),
               ...healthOf(app),
             },
           };

@@ -217,7 +217,7 @@ async function revokedNames(parts: ControlSources): Promise<readonly string[]> {
         lastHolders.set(change.label.toLowerCase(), change.fingerprint);
   }
   const labels = new Set([
-    ...parts.store.formerLabels().map((label) => label.toLowerCase()),
+    ...(parts.store.formerLabels?.() ?? []).map((label) => label.toLowerCase()),
     ...lastHolders.keys(),
   ]);
   return [

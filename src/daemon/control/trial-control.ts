@@ -1,5 +1,5 @@
 /** Answers the operator interface about trials, from the members' reports and the leader's notes. */
-import { disownTrial, verdictsOf } from '../../../actors/index.ts';
+import { disownTrial, notesIn, verdictsOf } from '../../../actors/index.ts';
 import type { TrialControl } from '../../operator/index.ts';
 import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -7,7 +7,7 @@ import { currentPayload } from './grove-view.ts';
 import { chooseTrialMembers } from './trial-members.ts';
 import { trialStatusOf } from './trial-view.ts';
 
-export function createTrialControl(parts: ControlSources): TrialControl {
+export function createTrialControl(parts: ControlSources): Required<TrialControl> {
   const { system, store, clock } = parts;
   const members = () => verdictsOf(system, clock)?.members ?? [];
   /** The trial that its key's revocation has paused. Once an operator resumes it, changes of other keys leave it alone. */
@@ -22,16 +22,16 @@ export function createTrialControl(parts: ControlSources): TrialControl {
       const { trial } = payload;
       const choosing = { members: members(), payload, changed: triedPlaces(payload, trial) };
       if (wave === undefined)
-        return nextWave(choosing, trial.members, planOf(store.notes().trials, trial).ahead);
+        return nextWave(choosing, trial.members, planOf(notesIn(store).trials, trial).ahead);
       const unplanned = nextWave(choosing, trial.members, [wave]);
       return unplanned === null ? null : { ...unplanned, plannedCount: 0 };
     },
-    failedParams: () => (store.notes().trials?.failed ?? []).map(({ name }) => name),
-    failedValues: (before, after) => system.failedValues(before, after),
+    failedParams: () => (notesIn(store).trials?.failed ?? []).map(({ name }) => name),
+    failedValues: (before, after) => system.failedValues?.(before, after) ?? [],
     recheckTrialKey: (mayPublish) => {
       const trial = currentPayload(parts)?.trial;
       if (trial === undefined || trial.id === disowned) return;
-      const { begunBy } = planOf(store.notes().trials, trial);
+      const { begunBy } = planOf(notesIn(store).trials, trial);
       if (begunBy === null || mayPublish(begunBy)) return;
       disowned = trial.id;
       disownTrial(system.supervisor.system, 'the key that began it was revoked, or may no longer publish');

@@ -1,5 +1,5 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
-import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
+import { type GroveSystem, judgementOf, notesIn, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
 import { abortedByChange, abortedWithoutReason } from '../../../machines/index.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
 import {
@@ -140,7 +140,7 @@ function plannedCourse(
   { store }: Pick<TrialSources, 'store'>,
   trial: Trial,
 ): Pick<TrialStatus, 'promotes' | 'waves'> {
-  const { promotes, begun, ahead } = planOf(store.notes().trials, trial);
+  const { promotes, begun, ahead } = planOf(notesIn(store).trials, trial);
   const waves = [
     ...begun.map(
       ({ name, membersCount: members_count }, index) =>

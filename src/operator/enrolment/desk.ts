@@ -217,7 +217,7 @@ export class EnrolmentDesk {
   }
 
   renameGroup(from: string, to: string): void {
-    this.#options.store.renameGroup(from, to);
+    this.#options.store.renameGroup?.(from, to);
   }
 
   // i[impl settings.file-groups]

@@ -72,7 +72,7 @@ export interface GroveSettings {
     request: RequestOf<'/grove/trial/abort'>,
     actor: RequestActor,
   ): Promise<Answer<'/grove/trial/abort'>>;
-  widenTrial(
+  widenTrial?(
     request: RequestOf<'/grove/trial/widen'>,
     actor: RequestActor,
   ): Promise<Answer<'/grove/trial/widen'>>;
@@ -83,7 +83,7 @@ export interface GroveSettings {
 }
 
 // i[impl settings.embedded]
-export function settingsOf(control: NodeControl): GroveSettings {
+export function settingsOf(control: NodeControl): Required<GroveSettings> {
   function reading<Name extends MethodName>(
     name: Name,
     read: (control: NodeControl, request: ParamsOf<Name>) => Answer<Name>,

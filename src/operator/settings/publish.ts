@@ -83,7 +83,7 @@ function namesFailedParam(
   { control }: Caller,
   { set = [], secrets = [], unset = [] }: SettingsEdit,
 ): boolean {
-  const failed = new Set(control.failedParams());
+  const failed = new Set(control.failedParams?.());
   return [...set, ...secrets, ...unset].some(({ name }) => failed.has(name));
 }
 

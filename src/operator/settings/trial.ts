@@ -85,6 +85,10 @@ function wideningOf(
 ): Verdict<Widening | null, Refusal> {
   if (verdict === 'failed')
     return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
+  if (control.nextWave === undefined)
+    return refuse('requirements_invalid', 'this node cannot widen a trial: promote or abort it', {
+      trial: id,
+    });
   if (request === undefined) {
     if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: control.nextWave() };
     const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
@@ -98,7 +102,7 @@ function wideningOf(
 // g[impl trial.key-revoked]
 /** Called after every change of the operators' keys. A stolen key's change must not be promoted after the key is out. */
 export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 'keys'>): void {
-  control.recheckTrialKey((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
+  control.recheckTrialKey?.((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
 }
 
 // i[impl settings.during-trial]

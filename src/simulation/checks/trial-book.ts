@@ -9,21 +9,21 @@ export interface TrialBook {
   /** By the text of a value that is not promoted, the fingerprints of the members that it is tried on. */
   readonly tried: Map<string, readonly string[]>;
   /** By the text of a value that is tried in waves, what the operator asked for: the payload does not say. */
-  readonly inWaves: Map<string, { readonly promotes: boolean }>;
+  readonly inWaves?: Map<string, { readonly promotes: boolean }>;
   /** Requests of a person to promote a trial that wait for their answer. */
   readonly promoting: Set<{ readonly process: Process | null }>;
 }
 
-const books = new WeakMap<World, TrialBook>();
+const books = new WeakMap<World, Required<TrialBook>>();
 
-export function openTrialBook(world: World): TrialBook {
+export function openTrialBook(world: World): Required<TrialBook> {
   const book = books.get(world) ?? { tried: new Map(), inWaves: new Map(), promoting: new Set() };
   books.set(world, book);
   return book;
 }
 
 /** Undefined while the plan has tried nothing: the checks then cost nothing. */
-export function trialBookOf(world: World): TrialBook | undefined {
+export function trialBookOf(world: World): Required<TrialBook> | undefined {
   return books.get(world);
 }
 
