@@ -53,7 +53,7 @@ export interface FleetApp {
 
 /** Members that are missing from the counts for one cause. */
 export interface FleetGap {
-  /** `older`: version 0.2.0 or earlier. `cut`: the report had no room for all apps. `without`: has no app, or not the named one. */
+  /** `older`: version 0.2.0 or earlier. `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
   readonly cause: 'older' | 'unreported' | 'cut' | 'without';
   /** Such as `does not report its apps`. */
   readonly text: string;
@@ -76,7 +76,7 @@ export interface MemberApps {
   readonly heard_through: string | null;
   /** Worst first. */
   readonly apps: readonly MemberApp[];
-  /** Why `apps` is empty or lacks some; null when it has them all. */
+  /** Why `apps` is empty or incomplete; null for a complete list. */
   readonly apps_gap: Pick<FleetGap, 'cause' | 'text'> | null;
 }
 

@@ -23,5 +23,5 @@ export function fleetStateWord(state: string): string {
 
 /** A retry may end this state. */
 export function isRetriable(state: string): boolean {
-  return ['refused', 'failing', 'undone'].includes(state);
+  return ['refused', 'failing', 'unhealthy', 'undone'].includes(state);
 }

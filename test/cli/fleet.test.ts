@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
+import { makeSigningKey } from '../apps/signing-key.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
@@ -68,6 +69,7 @@ it('apps fleet counts by state and running value, worst first, and a member that
 // i[verify fleet.member] i[verify fleet.output]
 it('the output of a failed command is shown as harmless text, and never to a key that only reads', async () => {
   expect(await json('members westport')).toMatchObject({
+    actions: [{ command: 'retry' }, { command: 'apps fleet' }],
     addresses: [expect.any(String)],
     apps: [{ app: 'web', state: 'undone' }],
   });
@@ -97,4 +99,15 @@ it('a cut list is named, and keeps the app that is in trouble', async () => {
   const { apps, apps_gap } = await json('members westport');
   expect([apps[0].app, apps_gap.cause]).toEqual(['web', 'cut']);
   expect((await run('apps fleet')).stdout).toContain('westport: the list of its apps is cut');
+});
+
+// i[verify fleet.apps]
+it('a signed app is listed with its digest and signer, also on a member that cannot run it', async () => {
+  const value = makeSigningKey(node.directory, 'signer').sign('app: shop\nuser: root\n');
+  const set = [{ name: 'app-shop', kind: 'app', value, on: nelson.fingerprint }] as const;
+  expect(await node.own.change({ kind: 'settings', set })).toMatchObject({ ok: true });
+  settle();
+  const { stdout } = await run('apps fleet');
+  expect(stdout).toMatch(/^shop +1 +1 refused/m);
+  expect(stdout).toMatch(/1 member: definition [0-9a-f]{12}, signed by SHA256:/);
 });

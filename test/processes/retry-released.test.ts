@@ -1,6 +1,6 @@
 /** A retry in a grove with real released programs. `test/actors/apps/retry.test.ts` has the behaviour of today's members. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { variations } from '../long-run.ts';
+import { isLongRun } from '../long-run.ts';
 import { type Release, unpackReleased } from '../released/program.ts';
 import { formGrove } from './publishing.ts';
 import { createPlace, deadlineMs, type Place } from './support.ts';
@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => place.clear());
 
 // g[verify retry.field] i[verify settings.retry] i[verify fleet.apps]
-it.each(variations<Release>('961862f5', 'ea6f906'))(
+it.runIf(isLongRun).each<Release>(['961862f5', 'ea6f906'])(
   'a member of %s is named as unable, needs no upgrade, and hands the request to a member that was off',
   async (release) => {
     const [office, old, site] = await Promise.all([

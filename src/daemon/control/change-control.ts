@@ -73,7 +73,9 @@ async function progressOf(
       reason: { code: 'not_found', message: `version ${seq} is not kept here: see \`grove history\`` },
     };
   const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
-  const before = changedAt === null ? after : (newestUpTo(changedAt - 1)?.payload ?? after);
+  const retry = places === undefined ? retryOf(meant) : undefined;
+  const before =
+    changedAt === null || retry !== undefined ? after : (newestUpTo(changedAt - 1)?.payload ?? after);
   const now: GroveNow = {
     payload,
     hash: verdicts.wanted.newest.hash,
@@ -83,7 +85,6 @@ async function progressOf(
       return stored?.hash === version.hash ? stored.payload : null;
     },
   };
-  const retry = places === undefined ? retryOf(meant) : undefined;
   const repeated = places !== undefined && { repeated: { payload: meant, places } };
   const progress =
     retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now);

@@ -42,6 +42,8 @@ export interface Described {
   readonly isHere?: boolean;
   /** The words are for the leader's operator, and the member's program carries out a `retry`. */
   readonly canRetry?: boolean;
+  /** The member has sent the leader the output of the app in its first trouble. */
+  readonly hasOutput?: boolean;
 }
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
@@ -197,7 +199,15 @@ function describeApplying({ cause, troubles = [] }: Described, machine: Machine)
 }
 
 function describeFailing(
-  { cause, problems, fingerprint, canRetry = false, troubles = [], failing = 0 }: Described,
+  {
+    cause,
+    problems,
+    fingerprint,
+    canRetry = false,
+    hasOutput = false,
+    troubles = [],
+    failing = 0,
+  }: Described,
   machine: Machine,
 ): MemberWords {
   if (cause === 'identity-conflict') {
@@ -236,23 +246,29 @@ function describeFailing(
   }
   const words = troubleReason(first, machine);
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
-  const next = (canRetry ? retryAdvice(first, fingerprint, machine) : null) ?? words.next;
+  const next = (canRetry ? retryAdvice(first, fingerprint, machine, hasOutput) : null) ?? words.next;
   return { ...words, next, text: `${words.reason}${more}` };
 }
 
 /** Advice that needs no command on the member. Null for a trouble that a retry does not end. */
-function retryAdvice({ app, code }: AppTrouble, fingerprint: string, machine: Machine): Wording | null {
+function retryAdvice(
+  { app, code }: AppTrouble,
+  fingerprint: string,
+  machine: Machine,
+  hasOutput: boolean,
+): Wording | null {
   const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', shortFingerprint(fingerprint)));
-  const more = say`${onIt(machine, ctlStep('apps show', app))} says more`;
+  const more = say`${hasOutput ? ctlStep('apps fleet', app) : onIt(machine, ctlStep('apps show', app))} says more`;
   switch (code) {
     case 'app-rolled-back':
       return say`publish another value, or mend the cause and ${retry(app)}; ${more}`;
     case 'app-failing':
     case 'app-held':
+    case 'app-unhealthy':
     case 'install-failed':
       return say`mend the cause and ${retry(app)}; ${more}`;
     case 'definition-refused':
-      return say`correct the definition and ${retry()}`;
+      return say`correct the definition and ${retry()}; ${hasOutput ? more : say`${onIt(machine, ctlStep('status'))} says why`}`;
     default:
       return null;
   }

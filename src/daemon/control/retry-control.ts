@@ -14,7 +14,7 @@ import type { RetryScope } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 
-/** The report of an undo is on its way for a few seconds. */
+/** A member's report of an undo takes a few seconds to reach the leader. */
 const undoReportedWithinMs = 5_000;
 const lookEveryMs = 250;
 

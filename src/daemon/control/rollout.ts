@@ -14,6 +14,7 @@ import {
   isLikelyCause,
   type JudgedMember,
   linkedWithinMs,
+  listedAppsOf,
   nextSteps,
   run,
   say,
@@ -207,6 +208,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     sinceText: isDated ? scene.say(sinceMs) : null,
     lost,
     isHere,
+    hasOutput: hasOutputOf(member, current[0]?.app),
     canRetry: scene.standing.role === 'leader' && !cannotRetry(member),
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
@@ -237,6 +239,11 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ...words,
     text: isOlder ? `${words.text} (older program)` : words.text,
   };
+}
+
+function hasOutputOf({ evidence: { heard } }: JudgedMember, app: string | undefined): boolean {
+  const list = app === undefined || heard === null ? null : listedAppsOf(heard.report);
+  return list?.apps.some((one) => one.app === app && one.sealedReason !== undefined) === true;
 }
 
 function lostOf(scene: Scene, { fp, evidence, verdict }: JudgedMember): LostAfter | null {

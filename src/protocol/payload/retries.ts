@@ -8,8 +8,8 @@
  * Versions 0.1.0 and 0.2.0 report `upgrade-needed` for a new field of the payload, and then cannot take over. They accept new
  * fields inside the object `after`, so the requests are written there. A payload that needs no `after` gets `noBase` in its place.
  *
- * What must always hold: only this file knows where the requests stand in the JSON. The typed view has them as `retries`, and its
- * `after` is as it would be without them.
+ * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
+ * and its `after` names only a version.
  */
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
@@ -20,7 +20,7 @@ import { isName, labelProblem } from './names.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
-/** Requests in one payload. The oldest one makes way for a further one. */
+/** Requests in one payload. Beyond this number the oldest request is dropped. */
 export const retriesMax = 64;
 
 /** Without a later issue, released programs use `after` only as an upper bound of a version's number. This one bounds nothing. */
@@ -32,7 +32,7 @@ export function afterWithRetries(retries: readonly Retry[], after: Version = noB
   return { ...after, retries };
 }
 
-/** The field `after` as it would be without requests. */
+/** Removes the requests and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
   if (!('retries' in after)) return { after };
   const { retries: _retries, ...base } = after;

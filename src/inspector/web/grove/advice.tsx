@@ -123,7 +123,10 @@ const controls: { readonly [command: string]: MakeControl } = {
     const member = about?.fingerprint.startsWith(on) ? about : { fingerprint: on, label: on };
     return open('Retry', '/grove/retry', { kind: 'retry', app, member });
   },
-  'apps fleet': () => link('the apps', 'apps'),
+  'apps fleet': ([app = null]) => ({
+    text: 'the view Apps',
+    href: addressOf('apps', { options: { open: app } }),
+  }),
   'apps retry': ofApp('Retry', '/apps/retry', 'The app is given its newest values again.'),
   'apps resume': ofApp('Resume', '/apps/resume', 'The app takes changes again.'),
   'apps run': ofApp('Run', '/apps/run', 'Its files are written again and its commands run.'),
