@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { bundleName } from '../operator/index.ts';
+import { bundleName, roleNeededFor } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { isObject, parseStrictJson, printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
@@ -151,7 +151,12 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   if (method !== null && !isPageMethod(method)) {
     return refuseRequest(response, 400, 'events come over the feed', 'invalid_request');
   }
-  const outcome = await answer(body, actorOf(session));
+  // A read-only page asks with the least role, because some answers show more to higher ones.
+  const outcome = await answer(
+    body,
+    actorOf(session),
+    parts.readOnly ? roleNeededFor(method ?? '') : 'admin',
+  );
   const answered: OperatorAnswer = outcome.ok ? { result: outcome.value } : { error: outcome.reason };
   await answerCompressed(
     response,

@@ -46,14 +46,14 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { node, clock, dataDirectory } = options;
   const { fingerprint, version } = node;
   const token = loadToken(dataDirectory);
-  const hub = createHub(options);
+  const hub = createHub(options, options.readOnly ? 'read' : 'admin');
   const metrics = createMetrics({ node, clock, feeds: hub, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
     metrics.close();
     hub.close();
   };
   const identity = { mode: 'node' as const, version, hostname: node.hostname, fingerprint };
-  const answer: InspectedNode['answer'] = (bytes, actor) => node.answer(bytes, actor);
+  const answer: InspectedNode['answer'] = (bytes, actor, role) => node.answer(bytes, actor, role);
   const bundle = () => collectBundle(node, clock);
   let door: Door;
   try {

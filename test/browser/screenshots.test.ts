@@ -53,7 +53,6 @@ beforeAll(async () => {
     argv: ['--inspect', '127.0.0.1:0', '--advertise', address],
   });
   await leader.ask('keys', 'authorise', loadUserKey({ HOME: place.path }).fingerprint, 'ana');
-  await leader.ask('standby', 'none');
   await leader.ask('grove', 'group', 'add', 'north', 'clinic-1', 'clinic-2');
   await set('release', '1.4.2');
   await set('backup-time', '02:30');

@@ -354,6 +354,7 @@ describe('a page that only shows', () => {
     expect(about.read_only).toBe(true);
     expect(about.methods).toContain('/grove/status');
     expect(about.methods).not.toContain('/grove/init');
+    expect(await call(there, mine, '/server/caller')).toMatchObject({ result: { role: 'read' } });
     expect(await call(there, mine, '/grove/status')).toMatchObject({ result: { is_member: false } });
     for (const method of ['/grove/init', '/keys/authorise', '/grove/leave', '/grove/params/set']) {
       expect(await call(there, mine, method, { label: 'x' })).toMatchObject({

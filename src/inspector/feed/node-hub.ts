@@ -11,18 +11,18 @@ interface HubParts {
   readonly log: InspectorLog;
 }
 
-/** The hub inspects the node's actors until it is closed. */
-export function createHub(parts: HubParts): FeedHub {
+/** The hub inspects the node's actors until it is closed. `role` is that of its own rounds. */
+export function createHub(parts: HubParts, role: Role): FeedHub {
   const { node, clock, log } = parts;
   const { supervisor, control, fingerprint } = node;
-  const rounds = createRounds(parts, 'admin');
+  const rounds = createRounds(parts, role);
   return new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed: logFailure(log) });
 }
 
 /** Rounds whose answers are those that a key with this role gets. */
 export function createRounds({ node, clock, log }: HubParts, role: Role): Rounds {
   return new Rounds({
-    node: { control: node.control, role, answer: (bytes, actor) => node.answer(bytes, actor, role) },
+    node: { control: node.control, answer: (bytes, actor) => node.answer(bytes, actor, role) },
     clock,
     processorMs,
     failed: logFailure(log),

@@ -75,8 +75,8 @@ export class OperatorFeeds {
 
   #inspect(): Inspection {
     const shared = this.#parts.inspectorHub();
-    if (shared !== null) return { hub: shared, rounds: new Map([['admin', shared.rounds]]), end: () => {} };
-    const hub = createHub(this.#parts);
+    if (shared !== null) return { hub: shared, rounds: new Map(), end: () => {} };
+    const hub = createHub(this.#parts, 'read');
     // Timers that an earlier inspection saw may have fired since.
     for (const { actor } of actorsBelow(hub.root)) forgetTimers(actor);
     const timers = hub.inspect(watchTimers(this.#parts.clock));
@@ -84,6 +84,6 @@ export class OperatorFeeds {
       timers.unsubscribe();
       hub.close();
     };
-    return { hub, rounds: new Map([['admin', hub.rounds]]), end };
+    return { hub, rounds: new Map([['read', hub.rounds]]), end };
   }
 }

@@ -1,6 +1,6 @@
 /** Answers a query: with a method of the operator interface that reads, or with one of the page's own summaries. */
 import * as z from 'zod';
-import type { PeerStatus, Role, Rollout } from '../../operator/index.ts';
+import type { PeerStatus, Rollout } from '../../operator/index.ts';
 import { printable, termsVersion } from '../../protocol/index.ts';
 import { isTimeZone } from '../../text/index.ts';
 import type { OperatorAnswer, OperatorRequest, PageQuery, RequestActor } from '../contract.ts';
@@ -12,10 +12,7 @@ import { createFormerNames } from './recent-versions.ts';
 import { type ListedToken, tokenRowsOf } from './token-rows.ts';
 
 export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
-export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'> & {
-  /** The role of the pages that get the answers. Default: `admin`. */
-  readonly role?: Role;
-};
+export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'>;
 
 /** Reads are not recorded, and all pages share them. */
 const reader: RequestActor = { kind: 'web', id: 'web', display: 'web page' };
@@ -41,6 +38,7 @@ export function createReader(node: QueriedNode): () => ReadQuery {
     const rollouts = new Map<string, Rollout>();
     const rolloutFor = ({ time_zone: zone }: Wanted) =>
       remember(rollouts, zone, () => control.rollout(isTimeZone(zone) ? zone : undefined));
+    // Every role gets the same summaries, so they must hold nothing that the role `read` may not see.
     const summaries: { readonly [query in PageQuery]: (wanted: Wanted) => unknown } = {
       '/page/standing': async (wanted) => ({ result: await standingOf(rolloutFor(wanted)) }),
       '/page/members': (wanted) => ({ result: membersPageOf(rolloutFor(wanted), wanted) }),
