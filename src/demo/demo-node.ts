@@ -1,12 +1,16 @@
 /** One of the three nodes of the demo: starts and stops its process, runs commands and reads its state. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { runCtl } from '../cli/index.ts';
+import type { MethodName, ResultOf } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { DemoError } from './demo-error.ts';
 import { type Applied, beforeAllEvents, type EventWatch, watchEvents } from './event-watch.ts';
 import { logTail, type NodeProcess, startNodeProcess } from './node-process.ts';
 import { waitFor } from './waiting.ts';
+
+const askEveryMs = 50;
 
 export interface DemoNodeOptions {
   readonly name: string;
@@ -108,6 +112,18 @@ export class DemoNode {
 
   ask(method: string): Promise<Json> {
     return this.#inTime(this.#watched().ask(method), `has not answered ${method}`);
+  }
+
+  /** Waits for a state that no event announces. `failing` follows the node's name in the message of a time-out. */
+  askUntil<Name extends MethodName>(
+    method: Name,
+    failing: string,
+    fits: (answer: ResultOf<Name>) => boolean,
+  ): Promise<void> {
+    const poll = async (): Promise<void> => {
+      while (!fits((await this.ask(method)) as ResultOf<Name>)) await delay(askEveryMs);
+    };
+    return this.#inTime(poll(), failing);
   }
 
   /** Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. Another exit code than `expected` throws. */

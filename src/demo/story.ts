@@ -74,7 +74,7 @@ async function change(
 const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"; [ ${#NEW_VALUE} -le 20 ]';
 
 /** On each member an app follows the param. */
-async function follow({ second, third }: Cast, report: Report): Promise<void> {
+async function follow({ leader, second, third }: Cast, report: Report): Promise<void> {
   report.why('On each member an app follows the param: its command runs now and after every change.');
   for (const node of [second, third]) {
     const file = join(node.dataDir, 'sign.json');
@@ -89,6 +89,12 @@ async function follow({ second, third }: Cast, report: Report): Promise<void> {
     const line = await node.told(seqOf(await node.run(map)));
     report.told(node, ['seedling-ctl', ...map].join(' '), line);
   }
+  // The leader plans a trial by the members' reports, which arrive a moment after their apps have run.
+  await leader.askUntil(
+    '/grove/apps',
+    'has not heard of both apps',
+    ({ apps: [sign] }) => sign?.members.filter(({ values }) => values.length > 0).length === 2,
+  );
 }
 
 /** The second node's app fails with a tried value and undoes it. The third node's app never runs with it. */
