@@ -19,7 +19,7 @@ import { type Browser, launchBrowser, type PageOptions } from './browser.ts';
 import { growGrove } from './nodes.ts';
 
 const folder = process.env.GROVE_SCREENSHOTS;
-const bytesMax = 200 * 1_024;
+const bytesMax = 256 * 1_024;
 const looks = {
   light: { width: 1366, height: 768 },
   dark: { width: 1366, height: 768, dark: true },

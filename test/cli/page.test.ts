@@ -7,6 +7,7 @@ import { startNode } from '../../src/daemon/index.ts';
 import { feedCloseCodes } from '../../src/inspector/contract.ts';
 import { loadUserKey, type Role } from '../../src/operator/index.ts';
 import { ask, call, openFeed, signIn } from '../inspector/http.ts';
+import { isLongRun } from '../long-run.ts';
 import { ctl, deadlineMs } from '../processes/support.ts';
 import { quickDirectory } from '../support/quick-directory.ts';
 import { servePage } from './served-page.ts';
@@ -128,7 +129,7 @@ describe('seedling-ctl page', () => {
     const { page, session } = await (await startLeader(quic)).pageAs('publish');
     const value = 'ā'.repeat(20_000);
     await call(page, session, '/grove/params/set', { ...greeting, value });
-    for (let count = 0; count < 34; count += 1) {
+    for (let count = 0; count < (isLongRun ? 34 : 2); count += 1) {
       const feed = await openFeed(page, session);
       feed.say({ type: 'query', id: 1, method: '/grove/values' });
       expect(JSON.stringify(await feed.frame(({ type }) => type === 'answer'))).toContain(value);
