@@ -161,7 +161,9 @@ function lackOfEvidence(facts: Facts): Outcome | null {
     grove.members,
     testers.filter(({ state }) => state !== 'no-evidence'),
   );
-  if (untested.length === 0)
+  // An app that was added a moment ago is missing from a tester's last report. The answer to the trial's version has it.
+  const awaitsAnswer = testers.some(({ state, report }) => state === 'waiting' && report === null);
+  if (untested.length === 0 || awaitsAnswer)
     return because(
       'in-doubt',
       testers.filter((tester) => silentMs(tester, facts) >= silenceMsMax),

@@ -193,6 +193,14 @@ describe('a change that is good', () => {
     expect(await seen(two)).toMatchObject({ state: 'no-evidence' });
   });
 
+  it('is not paused for an app that its member has yet to report', async () => {
+    await install(shop(), [other]);
+    await create(one, shop());
+    await tryRelease('1.6');
+    grove.advance(2 * bakeMs);
+    expect(told()).toEqual(['started', 'passed', 'promoted']);
+  });
+
   it('gives a secret to the members of the trial alone, until it is promoted', async () => {
     const secrets = [{ name: 'key', kind: 'password' as const }];
     await leader.change({ kind: 'settings', secrets }, { secretValues: ['the key from before'] });
