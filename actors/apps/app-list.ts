@@ -26,6 +26,8 @@ export interface RefusedFile {
 export interface LiveApps {
   /** Of the payload in force. */
   readonly seq: number;
+  /** The signed apps that this member tries. */
+  readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
   readonly checks: Pick<RoutineChecks, 'healthOf' | 'unhealthy'> | undefined;
   seal(app: string, reason: string): string | null;

@@ -13,7 +13,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
 import { type LiveApps, listApps, type RefusedFile } from './app-list.ts';
-import { isAwaited } from './assigned-change.ts';
+import { isAwaited, isMoveDue } from './assigned-change.ts';
 import { checkedAssignments, refusedApps, takesMsOf } from './assigned-summary.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
@@ -47,7 +47,9 @@ export function reportedApps(
   const assigned = apps.assignments?.all() ?? [];
   const following = new Set([...followers, ...assigned].map(({ app }) => app));
   // g[impl signed.waiting]
-  const awaited = assigned.filter(isAwaited).map(({ app }) => app);
+  const awaited = assigned
+    .filter((one) => isAwaited(one) || isMoveDue(one, live?.tried))
+    .map(({ app }) => app);
   const safety = apps.safety();
   const failures = [
     ...safety.flatMap(({ app, isHeldByOperator }) => (isHeldByOperator ? [{ app, code: onHold }] : [])),

@@ -16,7 +16,18 @@ export function assignmentOf(apps: AppStore, { definition }: AppRow): Assignment
 
 /** The app has yet to take another definition, or to end. */
 export function isAwaited(assignment: Assignment | null | undefined): boolean {
-  return assignment != null && assignment.is !== 'taken' && assignment.is !== 'refused';
+  return assignment?.is === 'offered' || assignment?.is === 'accepted' || assignment?.is === 'withdrawn';
+}
+
+// g[impl signed.one-step]
+export function keepsValuesWaiting(assignment: Assignment | null): boolean {
+  return isAwaited(assignment) || (assignment?.is === 'refused' && assignment.refusal.isUnanswered === true);
+}
+
+// g[impl signed.local-tried]
+/** The trial is over that kept an equal local app from moving over. `tried` are the apps of this member's trial. */
+export function isMoveDue({ app, is }: Assignment, tried: readonly string[] = []): boolean {
+  return is === 'equal' && !tried.includes(app);
 }
 
 // g[impl signed.one-step]

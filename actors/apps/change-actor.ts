@@ -41,6 +41,7 @@ import {
   cannotBeTaken,
   dueDefinition,
   isAwaited,
+  keepsValuesWaiting,
   triedDefinition,
 } from './assigned-change.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
@@ -158,7 +159,7 @@ function consider(
   const undo = isEnding ? beforeEnd(braked) : assigned && beforeReturn(braked, assigned);
   if (isEnding && undo === null) return { ok: true, value: 'ends' };
   const next = ask?.what === 'apply' ? ask.definition : assigned;
-  const isWithheld = assigned === null && isAwaited(assignment);
+  const isWithheld = assigned === null && keepsValuesWaiting(assignment);
   const begun =
     next === null
       ? ({ ok: true, value: asItIs(parts, braked, isWithheld) } as const)

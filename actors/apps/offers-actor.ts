@@ -9,16 +9,17 @@ import {
   type AppDefinition,
   appValueProblem,
   canFollowGrove,
+  hasSameDigest,
   localAppWins,
   needsPrepare,
   prepareMark,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, AssignedText, AssignmentStore, OfferAnswer } from '../../src/ports/index.ts';
+import type { AppRow, AssignedText, AssignmentStore, Offer, OfferAnswer } from '../../src/ports/index.ts';
 import { assert, formatTimestamp } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { sealValues, storedApp } from './app-values.ts';
-import { cannotBeTaken } from './assigned-change.ts';
+import { cannotBeTaken, isMoveDue } from './assigned-change.ts';
 import { groveActor } from './operator-events.ts';
 import { redefineApp } from './redefine-app.ts';
 import { creationEvents, creationProblem, seedOf } from './registry-actor.ts';
@@ -32,7 +33,12 @@ const noVerifier: OfferAnswer = {
 };
 
 // g[impl signed.offered]
-export function offerDefinitionsActor({ ports, files, log }: OffersNeeds) {
+export function offerDefinitionsActor({
+  ports,
+  files,
+  log,
+  reporter,
+}: OffersNeeds & Needs<'reporter', never>) {
   return fromCallback<{ type: string }, Record<never, never>>(({ sendBack, self, system }) => {
     const { assignments } = ports.store.apps;
     assert(assignments !== undefined, 'a store with assigned apps keeps the answers to them');
@@ -49,7 +55,8 @@ export function offerDefinitionsActor({ ports, files, log }: OffersNeeds) {
     /** Reads the assignments anew each time, so the round also covers the payloads that arrive during it. */
     const offerNext = (): void => {
       const open = assignments.all().filter((one) => one.is !== 'taken' && one.is !== 'withdrawn');
-      const text = open.find(({ app, is }) => is === 'offered' || !asked.has(app));
+      const tried = reporter.ownTrial()?.apps ?? [];
+      const text = open.find((one) => one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app));
       if (text === undefined) {
         tell({ type: 'offers.answered', isAnyRefused: open.some(({ is }) => is === 'refused') });
         return;
@@ -57,16 +64,20 @@ export function offerDefinitionsActor({ ports, files, log }: OffersNeeds) {
       const { app, value } = text;
       const row = ports.store.apps.app(app);
       const local = row?.definition.signed === undefined ? row : null;
+      const keepsLocal = tried.includes(app);
       const answered = (answer: OfferAnswer) =>
         guarded(() => {
-          for (const event of takeAnswer(round, text, local, answer)) tell(event);
+          for (const event of takeAnswer(round, { app, value, local, keepsLocal }, answer)) tell(event);
           sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
           offerNext();
         });
       asked.add(app);
       if (ports.verifier === undefined) answered(noVerifier);
       else if (local !== null && !canFollowGrove(local)) answered(localAppWins);
-      else cancels.push(ports.verifier.offer({ app, value, local: local?.definition ?? null }, answered));
+      else
+        cancels.push(
+          ports.verifier.offer({ app, value, local: local?.definition ?? null, keepsLocal }, answered),
+        );
     };
     guarded(offerNext);
     return () => {
@@ -75,19 +86,28 @@ export function offerDefinitionsActor({ ports, files, log }: OffersNeeds) {
   });
 }
 
-/** `local` is the local app that the offer named. */
+interface MadeOffer extends Omit<Offer, 'local'> {
+  readonly local: AppRow | null;
+}
+
 function takeAnswer(
   round: Round,
-  { app, value }: AssignedText,
-  local: AppRow | null,
+  { app, value, local, keepsLocal }: MadeOffer,
   given: OfferAnswer,
 ): OffersToActuator[] {
   const { ports, assignments, log } = round;
-  const assignment = assignments.of(app);
-  if (assignment === null || assignment.is === 'withdrawn' || assignment.value !== value) return [];
   const row = ports.store.apps.app(app);
   const answer = given.ok ? judgeHere(round, given.value, row, local) : given;
   const wake: OffersToActuator[] = [{ type: 'pending.found', apps: [{ app, params: [] }] }];
+  // The verifier accepts an offer for a local app only when the two are equal.
+  const equalsLocal = answer.ok && row !== null && row.definition.signed === undefined;
+  // The local file is set aside, so the app moves over even if a newer version has arrived since the offer.
+  if (equalsLocal && !keepsLocal) {
+    replaceEqual(round, row, answer.value);
+    return wake;
+  }
+  const assignment = assignments.of(app);
+  if (assignment === null || assignment.is === 'withdrawn' || assignment.value !== value) return [];
   if (!answer.ok) {
     if (assignment.is === 'refused' && assignment.refusal.message === answer.reason.message) return [];
     assignments.noteAnswer(assignment, answer);
@@ -95,8 +115,8 @@ function takeAnswer(
     return wake;
   }
   if (row === null) return beginApp(round, assignment, answer.value);
-  if (isEqualTo(row, answer.value)) replaceEqual(round, row, answer.value);
-  else assignments.noteAnswer(assignment, answer);
+  if (hasSameDigest(row.definition, answer.value)) replaceEqual(round, row, answer.value);
+  else assignments.noteAnswer(assignment, equalsLocal ? 'equal' : answer);
   return wake;
 }
 
@@ -116,11 +136,6 @@ function judgeHere(
   if (row.definition.signed === undefined) return row.revision === local?.revision ? accepted : localAppWins;
   const begun = redefineApp(round, row, definition);
   return begun.ok ? accepted : cannotBeTaken(begun.reason);
-}
-
-/** The verifier accepts an offer for a local app only when the two are equal. */
-function isEqualTo({ definition: { signed } }: AppRow, offered: AppDefinition): boolean {
-  return signed === undefined || signed.digest === offered.signed?.digest;
 }
 
 // g[impl signed.local-wins] g[impl signed.signed-again]

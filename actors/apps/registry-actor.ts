@@ -100,7 +100,12 @@ export function registryActor(parts: RegistryNeeds) {
           offerAgain();
           const wakeApp = (app: string) => tell({ type: 'pending.found', apps: [{ app, params: [] }] });
           parts.files.begin(wakeApp, report);
-          parts.health.begin({ ownTrial: () => parts.reporter.ownTrial(), report, wakeApp });
+          parts.health.begin({
+            ownTrial: () => parts.reporter.ownTrial(),
+            report,
+            wakeApp,
+            trialEnded: offerAgain,
+          });
           parts.routineChecks?.begin((happened) => {
             if (happened.length > 0) tell({ type: 'app.happened', events: happened });
             report();

@@ -154,11 +154,12 @@ export class Reporter {
       : openReason(sealedReason, { author, app }, this.#sources.ports.signer);
   }
 
-  #summary({ seq }: Version): AppsSummary {
+  #summary({ seq }: Version, trial: OwnTrial | null): AppsSummary {
     const { ports, routineChecks, sealReason } = this.#sources;
     const leaderKey = this.#standing?.leaderKey ?? null;
     const summary = reportedApps(ports.store, {
       seq,
+      tried: trial?.apps,
       refusedFiles: this.refusedFiles ?? [],
       checks: routineChecks,
       seal: (app, reason) => (leaderKey === null ? null : (sealReason?.(app, reason, leaderKey) ?? null)),
@@ -176,7 +177,7 @@ export class Reporter {
     const trial = held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
     const { apps, problems, list, ...ofApps } = whenStoreFails(
       () => ({
-        ...this.#summary(version),
+        ...this.#summary(version, trial),
         ...(trial === null ? {} : { trial: triedApps(trial) }),
       }),
       () => ({ ...withoutApps, problems: ['store-unreadable'] }),

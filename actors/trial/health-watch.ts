@@ -28,6 +28,8 @@ interface HealthListener {
   readonly report: () => void;
   /** Has the app decide anew: its tried values have failed, or their trial has begun or ended. */
   readonly wakeApp?: (app: string) => void;
+  /** Called when this member's trial has ended or was replaced. */
+  readonly trialEnded?: () => void;
 }
 
 /** The checks of one app with one set of values. */
@@ -145,6 +147,7 @@ export class HealthWatch {
   /** A promotion changes no value of the trial's members, so nothing else would wake their apps. */
   #announce(trial: OwnTrial | null): void {
     const { apps } = this.#parts.ports.store;
+    if (this.#trialId !== undefined) this.#listener?.trialEnded?.();
     this.#trialId = trial?.id;
     const following = trial === null ? null : triedMappings(apps, trial);
     for (const { definition, triedParams } of apps.apps()) {

@@ -19,6 +19,7 @@ export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export {
   checkAppValue,
+  isUnchangedSince,
   readSignableApp,
   type SignableApp,
   signedDefinitionProblem,

@@ -1,7 +1,7 @@
 /** What a definition must be like to be signed, and the text that is signed for a definition's file. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
-import { isMap, isSeq, parseDocument, Scalar } from 'yaml';
+import { type Document, isMap, isSeq, parseDocument, Scalar } from 'yaml';
 import { fileReason, readTextFile } from '../files/index.ts';
 import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
@@ -104,9 +104,6 @@ function readTemplate(template: string, definitionPath: string, params: readonly
 /** `contents` has an entry for each file of `render`. */
 function withTemplates(source: string, contents: readonly (string | null)[]): string {
   const document = parseDocument(source);
-  // The library does not keep every blank of a quoted or folded text that it spreads over several lines.
-  const print = () =>
-    document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
   const render = document.get('render');
   for (const [index, file] of isSeq(render) ? render.items.entries() : []) {
     const content = contents[index] ?? null;
@@ -118,8 +115,20 @@ function withTemplates(source: string, contents: readonly (string | null)[]): st
     template.type = Scalar.BLOCK_LITERAL;
     file.delete('template_file');
     file.set('template', template);
-    if (parseDocument(print()).getIn(['render', index, 'template']) !== content)
+    if (parseDocument(print(document)).getIn(['render', index, 'template']) !== content)
       template.type = Scalar.QUOTE_DOUBLE;
   }
-  return print();
+  return print(document);
+}
+
+/** The library does not keep every blank of a quoted or folded text that it spreads over several lines. */
+function print(document: Document): string {
+  return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
+}
+
+/** Another version of the YAML library may have laid out a text with templates, so that text is compared in today's layout. */
+export function isUnchangedSince(signedText: string, { text, templates }: SignableApp): boolean {
+  if (signedText === text) return true;
+  const signed = parseDocument(signedText);
+  return templates.length > 0 && signed.errors.length === 0 && print(signed) === text;
 }

@@ -13,7 +13,7 @@ export const signedSuffix = '.signed';
 // i[impl signing.publish]
 /** The value for the param of an app. `file` is the definition or its signed file, which may also be there alone. */
 export async function readSignedFile(io: CtlIo, param: string, file: string): Promise<string> {
-  const { checkAppValue, readSignableApp } = await import('../apps/index.ts');
+  const { checkAppValue, isUnchangedSince, readSignableApp } = await import('../apps/index.ts');
   const source = sourceOf(io, file);
   const signed = source + signedSuffix;
   const remedy = `run \`seedling-ctl apps sign ${source} --key KEY\``;
@@ -22,7 +22,10 @@ export async function readSignedFile(io: CtlIo, param: string, file: string): Pr
   const value = await readInput(io, signed);
   const checked = await checkAppValue(param, value, io.env);
   if (!checked.ok) throw refusal(`${signed} ${checked.reason.message}`);
-  if (existsSync(source) && (await refusing(() => readSignableApp(source))).text !== checked.value.text)
+  if (
+    existsSync(source) &&
+    !isUnchangedSince(checked.value.text, await refusing(() => readSignableApp(source)))
+  )
     throw refusal(`${source} or a template of it has changed since it was signed: ${remedy}`);
   return value;
 }

@@ -55,7 +55,11 @@ function answerOf({ value }: Offer, answer: Answer): OfferAnswer {
   if (!parsed.success || !read.ok)
     return {
       ok: false,
-      reason: { code: 'app-refused', message: `cannot be verified: ${problemOf(answer)}` },
+      reason: {
+        code: 'app-refused',
+        message: `cannot be verified: ${problemOf(answer)}`,
+        ...(verdict === null && { isUnanswered: true }),
+      },
     };
   const { digest, signer } = read.value;
   return { ok: true, value: { ...parsed.data, signed: { value, digest, signer } } };

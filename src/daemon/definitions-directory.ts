@@ -10,7 +10,7 @@ import type { RefusedFile } from '../../actors/index.ts';
 import { anchorTemplates, parseDefinitionFile } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
-import type { InstalledApps } from '../helper/index.ts';
+import { type InstalledApps, isSetAside } from '../helper/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
 import { printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
@@ -190,6 +190,8 @@ export class DefinitionsDirectory {
   }
 
   #refuse(path: string, why: string): null {
+    // An equal signed app can take over between the listing of a file and its turn.
+    if (isSetAside(path)) return null;
     const shown = (text: string) => printable(text, problemCharactersMax);
     const problem = problemOf('definition-refused', { path: shown(path), why: shown(why) });
     this.#problems.push(problem);

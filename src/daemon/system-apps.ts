@@ -116,7 +116,9 @@ export class SystemApps {
   readonly #offerHere: Perform<Offer> = (offer, hear) => {
     const { app, local } = offer;
     const files =
-      local === null || this.appsDir === null ? [] : new InstalledAppsReader(this.appsDir).read().apps;
+      local === null || this.appsDir === null
+        ? []
+        : new InstalledAppsReader(this.appsDir, { trustsEveryFile: true }).read().apps;
     const path = files.find(({ definition }) => definition.name === app)?.path ?? null;
     return this.#signed.take(offerRequestOf(offer), local && { path, definition: local }, hear);
   };

@@ -25,8 +25,11 @@ export class InstalledAppsReader {
   readonly directory: string;
   /** By path, so that a file is parsed only when its text has changed. */
   readonly #parsed = new Map<string, { readonly text: string; readonly file: DefinitionFile }>();
+  readonly #trustsEveryFile: boolean;
 
-  constructor(directory: string) {
+  /** `trustsEveryFile` is for a node without a helper, which runs the files of its `apps_dir` whoever can write them. */
+  constructor(directory: string, { trustsEveryFile = false } = {}) {
+    this.#trustsEveryFile = trustsEveryFile;
     this.directory = directory;
   }
 
@@ -57,7 +60,7 @@ export class InstalledAppsReader {
 
   /** A text says why the file does not count. Null: it is no system app. */
   #readFile(path: string): AppDefinition | string | null {
-    const unsafe = pathProblem(path, ownUsers());
+    const unsafe = this.#trustsEveryFile ? null : pathProblem(path, ownUsers());
     // Another user's file is not even opened: it could be a link, or a pipe that never ends.
     if (unsafe !== null) return `${unsafe}. Only root may change the definition of a system app`;
     let text: string;

@@ -1,7 +1,7 @@
 /**
  * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
  * a template, a command or a variable. The helper makes a call of it with a definition that root installed: the present
- * one, or for an undo and a comparison the last good one, which the request names by its digest. A request for a
+ * one, or for an undo, a health check and a comparison the last good one, which the request names by its digest. A request for a
  * signed app brings the signed text instead, which the helper verifies.
  */
 import { createHash } from 'node:crypto';
@@ -59,7 +59,13 @@ export function nodeRequestSchema() {
   };
   return z.discriminatedUnion('method', [
     z.strictObject({ method: z.literal('describe') }),
-    z.strictObject({ method: z.literal('offer'), app: nameField, signed, local: digest.unwrap().nullable() }),
+    z.strictObject({
+      method: z.literal('offer'),
+      app: nameField,
+      signed,
+      local: digest.unwrap().nullable(),
+      keepsLocal: z.boolean().default(false),
+    }),
     z.strictObject({
       method: z.literal('change'),
       ...task,
@@ -69,7 +75,13 @@ export function nodeRequestSchema() {
       isAfterFailure: z.boolean(),
     }),
     z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable(), digest }),
-    z.strictObject({ method: z.literal('confirm'), ...task, values, step: z.enum(['probe', 'accept']) }),
+    z.strictObject({
+      method: z.literal('confirm'),
+      ...task,
+      values,
+      step: z.enum(['probe', 'accept']),
+      digest,
+    }),
     z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
     z.strictObject({ method: z.enum(['prepare', 'recover', 'forget']), ...task }),
   ]);
@@ -79,8 +91,8 @@ export type NodeRequest = z.infer<ReturnType<typeof nodeRequestSchema>>;
 export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' | 'offer' }>;
 export type OfferRequest = Extract<NodeRequest, { readonly method: 'offer' }>;
 
-export function offerRequestOf({ app, value, local }: Offer): OfferRequest {
-  return { method: 'offer', app, signed: value, local: local && digestOf(local) };
+export function offerRequestOf({ app, value, local, keepsLocal = false }: Offer): OfferRequest {
+  return { method: 'offer', app, signed: value, local: local && digestOf(local), keepsLocal };
 }
 
 export function digestOf(definition: AppDefinition): string {
@@ -111,7 +123,7 @@ export function requestOf(call: Call): AppRequest {
     case 'undo':
       return { method: 'undo', ...task, ...earlier, ...newsOf(call.request), values: call.request.values };
     case 'confirm':
-      return { method: 'confirm', ...task, values: call.request.values, step: call.request.step };
+      return { method: 'confirm', ...task, ...earlier, values: call.request.values, step: call.request.step };
     case 'compare':
       return {
         method: 'compare',

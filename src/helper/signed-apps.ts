@@ -58,6 +58,12 @@ interface Admitted {
 }
 
 const messageCharactersMax = 512;
+const setAsideSuffix = '.replaced';
+
+/** Whether a signed definition has replaced the local one in this file. */
+export function isSetAside(path: string): boolean {
+  return !existsSync(path) && existsSync(path + setAsideSuffix);
+}
 
 export class SignedApps {
   readonly #options: SignedAppsOptions;
@@ -162,7 +168,7 @@ export class SignedApps {
 
   // g[impl signed.local-wins]
   #answer(
-    { app, local: named }: OfferRequest,
+    { app, local: named, keepsLocal }: OfferRequest,
     { definition, verified }: Admitted,
     local: LocalApp | null,
   ): Offered {
@@ -171,16 +177,7 @@ export class SignedApps {
     const record = this.#read(app);
     if (local !== null) {
       if (named !== digestOf(local.definition) || !isEqual(local.definition, definition)) return localAppWins;
-      this.#write(app, {
-        user: definition.user ?? '',
-        running: verified,
-        lastGood: verified,
-        replaced: named,
-      });
-      if (local.path !== null) {
-        renameSync(local.path, `${local.path}.replaced`);
-        syncDirectory(dirname(local.path));
-      }
+      if (!keepsLocal) this.#setAside(local, verified);
     } else if (named !== null && (record?.replaced !== named || record.running.digest !== verified.digest))
       return localAppWins;
     else if (record !== null) {
@@ -190,6 +187,14 @@ export class SignedApps {
       this.#note({ definition, verified }, roles);
     }
     return { ok: true, value: definitionToJson(definition) };
+  }
+
+  #setAside({ path, definition }: LocalApp, verified: Verified): void {
+    const { name, user = '' } = definition;
+    this.#write(name, { user, running: verified, lastGood: verified, replaced: digestOf(definition) });
+    if (path === null) return;
+    renameSync(path, path + setAsideSuffix);
+    syncDirectory(dirname(path));
   }
 
   #carryOut(

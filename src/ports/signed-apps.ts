@@ -12,6 +12,8 @@ export interface OfferRefusal {
     | 'app-refused';
   /** Ends a sentence that begins with the name of the param. */
   readonly message: string;
+  /** The helper could not be asked. The app's values go on waiting, because they may be meant for this definition. */
+  readonly isUnanswered?: true;
 }
 
 export type OfferAnswer = Verdict<AppDefinition, OfferRefusal>;
@@ -22,6 +24,8 @@ export interface Offer {
   readonly value: string;
   /** The local app of this name. The offer is accepted only if the two are equal, and the local file is then set aside. */
   readonly local: AppDefinition | null;
+  /** The two are only compared, and the local file stays. */
+  readonly keepsLocal?: boolean;
 }
 
 /** The only way from the text in a payload to a definition. No method throws. */
@@ -41,11 +45,13 @@ export interface AssignedText {
   readonly seq: number;
 }
 
-/** How far an app has followed its param: `offered`, then `accepted` or `refused`, then `taken`. */
+/** How far an app has followed its param: `offered`, then `accepted`, `equal` or `refused`, then `taken`. */
 export type Assignment =
   | (AssignedText & { readonly is: 'offered' })
   | (AssignedText & { readonly is: 'accepted'; readonly definition: AppDefinition })
   | (AssignedText & { readonly is: 'refused'; readonly refusal: OfferRefusal })
+  /** A tried definition equals the local app. That app moves over after the promotion, because an abort would end it. */
+  | (AssignedText & { readonly is: 'equal' })
   | (AssignedText & { readonly is: 'taken' })
   /** The app is a signed one, and the grove no longer assigns it. */
   | { readonly app: string; readonly is: 'withdrawn' };
@@ -64,7 +70,7 @@ export interface AssignmentStore {
   /** Whether this member has a text of any app. Asks no table. */
   hasAssigned(): boolean;
   of(app: string): Assignment | null;
-  noteAnswer(text: AssignedText, answer: OfferAnswer): void;
+  noteAnswer(text: AssignedText, answer: OfferAnswer | 'equal'): void;
   /** Creates the app with these values in place of its left ones. Its first run is due. */
   begin(
     definition: AppDefinition,

@@ -34,7 +34,8 @@ function readAssignments(
     if (taken.get(text.app, text.value) !== undefined) return { ...text, is: 'taken' };
     const row = answered.get({ ...text });
     if (row === undefined) return { ...text, is: 'offered' };
-    const answer = parseJson<OfferAnswer>(row.json, connection.path);
+    const answer = parseJson<OfferAnswer | 'equal'>(row.json, connection.path);
+    if (answer === 'equal') return { ...text, is: 'equal' };
     return answer.ok
       ? { ...text, is: 'accepted', definition: answer.value }
       : { ...text, is: 'refused', refusal: answer.reason };

@@ -136,6 +136,15 @@ describe('on the leader', () => {
     expect((await run('get app-shop')).stdout).toBe(signed);
   });
 
+  it('a text that another version of the YAML library laid out needs no new signature', async () => {
+    const { text } = readSignableApp(at('apps/shop.yaml'));
+    write('apps/shop.yaml.signed', key.sign(text.replace(/^ +/gm, '$&$&').replace('- target', '-   target')));
+    expect((await apply()).exitCode).toBe(0);
+    expect((await sign()).stdout).toContain('unchanged');
+    write('apps/shop.yaml', `# A comment is signed too.\n${definition}`);
+    expect(await apply()).toMatchObject(refused('has changed since'));
+  });
+
   // i[verify signing.shown]
   it('lists show digest and signer, the history the changed lines, and undo brings the definition back', async () => {
     const {

@@ -152,6 +152,20 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(files()).toEqual(['1', '1']);
     });
 
+    // i[verify helper.last-good]
+    it('runs the health check of the last good definition when the request names that one', async () => {
+      define({ confirm: { command: ['/bin/true'] } });
+      const good = { definition, isEarlierDefinition: true, values: { size: '1' } };
+      await change('1');
+      await confirm('accept', '1');
+      define({ confirm: { command: ['/bin/false'] } });
+      const changes = harness.reopen();
+      const outcome = await ended((handler) =>
+        changes.confirm({ ...task(), ...good, step: 'probe' }, handler),
+      );
+      expect(outcome.failure).toBeNull();
+    });
+
     // g[verify change.last-good] i[verify helper.last-good]
     it('undoes a definition with the last good one, whose template is gone and whose file was edited', async () => {
       writeFileSync(path('a.tpl'), 'good {{size}}\n', { mode: 0o644 });

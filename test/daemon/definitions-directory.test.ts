@@ -1,5 +1,5 @@
 /** Definitions that are applied at the start, on a full disk. */
-import { writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createAppsControl } from '../../src/daemon/control/apps-control.ts';
@@ -22,5 +22,22 @@ it('a definition that cannot be recorded is a problem, and no error that would s
   const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
   expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, apps)).toMatchObject({
     refused: [expect.stringContaining('no room left')],
+  });
+});
+
+// g[verify signed.local-wins]
+it('a file that a signed app replaces while the directory is applied is no problem', async () => {
+  const grove = new TestGrove();
+  onTestFinished(() => grove.close());
+  const { system, store, clock, fingerprint } = grove.node(1);
+  const directory = temporaryDirectory();
+  for (const app of ['shop', 'web']) writeFileSync(join(directory, `${app}.yaml`), `app: ${app}`);
+  vi.spyOn(store, 'appendAudit').mockImplementationOnce(() =>
+    renameSync(join(directory, 'web.yaml'), join(directory, 'web.yaml.replaced')),
+  );
+  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+  expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, apps)).toEqual({
+    applied: ['shop'],
+    refused: [],
   });
 });

@@ -17,10 +17,12 @@ export function helperPlace() {
   for (const directory of [apps, work]) mkdirSync(directory, { mode: 0o755 });
   const signers = join(place, 'app-signers');
   let helpers = 0;
+  let connections = 0;
   return {
     apps,
     work,
     signers,
+    connections: () => connections,
     /** As root does by hand. */
     install(definition: { readonly [field: string]: unknown }): void {
       writeFileSync(join(apps, `${definition['app']}.json`), JSON.stringify(definition), { mode: 0o644 });
@@ -38,6 +40,10 @@ export function helperPlace() {
       const sockets: Socket[] = [];
       const server = createServer((socket) => {
         sockets.push(socket);
+        connections += 1;
+        socket.once('close', () => {
+          connections -= 1;
+        });
         helper.serve(socket);
       });
       helpers += 1;

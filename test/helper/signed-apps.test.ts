@@ -1,5 +1,5 @@
 /** Signed apps on a real node, with real keys and commands. The node leads its own grove. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { reportedApps } from '../../actors/apps/app-summary.ts';
@@ -127,10 +127,11 @@ describe('the helper', () => {
 });
 
 async function start({ hasHelper = true, dataDir = temporaryDirectory(), isNew = true } = {}) {
+  const helper = hasHelper ? place.start() : '';
   const node = await startNode({
     dataDir,
     listen: ['127.0.0.1:0'],
-    ...(hasHelper ? { helper: place.start() } : { appsDir: place.apps }),
+    ...(hasHelper ? { helper } : { appsDir: place.apps }),
   });
   onTestFinished(() => node.close());
   const env = { SEEDLING_SYSTEM_APPS_DIR: place.apps, XDG_STATE_HOME: temporaryDirectory() };
@@ -145,6 +146,7 @@ async function start({ hasHelper = true, dataDir = temporaryDirectory(), isNew =
   const report = () => reportedApps(store);
   return {
     node,
+    helper,
     store,
     dataDir,
     attempt,
@@ -203,6 +205,7 @@ describe.each([
         render: [{ target: path('web.conf'), template_file: path('web.tpl') }],
       }),
     );
+    if (!hasHelper) chmodSync(join(place.apps, 'web.json'), 0o664);
     const { assign, followed, fails, row } = await start({ hasHelper });
     await soon(row).not.toBeNull();
     await assign(signed('two'), { size: '1' });
@@ -278,6 +281,52 @@ describe('a signed app', () => {
       false,
       'settled',
     ]);
+  });
+
+  // g[verify signed.local-tried]
+  it('replaces an equal local app when its trial is promoted, and not when it is aborted', async () => {
+    place.install(web('one'));
+    const { assign, followed, run, row, node, store } = await start();
+    await run('set', 'size', '1');
+    await soon(runs).toContain('one 1');
+    await followed();
+    const before = runs();
+    for (const step of [['abort'], ['promote', '--force']]) {
+      await assign(signed('one'), {}, '--try-on', node.fingerprint);
+      await soon(() => store.apps.assignments?.of('web')?.is).toBe('equal');
+      expect(existsSync(join(place.apps, 'web.json'))).toBe(true);
+      await run('trial', ...step);
+      await followed();
+    }
+    expect(row()?.definition.signed).toBeDefined();
+    expect([runs(), existsSync(join(place.apps, 'web.json'))]).toEqual([before, false]);
+  });
+
+  it('replaces an equal local app whose value is on probation', async () => {
+    const definition = { ...neverHealthy, params: [{ name: 'size', required: true }] };
+    place.install(web('one', definition));
+    const { assign, run, row } = await start();
+    await run('set', 'size', '1');
+    await soon(() => row()?.phase.is).toBe('probation');
+    await assign(signed('one', definition));
+    await soon(() => row()?.definition.signed).toBeDefined();
+    expect([runs(), row()?.phase.is]).toEqual([['one 1'], 'probation']);
+  });
+
+  // g[verify signed.one-step]
+  it('keeps the values of a new definition from the earlier one while the helper cannot be reached', async () => {
+    const { assign, followed, run, store, helper } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    renameSync(helper, `${helper}.away`);
+    await soon(place.connections).toBe(0);
+    await assign(signed('two'), { size: '2' });
+    await soon(() => store.apps.assignments?.of('web')?.is).toBe('refused');
+    expect(store.apps.values('web')).toMatchObject([{ value: '1' }]);
+    renameSync(`${helper}.away`, helper);
+    await run('retry');
+    await followed();
+    expect(runs()).toEqual(['one 1', 'two 2']);
   });
 
   it('does not wait for its spread when the leader undoes a definition', async () => {

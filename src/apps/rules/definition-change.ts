@@ -155,8 +155,9 @@ export const localAppWins = {
 } as const;
 
 /** Whether an equal signed definition may replace this local one now: no undo can need an earlier local definition. */
-export function canFollowGrove({ definition, lastGood, phase }: AppFacts): boolean {
-  return !isUnderWay(phase) && (lastGood === null || hasSameContent(lastGood.definition, definition));
+export function canFollowGrove({ definition, lastGood, phase, revision }: AppFacts): boolean {
+  if (lastGood === null || lastGood.revision === revision) return true;
+  return !isUnderWay(phase) && hasSameContent(lastGood.definition, definition);
 }
 
 /** A param without a value counts like one that does not exist. */

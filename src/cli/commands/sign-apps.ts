@@ -50,13 +50,16 @@ async function signApps(
   options: SignOptions,
 ): Promise<void> {
   const { io, output } = context;
-  const { fingerprintOfKeyFile, signAppText } = await import('../../apps/index.ts');
+  const { fingerprintOfKeyFile, isUnchangedSince, signAppText } = await import('../../apps/index.ts');
   const key = expandHome(options.key, io.env);
   const sources = await readSources(paths.map((path) => expandHome(path, io.env)));
   const signer = await fingerprintOfKeyFile(key, io.env);
   const reviews = [];
-  for (const source of sources)
-    reviews.push(review(context, source, await lastSigned(context, source, signer)));
+  for (const source of sources) {
+    const last = await lastSigned(context, source, signer);
+    const { text } = last !== null && isUnchangedSince(last.text, source) ? last : source;
+    reviews.push(review(context, { ...source, text }, last));
+  }
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
   for (const { text, file, digest } of due) {

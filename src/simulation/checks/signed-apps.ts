@@ -62,9 +62,12 @@ export function assignedAppsRun(): Check {
       if (!lacks.has(reportOf(node.fingerprint))) lacks.set(reportOf(node.fingerprint), lackOf(node));
       if (node.context?.standing?.role !== 'leader' || world.time.now < nextLookAt) return null;
       nextLookAt = world.time.now + lookEveryMs;
+      const lackAt = (fp: string) => (fp === node.fingerprint ? lackOf(node) : lacks.get(reportOf(fp)));
+      // Judging the members costs far more than this look.
+      if (world.nodes.every(({ fingerprint }) => lackAt(fingerprint) == null)) return null;
       for (const { fp, verdict } of verdictsOf(process.system, process.clock)?.members ?? []) {
         if (verdict.state !== 'up-to-date') continue;
-        const lack = fp === node.fingerprint ? lackOf(node) : lacks.get(reportOf(fp));
+        const lack = lackAt(fp);
         if (lack == null) continue;
         // A wrong verdict stays for many looks, and is reported once.
         nextLookAt = Number.POSITIVE_INFINITY;

@@ -12,6 +12,8 @@ import {
   type Payload,
 } from '../../../src/protocol/index.ts';
 import { judgeTesters } from '../../../src/protocol/trials/judge-tester.ts';
+import { signedValue } from '../../../src/simulation/world/simulated-signers.ts';
+import { Grove, start } from '../drafted-grove.ts';
 
 const current = ['details', 'levels', 'app-kind'];
 const programs = {
@@ -123,4 +125,16 @@ it('an app is refused when the promotion of its trial would give it to an older 
     'old would not run the app',
   );
   expect(refuseOlderApps(older, forAll, { ...forAll, params: [app, port] })).toBeNull();
+});
+
+it('ten apps of 3 KB fit beside 1,000 members', () => {
+  const grove = new Grove();
+  const sites = Array.from({ length: 997 }, (_, index) => ({
+    fp: String(index).padStart(64, '0'),
+    label: `clinic-${index}`,
+  }));
+  grove.payload = { ...start, members: [...sites, ...start.members] };
+  const value = signedValue('a line of a signed definition\n'.repeat(100));
+  const set = Array.from({ length: 10 }, (_, index) => ({ ...app, name: `app-shop-${index}`, value }));
+  expect(grove.change({ kind: 'settings', set })).toBe('published');
 });
