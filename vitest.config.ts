@@ -24,6 +24,8 @@ const repetitions = isLongRun
       'test/processes/apps-kill.test.ts',
       // `actors/gossip` has the reports over two hops and the states of members.
       'test/browser/two-hops.test.ts',
+      // `members`, `params` and `overview` in `test/browser` have each step of this story, and the keyboard.
+      'test/browser/journey.test.ts',
     ];
 
 /** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */

@@ -70,25 +70,10 @@ const steps = [
     env: { LEAK_ROUNDS: '1000' },
   },
   {
-    title: 'variations of trees, simulated groves, models and real processes, and the pictures of the manual',
+    title: 'all tests with their variations and repetitions, and the pictures of the manual',
     script: vitest,
-    options: [
-      'run',
-      'test/simulation',
-      'test/models',
-      'test/processes',
-      'test/browser/two-hops',
-      'test/browser/roles',
-      'test/browser/sites-behind-nat',
-      'test/browser/screenshots',
-    ],
+    options: ['run'],
     env: { LONG_RUN: '1', TREE_SEEDS: '20' },
-  },
-  {
-    title: 'the page with ten machines, 2,000 members and a slow line, and all its dialogs',
-    script: vitest,
-    options: ['run', 'test/browser/journey', 'test/browser/accessibility', 'test/browser/leaders'],
-    env: { LONG_RUN: '1' },
   },
   {
     title: 'scenarios of simulated groves',

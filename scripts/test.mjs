@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 /**
- * `npm test`: format and lint, types, rules, build, tests, in that order. A failing step does not hide the
+ * `npm test`: format and lint, types and rules at once, then build and tests. A failing step does not hide the
  * ones after it, but for the build, without which tests would run old code. The last line printed is
  * `N passed, M failed` (`, K skipped`): vitest's own counts, and one failure for every other step that
  * failed. `--fast` runs only the fast tests, as `npm run test:newest-node` does.
  */
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -17,25 +17,27 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const require = createRequire(import.meta.url);
 /** Ends a step that hangs. A busy machine must not reach it. */
 const stepMinutesMax = 45;
+const outputBytesMax = 2 ** 26;
 const slowestMax = 15;
 const started = process.hrtime.bigint();
 
-process.exitCode = main(process.argv.includes('--fast'));
+process.exitCode = await main(process.argv.includes('--fast'));
 
 /** @param {boolean} fastOnly */
-function main(fastOnly) {
+async function main(fastOnly) {
   let failedSteps = 0;
   let built = true;
   if (!fastOnly) {
-    failedSteps += step('format and lint', program('@biomejs/biome', 'biome'), [
-      'check',
-      '--error-on-warnings',
-      '.',
+    const tsc = program('typescript', 'tsc');
+    // Each thread of tsc works out the same types again, so three programs with one thread each end sooner.
+    const passed = await Promise.all([
+      check('format and lint', program('@biomejs/biome', 'biome'), ['check', '--error-on-warnings', '.']),
+      check('types', tsc, ['--singleThreaded', '--noEmit']),
+      check('types of the page', tsc, ['--singleThreaded', '-p', 'src/inspector/web']),
+      check('types of the tests of the page', tsc, ['--singleThreaded', '-p', 'test/page']),
+      check('rules', join(root, 'scripts/spec.mjs'), []),
     ]);
-    failedSteps += step('types', program('typescript', 'tsc'), ['--noEmit']);
-    failedSteps += step('types of the page', program('typescript', 'tsc'), ['-p', 'src/inspector/web']);
-    failedSteps += step('types of its tests', program('typescript', 'tsc'), ['-p', 'test/page']);
-    failedSteps += step('rules', join(root, 'scripts/spec.mjs'), []);
+    failedSteps = passed.filter((hasPassed) => !hasPassed).length;
     built = step('build', join(root, 'scripts/build.mjs'), ['--if-stale']) === 0;
   }
   const tests = built ? runTests(fastOnly) : { passed: 0, failed: 1, skipped: 0 };
@@ -99,6 +101,24 @@ function step(title, script, options) {
     console.error(`${title}: ${run.error.message}`);
   }
   return run.status === 0 ? 0 : 1;
+}
+
+/**
+ * Runs a step beside others, and shows its output when it ends.
+ * @param {string} title
+ * @param {string} script
+ * @param {readonly string[]} options
+ * @returns {Promise<boolean>} whether it passed
+ */
+function check(title, script, options) {
+  const limits = { timeout: stepMinutesMax * 60_000, maxBuffer: outputBytesMax };
+  return new Promise((resolve) => {
+    execFile(process.execPath, [script, ...options], { cwd: root, ...limits }, (error, stdout, stderr) => {
+      console.log(`\n── ${title} (ended after ${seconds()} s)`);
+      console.log(stdout + (error?.message ?? stderr));
+      resolve(error === null);
+    });
+  });
 }
 
 /**

@@ -37,9 +37,9 @@ function timersAtRest(): number {
 }
 
 /** `LEAK_ROUNDS` in the environment opens more links. */
-const linksCount = Number(process.env.LEAK_ROUNDS ?? '') || 200;
+const linksCount = Number(process.env.LEAK_ROUNDS ?? '') || 40;
 
-describe('hundreds of links', () => {
+describe('many links', () => {
   it.each([
     ['that are closed by the peer after the greeting', true, (peer: HandMadePeer) => peer.hangUp()],
     ['that are closed by the peer before it', false, (peer: HandMadePeer) => peer.hangUp()],
@@ -100,7 +100,7 @@ describe('hundreds of links', () => {
     for (let count = 0; count < 3; count += 1) await cycle();
     grove.advance(600_000);
     const steady = [leader, member].map(held);
-    for (let count = 0; count < 100; count += 1) await cycle();
+    for (let count = 0; count < linksCount / 2; count += 1) await cycle();
     grove.advance(600_000);
     expect([leader, member].map(held)).toEqual(steady);
     expect(grove.manual.pending).toBeLessThanOrEqual(timersAtRestMax);

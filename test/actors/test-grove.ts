@@ -19,6 +19,7 @@ import type {
 } from '../../src/ports/index.ts';
 import { fingerprintOfKey } from '../../src/protocol/index.ts';
 import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
+import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';
 import { type FlushFile, type NodeStore, openStore } from '../../src/store/index.ts';
 import { createNodeSigner } from '../../src/transport/index.ts';
@@ -166,7 +167,9 @@ export class TestNode {
     this.signer = options.wrapSigner?.(signer) ?? signer;
     const { databaseBytesMax, flushFile = flushAtOnce } = options;
     this.store = openStore({
-      directory: options.directory ?? ':memory:',
+      ...(options.directory === undefined
+        ? { directory: ':memory:', image: emptyDatabase() }
+        : { directory: options.directory }),
       flushFile,
       clock: this.clock,
       ...(databaseBytesMax === undefined ? {} : { databaseBytesMax }),

@@ -145,23 +145,27 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify membership.found-again] g[verify membership.instead]
-  it('any member can found the grove again, and the others join the new one in one step and keep their apps', async () => {
-    const [a, b, c] = await grove('a', 'b', 'c');
-    if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
-    await a.ask('grove', 'param', 'set', 'greeting', 'kia ora');
-    const { current_seq } = await statusOf(a);
-    await Promise.all([b, c].map(async (daemon) => reaches(await daemon.follow(''), current_seq)));
-    await c.ask('apps', 'create', 'web', '--param', 'greeting');
-    await c.ask('grove', 'map', 'web', 'greeting', 'greeting');
-    await a.stop('SIGKILL');
-    const { invite } = (await b.ask('grove', 'found-again')) as { invite: string };
-    expect(await b.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'kia ora' }]);
-    const watch = await c.follow();
-    await c.ask('grove', 'join', '--instead', invite);
-    expect(await statusOf(c)).toMatchObject({ leader_fp: b.fingerprint, current_seq: 1 });
-    await b.ask('grove', 'param', 'set', 'greeting', 'haere mai');
-    await watch.event(({ type, seq }) => type === 'grove.param-applied' && seq === 2, 'the next value');
-  });
+  // `leader-procedures.test.ts` founds a grove again by the manual.
+  it.runIf(isLongRun)(
+    'any member can found the grove again, and the others join the new one in one step and keep their apps',
+    async () => {
+      const [a, b, c] = await grove('a', 'b', 'c');
+      if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
+      await a.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+      const { current_seq } = await statusOf(a);
+      await Promise.all([b, c].map(async (daemon) => reaches(await daemon.follow(''), current_seq)));
+      await c.ask('apps', 'create', 'web', '--param', 'greeting');
+      await c.ask('grove', 'map', 'web', 'greeting', 'greeting');
+      await a.stop('SIGKILL');
+      const { invite } = (await b.ask('grove', 'found-again')) as { invite: string };
+      expect(await b.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'kia ora' }]);
+      const watch = await c.follow();
+      await c.ask('grove', 'join', '--instead', invite);
+      expect(await statusOf(c)).toMatchObject({ leader_fp: b.fingerprint, current_seq: 1 });
+      await b.ask('grove', 'param', 'set', 'greeting', 'haere mai');
+      await watch.event(({ type, seq }) => type === 'grove.param-applied' && seq === 2, 'the next value');
+    },
+  );
 
   // g[verify membership.instead]
   it('takes back a member that knows another recovery key, when that member joins it anew', async () => {

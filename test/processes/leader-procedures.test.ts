@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
@@ -126,10 +127,13 @@ describe('a lost leader is replaced', () => {
   }
 
   // g[verify terms.take-over]
-  it.each([
-    ['by a standby', ['A standby']],
-    ['with the recovery key', ['Prepare', procedure]],
-  ])('%s', async (_way, headings) => {
+  // The test of a stolen leader follows the steps with the recovery key too.
+  it.each(
+    variations<[string, string[]]>(
+      ['by a standby', ['A standby']],
+      ['with the recovery key', ['Prepare', procedure]],
+    ),
+  )('%s', async (_way, headings) => {
     const [before, after] = headings.flatMap(stepsUnder);
     await follow(office, before);
     await expectToFollow(office, seven, eight);

@@ -7,8 +7,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Version } from '../../src/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
 
-/** By default every step kills one leader in its first publish and another one in its second. */
-const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 12;
+/** By default every step kills one leader in its first publish. Further rounds also kill leaders in their second. */
+const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 6;
 const roundMsMax = 2_000;
 const leaderProgram = fileURLToPath(new URL('programs/crashing-leader.mjs', import.meta.url));
 const followersProgram = fileURLToPath(new URL('programs/followers.mjs', import.meta.url));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ask, pageOf, signIn } from '../inspector/http.ts';
+import { isLongRun } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { startGrove } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
@@ -125,46 +126,51 @@ describe('a secret of the grove', () => {
   }, 240_000);
 
   // g[verify secret.carried] g[verify membership.found-again]
-  it('stays in a grove that is founded again, and those that the new leader cannot read are named', async () => {
-    const grove = await startGrove(place, 'leader', 'first', 'second');
-    const [leader, first, second] = grove.map(({ daemon }) => daemon) as [Daemon, Daemon, Daemon];
-    for (const [name, readers] of [
-      ['db-token', ['first', 'second']],
-      ['root-key', ['leader']],
-      ['smtp-password', []],
-    ] as const) {
-      const options = readers.flatMap((reader) => ['--for', reader]);
-      await expect
-        .poll(async () => (await setSecret(leader, name, `the ${name}`, ...options)).exitCode, {
-          timeout: deadlineMs,
-        })
-        .toBe(0);
-    }
-    const { current_seq } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
-    for (const { watch } of grove.slice(1))
-      await watch.event(
-        ({ type, seq }) => type === 'grove.payload-applied' && Number(seq) >= current_seq,
-        'the secrets',
-      );
-    await leader.stop('SIGKILL');
+  // `daemon/secret-readers.test.ts` and `leader-procedures.test.ts` found groves with secrets again.
+  it.runIf(isLongRun)(
+    'stays in a grove that is founded again, and those that the new leader cannot read are named',
+    async () => {
+      const grove = await startGrove(place, 'leader', 'first', 'second');
+      const [leader, first, second] = grove.map(({ daemon }) => daemon) as [Daemon, Daemon, Daemon];
+      for (const [name, readers] of [
+        ['db-token', ['first', 'second']],
+        ['root-key', ['leader']],
+        ['smtp-password', []],
+      ] as const) {
+        const options = readers.flatMap((reader) => ['--for', reader]);
+        await expect
+          .poll(async () => (await setSecret(leader, name, `the ${name}`, ...options)).exitCode, {
+            timeout: deadlineMs,
+          })
+          .toBe(0);
+      }
+      const { current_seq } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
+      for (const { watch } of grove.slice(1))
+        await watch.event(
+          ({ type, seq }) => type === 'grove.payload-applied' && Number(seq) >= current_seq,
+          'the secrets',
+        );
+      await leader.stop('SIGKILL');
 
-    const { exitCode, stdout } = await first.ctl('grove', 'found-again');
-    expect([exitCode, stdout]).toEqual([
-      0,
-      expect.stringContaining(
-        'seedling-ctl grove param set root-key --kind password --file FILE --for leader',
-      ),
-    ]);
-    // The recent versions above it name every secret that was set.
-    expect(stdout.split('the new grove lacks these secrets')[1]).not.toMatch(/smtp-password|db-token/);
-    await second.ask('grove', 'join', '--instead', /grove1:\S+/.exec(stdout)?.[0] ?? '');
-    for (const name of ['db-token', 'smtp-password']) {
-      const mailer = await createMailer(second, name);
-      await expect
-        .poll(() => mailer.read(), { timeout: deadlineMs })
-        .toBe(`password=the ${name}\nthe ${name}`);
-    }
-  }, 240_000);
+      const { exitCode, stdout } = await first.ctl('grove', 'found-again');
+      expect([exitCode, stdout]).toEqual([
+        0,
+        expect.stringContaining(
+          'seedling-ctl grove param set root-key --kind password --file FILE --for leader',
+        ),
+      ]);
+      // The recent versions above it name every secret that was set.
+      expect(stdout.split('the new grove lacks these secrets')[1]).not.toMatch(/smtp-password|db-token/);
+      await second.ask('grove', 'join', '--instead', /grove1:\S+/.exec(stdout)?.[0] ?? '');
+      for (const name of ['db-token', 'smtp-password']) {
+        const mailer = await createMailer(second, name);
+        await expect
+          .poll(() => mailer.read(), { timeout: deadlineMs })
+          .toBe(`password=the ${name}\nthe ${name}`);
+      }
+    },
+    240_000,
+  );
 
   // i[verify grove.secrets]
   it('is refused while a member runs a program without secrets, and names the member', async () => {

@@ -5,7 +5,7 @@ import { labelProblem } from '../../src/protocol/index.ts';
 import { plainLabel } from '../../src/text/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode } from '../daemon/secret-nodes.ts';
-import { variations } from '../long-run.ts';
+import { isLongRun, variations } from '../long-run.ts';
 import { requestOf } from './support.ts';
 
 const oddLabels = [
@@ -123,7 +123,12 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
       expect((await apply(text)).exitCode).toBe(0);
       expect(await leader.run('grove', 'export')).toBe(text);
     });
-    await fc.assert(property, { seed, numRuns: 12, examples: [[ambiguous]], endOnFailure: true });
+    await fc.assert(property, {
+      seed,
+      numRuns: isLongRun ? 12 : 5,
+      examples: [[ambiguous]],
+      endOnFailure: true,
+    });
     for (const part of [/^groups:/m, /^members:/m, /members: \[\]/]) expect(exported.join('')).toMatch(part);
   },
   120_000,

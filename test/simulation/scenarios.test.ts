@@ -22,7 +22,13 @@ const onlyInLongRun = [
     'apps-failing-command',
     'apps-member-away',
   ],
-  ...['apps-second-fault', 'stolen-leader-key', 'everything', 'unruly-network', 'six-minutes-offline'],
+  ...[
+    'apps-second-fault',
+    'stolen-leader-key',
+    'everything',
+    'six-minutes-offline',
+    'six-minutes-offline-strict',
+  ],
   // Each of these has a twin in which half of the members speak as an older version does.
   ...['one-hub', 'leader-is-hub', 'two-hubs', 'hub-dies', 'hub-restarts', 'metered-members'],
   // `test/actors/payloads/publish.test.ts` has a node that is away for days.
@@ -48,7 +54,8 @@ describe('a grove comes through', () => {
   });
 
   // Seed 69 ends the run while a close message is still travelling.
-  it('an unruly network, up to the last moment', () => {
+  // The library above plays this scenario with fewer nodes.
+  it.runIf(isLongRun)('an unruly network, up to the last moment', () => {
     expect(played('unruly-network', 69, 15).violations).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { noFaults, play, standardPlan } from '../../src/simulation/plan/index.ts';
 import { resultOf } from '../../src/simulation/report/result.ts';
-import { variations } from '../long-run.ts';
+import { isLongRun, variations } from '../long-run.ts';
 
 const nodes = 60;
 const latencyMs = 40;
@@ -25,7 +25,8 @@ it.each(seeds)('a tree whose links keep breaking does not grow deeper with each 
 
 // g[verify gossip.burst]
 // With seed 3 a member asks a peer that crashed just after its announcement, and waits `treeTimes.answer` for it.
-it.each(variations(5, 6))(
+// `bursts.test.ts` loses a link during a burst in a small grove.
+it.runIf(isLongRun).each(variations(5, 6))(
   'members behind a crashed node get each payload of a burst in time (seed %i)',
   (seed) => {
     const plan = standardPlan({ ...noFaults, seed, nodes: 100, publishes: 20, crashes: 5 });
@@ -38,12 +39,16 @@ it.each(variations(5, 6))(
 );
 
 // g[verify gossip.pull]
-it.each(seeds)('a long payload is asked of nobody while the tree is about to bring it (seed %i)', (seed) => {
-  // Its list of members alone makes the payload a long one, and every link carries payloads, since none was pruned.
-  const plan = standardPlan({ ...noFaults, seed, nodes: 120, publishes: 1 });
-  const played = play({ seed, nodes: 120, warmUp: 1, conditions: { latencyMs }, plan });
-  const { summary, publishes } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
-  played.world.close();
-  expect(publishes.map(({ reached }) => reached)).toEqual([120]);
-  expect(summary.copies_per_node).toBeLessThanOrEqual(1.1);
-});
+// The tests of the pure broadcast tree prove when a node asks for a payload.
+it.runIf(isLongRun).each(seeds)(
+  'a long payload is asked of nobody while the tree is about to bring it (seed %i)',
+  (seed) => {
+    // Its list of members alone makes the payload a long one, and every link carries payloads, since none was pruned.
+    const plan = standardPlan({ ...noFaults, seed, nodes: 120, publishes: 1 });
+    const played = play({ seed, nodes: 120, warmUp: 1, conditions: { latencyMs }, plan });
+    const { summary, publishes } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
+    played.world.close();
+    expect(publishes.map(({ reached }) => reached)).toEqual([120]);
+    expect(summary.copies_per_node).toBeLessThanOrEqual(1.1);
+  },
+);

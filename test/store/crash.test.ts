@@ -1,11 +1,12 @@
 /** A process killed in the middle of its work, for real and many times over. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openStore } from '../../src/store/index.ts';
+import { isLongRun } from '../long-run.ts';
 import { type BuiltProgram, buildProgram } from './child-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 /** For each of the two. */
-const rounds = 8;
+const rounds = isLongRun ? 8 : 3;
 
 describe('a node killed while it commits', () => {
   let program: BuiltProgram;

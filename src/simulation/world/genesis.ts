@@ -141,7 +141,7 @@ function templateStores(payload: Payload, leader: Founder | undefined, shared: S
 let emptyImage: Uint8Array | undefined;
 
 /** Made once, because the migrations would take a sixth of a small run's time. */
-function emptyDatabase(): Uint8Array {
+export function emptyDatabase(): Uint8Array {
   if (emptyImage !== undefined) return emptyImage;
   const store = openStore({ directory: ':memory:' });
   emptyImage = store.image();

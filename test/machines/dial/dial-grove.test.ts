@@ -1,6 +1,7 @@
 /** Many dial loops together: the network of links that they form, and how it heals after a partition. */
 import { describe, expect, it } from 'vitest';
 import type { PeerEntry } from '../../../src/protocol/types.ts';
+import { isLongRun } from '../../long-run.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { addressOf, fingerprintOf, inputFor, startLoop } from './dial-harness.ts';
 
@@ -150,16 +151,20 @@ describe('a grove of dial loops', () => {
   });
 
   // g[verify dial.trade]
-  it('that was cut in two for an hour grows together again although hardly anybody lacks links', () => {
-    const grove = new Grove(40);
-    grove.pass(300);
-    grove.sideOf = (index) => index % 2;
-    grove.cut();
-    grove.pass(3_600);
-    expect(grove.reachable).toBe(20);
-    expect(Math.min(...grove.linkCounts())).toBeGreaterThanOrEqual(3);
-    grove.sideOf = () => 0;
-    grove.pass(120);
-    expect(grove.reachable).toBe(40);
-  });
+  // The scenario `partition-halves` heals a small grove, and the tests of one dial loop prove the trading of links.
+  it.runIf(isLongRun)(
+    'that was cut in two for an hour grows together again although hardly anybody lacks links',
+    () => {
+      const grove = new Grove(40);
+      grove.pass(300);
+      grove.sideOf = (index) => index % 2;
+      grove.cut();
+      grove.pass(3_600);
+      expect(grove.reachable).toBe(20);
+      expect(Math.min(...grove.linkCounts())).toBeGreaterThanOrEqual(3);
+      grove.sideOf = () => 0;
+      grove.pass(120);
+      expect(grove.reachable).toBe(40);
+    },
+  );
 });
