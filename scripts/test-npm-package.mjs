@@ -98,7 +98,7 @@ async function tryClone(url) {
   const home = mkdtempSync(join(place, 'home-'));
   giveToUser(home);
   const user = {
-    env: { ...environment(home), npm_config_prefix: home },
+    env: environment(home),
     ...(isRoot ? { uid: nobody, gid: nobody } : {}),
   };
   const clone = 'git clone --quiet --no-checkout "$0" grove; git -C grove checkout --quiet "$1"';
@@ -120,7 +120,11 @@ async function tryClone(url) {
   }
   await closed;
   assert.ok(status !== null && status < 400, `the page of npm start answers with ${status}`);
-  execFileSync('sh', ['-ec', 'npm link; ~/bin/seedling-ctl --version; ~/bin/seedlingd --version'], inClone);
+  execFileSync(
+    'sh',
+    ['-ec', 'npm_config_prefix=$HOME npm link; ~/bin/seedling-ctl --version; ~/bin/seedlingd --version'],
+    inClone,
+  );
   console.log('ok: in a fresh clone, npm start serves the page and npm link installs the programs');
 }
 

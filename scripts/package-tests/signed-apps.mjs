@@ -52,7 +52,8 @@ async function tryNewKey(fleet) {
       .replace('KEY_FOR_DAILY_USE', keyOf(daily));
   const atOnce = { key: 'safe', flags: '--on sites' };
   await publish(fleet, list(2, 'new'), atOnce);
-  await publish(fleet, list(1, 'daily'), { ...atOnce, exitCode: 4 });
+  await publish(fleet, list(1, 'daily'), { key: 'safe', flags: '--on sites --timeout 20', exitCode: 4 });
+  await fleet.office.shows('seedling-ctl --json members site-1', /lower serial number/);
   for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('daily')));
   await publish(fleet, list(2, 'new'), atOnce);
 
@@ -74,6 +75,9 @@ async function tryUpgrades(fleet, deb) {
   const [tried] = sites;
   const newer = servePackage(fleet, deb, 1);
   const runsNewer = async (/** @type {string} */ greeting) => {
+    // A new node that links can report its failure before the unit has gone back.
+    const running = join(tried.root, 'var/lib/grove-upgrade/running');
+    await until('the upgrade ends', async () => !existsSync(running), 300_000);
     await settles(fleet);
     for (const machine of sites) assert.equal(packageOf(machine), `installed ${newer.version}`);
     await office.type(`sudo seedling-ctl set greeting ${greeting} --wait --all`);
@@ -93,6 +97,7 @@ async function tryUpgrades(fleet, deb) {
   const faults = {
     'damages its data and does not start': { 'usr/bin/seedlingd': `${damage}; exit 1` },
     'starts and does not link': { 'usr/bin/seedlingd': 'export SEEDLING_LISTEN=127.0.0.1:7891' },
+    'links and cannot run system apps': { 'usr/libexec/seedling-helper': 'sleep 5; exit 1' },
   };
   for (const [index, [fault, lines]] of Object.entries(faults).entries()) {
     const broken = servePackage(fleet, deb, 2 + index, lines);
@@ -105,7 +110,7 @@ async function tryUpgrades(fleet, deb) {
     say(`a site comes back by itself from a package that ${fault}`);
   }
 
-  const slow = servePackage(fleet, deb, 4, {
+  const slow = servePackage(fleet, deb, 9, {
     'DEBIAN/postinst': `${damage}; touch /srv/installing; sleep 600`,
   });
   const cutPower = async () => {

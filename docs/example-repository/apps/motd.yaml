@@ -1,5 +1,6 @@
 app: motd
 user: root
+tell_leader: true
 params:
   - { name: greeting, required: true, pattern: "[A-Za-z ,.!]+" }
 follow: { greeting: greeting }

@@ -1,5 +1,6 @@
 app: nginx
 user: root
+tell_leader: true
 params:
   - { name: port, required: true, pattern: "[0-9]{2,5}" }
 follow: { port: web-port }
@@ -17,3 +18,4 @@ restart: { unit: nginx, action: reload-or-restart }
 confirm:
   command: [sh, -c, 'curl -fsS -m 5 -o /dev/null "http://127.0.0.1:$PARAM_PORT/health"']
   within: 30s
+  every: 1m
