@@ -28,6 +28,9 @@ render:
         key=$(safe "$0") known=$(safe $present)
         test -n "$key" && test "$key" = "${known:-$key}" && grep -v '^ *#' $present | grep -qF " $key" ||
           refuse 'the list lacks the key from the safe'
+        # Neither a repair nor another list with the same number may bring back a key that was deleted.
+        test "$(serial "$0")" -gt "$(serial $present)" || ! grep '^ *[^ #]' "$0" | grep -qvxFf $present ||
+          refuse 'a list that adds a key needs a higher serial number'
       - "{{file}}"
 # An undo would trust a removed key again.
 confirm: false

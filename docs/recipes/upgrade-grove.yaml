@@ -53,7 +53,11 @@ render:
       export DEBIAN_FRONTEND=noninteractive
       package_state() { dpkg-query -Wf '${db:Status-Status} ${Version}' grove-node; }
       stop_node() { systemctl stop seedlingd.service seedling-helper.socket seedling-helper.service || ! systemctl -q is-active seedlingd; }
-      apt_install() { timeout 20m apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@" ./new.deb; }
+      apt_install() {
+        # The stop of the node may have interrupted another app's dpkg. If this does not mend it, apt-get says so.
+        timeout 10m dpkg --configure -a || true
+        timeout 20m apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@" ./new.deb
+      }
       note() { echo "$1" >step; sync; }
 
       # apt keeps no copy of an installed package, so one is built from its files.

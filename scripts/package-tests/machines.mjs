@@ -29,7 +29,7 @@ export const environment = {
 };
 /** Of the user who types the commands of the README and the tutorial. */
 export const home = '/srv/ana';
-const commandMsMax = 300_000;
+const commandMsMax = 600_000;
 const pollMs = 1_000;
 /** Version 2 alone, or beside the hierarchy in which systemd tracks processes. */
 const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')

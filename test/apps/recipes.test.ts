@@ -66,6 +66,7 @@ describe('the check of a new list of signers', () => {
 
   it.each([
     ['a lower serial number', list(10), list(9, safe, old), 'lower serial'],
+    ['another key and the same serial number', list(2), list(2, safe, old), 'higher serial'],
     ['no serial number', trusted, list('two'), 'has no line'],
     ['a key that is cut short', trusted, list(1, safe, fresh?.slice(0, 40)), 'damaged'],
     ['a key with options', trusted, list(1, safe, `cert-authority ${fresh}`), 'NAME TYPE KEY'],
