@@ -19,7 +19,7 @@ import { checkedAssignments, refusedApps, takesMsOf } from './assigned-summary.t
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
   Pick<
     OwnDetails,
-    'troubles' | 'follows' | 'checked' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'
+    'troubles' | 'follows' | 'checked' | 'required' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'
   > & { readonly list?: Omit<ListedApps, 'hostname'> };
 
 export const withoutApps: AppsSummary = {
@@ -84,6 +84,7 @@ export function reportedApps(
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   const troubled = [...failing, ...differing.map(({ app }) => app)];
   const checked = [...(apps.checkedParams?.() ?? []), ...checkedAssignments(apps, assigned)];
+  const required = apps.requiredParams?.() ?? [];
   const troubles = [...failures, ...differing, ...unready];
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
@@ -95,6 +96,7 @@ export function reportedApps(
     ...(live && { list: listApps(apps, { troubles, waiting: untold, assigned }, live) }),
     follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
     ...(checked.length === 0 ? {} : { checked }),
+    ...(required.length > 0 && { required }),
     ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
     ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
     takesSeconds: Math.ceil(

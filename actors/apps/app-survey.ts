@@ -64,6 +64,8 @@ export interface AppSurvey {
   withoutSecrets(row: AppRow, text: string): string;
   /** The values that the app runs with, where it should have others. Null for none, and for a secret. */
   runsWith?(row: AppRow): AppValues;
+  /** The required params that are set to the empty text. */
+  emptyRequired?(row: AppRow): readonly string[];
   /** Files that several of these apps write. */
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }
@@ -75,12 +77,20 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
     // The copy was stored without secrets, unless an earlier release made it.
     withoutSecrets: (row, text) => hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
     runsWith: (row) => runsWith(ports, row),
+    emptyRequired: (row) => emptyRequired(ports, row),
     shared: (rows) =>
       sharedTargets(
         rows.map(({ definition }) => definition),
         ports.actions.placeOf,
       ),
   };
+}
+
+function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
+  const names = row.definition.params.filter(({ required }) => required).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const { values } = readApp({ ports }, row);
+  return names.filter((name) => values[name]?.value === '');
 }
 
 // i[impl app.runs-with] g[impl apps.secret-hidden]

@@ -60,7 +60,19 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
   }
   const mappings: readonly MappingRow[] = store.apps.mappingsOf(app);
   const isPutBack = row.phase.is === 'undone' && row.hasGoodValues && keepsGoodFiles(row);
-  return { definition, installed, generation, toldGeneration, attempts, owed, isPutBack, values, mappings };
+  const isUnwritten = !row.hasGoodValues && row.phase.is !== 'baking' && definition.render.length > 0;
+  return {
+    definition,
+    installed,
+    generation,
+    toldGeneration,
+    attempts,
+    owed,
+    isPutBack,
+    isUnwritten,
+    values,
+    mappings,
+  };
 }
 
 // i[impl app.replaced-secrets]

@@ -15,6 +15,7 @@ export { createHookRunner, type HookRunnerOptions } from './hook-runner.ts';
 export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts';
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
+export { comparedTexts } from './render-file.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export {
@@ -31,7 +32,12 @@ export {
   verifySignedApp,
 } from './ssh-signatures.ts';
 export { systemCalls } from './system-calls.ts';
-export { type Rendered, renderTemplate, type TemplateProblem, templateProblem } from './template.ts';
+export {
+  type Rendered,
+  renderTemplate,
+  type TemplateProblem,
+  templateProblem,
+} from './template.ts';
 export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';
 export { unreadVariables } from './unread-variables.ts';
 export { watchFiles } from './watch-files.ts';

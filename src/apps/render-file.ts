@@ -19,7 +19,7 @@ import type { KeptFiles } from './kept-files.ts';
 import { type HeldFile, readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { copyWithoutSecrets } from './secret-bytes.ts';
-import { renderTemplate } from './template.ts';
+import { type Rendered, renderTemplate } from './template.ts';
 import { templateOfFile } from './template-file.ts';
 
 const modeOfNewSecret = 0o600;
@@ -157,26 +157,37 @@ export async function compareFile(request: RenderRequest): Promise<ActionOutcome
     if ('ok' in made) return made;
     const held = await readHeld(target);
     if (held !== null && 'ok' in held) return held;
-    const wanted = made.bytes.toString();
+    const texts = comparedTexts(made.rendered, held?.bytes ?? null);
     const file = { target, seal: held?.seal ?? 'missing', madeFrom: made.madeFrom };
     if (held === null)
       return {
         ok: true,
-        result: { state: 'differs', how: 'is missing', byOthers: true, found: null, wanted, file },
+        result: { state: 'differs', how: 'is missing', byOthers: true, ...texts, file },
       };
     const how = differenceOf(held, made);
     if (how === null) return { ok: true, result: { state: 'same', file } };
     const byOthers = held.seal !== known?.seal;
     return {
       ok: true,
-      result: { state: 'differs', how, byOthers, found: held.bytes.toString(), wanted, file },
+      result: { state: 'differs', how, byOthers, ...texts, file },
     };
   } catch (error) {
     return failedFile(error, 'compared', target);
   }
 }
 
+/** The two sides of a diff. Decoded bytes are shown by their size, because a terminal cannot show them. */
+export function comparedTexts(
+  { text, bytes }: Rendered,
+  found: Buffer | null,
+): { readonly found: string | null; readonly wanted: string } {
+  if (bytes === undefined) return { found: found?.toString() ?? null, wanted: text };
+  const wanted = `(${bytes.length} bytes from base64)\n`;
+  return { found: found && (found.equals(bytes) ? wanted : `(${found.length} other bytes)\n`), wanted };
+}
+
 interface Made {
+  readonly rendered: Rendered;
   readonly bytes: Buffer;
   /** Null: the mode it has. */
   readonly mode: number | null;
@@ -212,7 +223,7 @@ async function make({ render, values, secretNames, stamp }: RenderRequest): Prom
       `${render.template_file ?? `the template of ${render.target}`}, line ${line}: ${message}`,
     );
   }
-  const bytes = Buffer.from(rendered.value.text);
+  const bytes = Buffer.from(rendered.value.bytes ?? rendered.value.text);
   if (bytes.length > renderedBytesMax)
     return failed('value', `${render.target} would have more than ${renderedBytesMax} bytes`);
   // A template with a secret gets a private file even before the secret has a value, because a file keeps its first mode.
@@ -220,6 +231,7 @@ async function make({ render, values, secretNames, stamp }: RenderRequest): Prom
   const owner = ownerOf(render);
   if ('ok' in owner) return owner;
   return {
+    rendered: rendered.value,
     bytes,
     owner,
     mode: render.mode === null ? null : Number.parseInt(render.mode, 8),

@@ -1,5 +1,6 @@
 /** Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody edited. */
 import {
+  decodedForms,
   hideEarlierSecrets,
   hideForms,
   hideOtherLines,
@@ -24,15 +25,20 @@ export function copyWithoutSecrets(bytes: Buffer, { secrets, wanted }: CopySecre
   const all = [...byteForms(secrets), ...(bytes.includes(0) ? byteForms(secrets, 'utf16le') : [])];
   const found = toBytesText(bytes);
   if (wanted === null) return Buffer.from(hideForms(found, all), 'latin1');
-  const whole = secretForms(secrets, Number.POSITIVE_INFINITY).map((form) => toBytesText(Buffer.from(form)));
+  const whole = byteForms(secrets, 'utf8', Number.POSITIVE_INFINITY);
   return Buffer.from(hideEarlierSecrets(found, toBytesText(wanted), { all, whole }), 'latin1');
 }
 
 /** The forms of secrets, one character a byte. */
-export function byteForms(secrets: readonly string[], encoding: BufferEncoding = 'utf8'): readonly string[] {
-  return secretForms(secrets, secretLineCharactersMin).map((form) =>
-    toBytesText(Buffer.from(form, encoding)),
-  );
+export function byteForms(
+  secrets: readonly string[],
+  encoding: BufferEncoding = 'utf8',
+  lineCharactersMin = secretLineCharactersMin,
+): readonly string[] {
+  return [
+    ...secretForms(secrets, lineCharactersMin).map((form) => toBytesText(Buffer.from(form, encoding))),
+    ...decodedForms(secrets, (bytes) => toBytesText(Buffer.from(bytes)), lineCharactersMin),
+  ];
 }
 
 /** One character a byte: cuts and secrets meet bytes, whatever characters they are part of. */

@@ -4,7 +4,8 @@
  *
  * `{{name}}` `{{name | helper}}` `{{{name}}}` `{{#name}}…{{/name}}` (there is a value, and it is not empty)
  * `{{^name}}…{{/name}}` (there is none) `{{! comment }}` `{{=<% %>=}}` (other delimiters, for files full of braces)
- * `{{%crlf}}` at the very beginning (lines end in CRLF)
+ * `{{%crlf}}` at the very beginning (lines end in CRLF) `{{#name?}}…{{/name?}}` (the value is true)
+ * `{{#name}}…{{.}}…{{/name}}` (once for each line of the value; a section without `{{.}}` appears only once)
  */
 import Mustache from 'mustache';
 import { memberLabelName, printable } from '../protocol/index.ts';
@@ -12,6 +13,8 @@ import type { Verdict } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
 import {
+  bytesHelperName,
+  decodedBytes,
   type Helper,
   helperNames,
   helpers,
@@ -31,6 +34,8 @@ export interface TemplateProblem {
 
 export interface Rendered {
   readonly text: string;
+  /** The content of a file with a part from base64, which `text` lacks. */
+  readonly bytes?: Uint8Array;
   /** Names whose value is in the text. */
   readonly used: readonly string[];
   /** Names whose value is in the text, or would be with other values. */
@@ -48,6 +53,11 @@ type Token = readonly [
 ];
 
 const shownCharactersMax = 80;
+/** Tags visited and characters read. Nested lists multiply them, also where nothing is written. */
+const workMax = 4 * renderedBytesMax;
+const lineName = '.';
+/** As Ansible, Hiera and .env files write it. */
+const trueFlag = /^(?:true|yes|on|1)\n?$/i;
 const crlfRequest = /^(\ufeff?)\{\{%crlf\}\}/;
 const labelHint = `. For the member's label, give the app a param such as site, and \`follow: {site: ${memberLabelName}}\``;
 const bracesHint =
@@ -79,12 +89,17 @@ export function templateProblem(template: string, names: readonly string[]): Tem
   return found.ok ? null : found.reason;
 }
 
-export function renderTemplate(template: string, values: AppValues): Verdict<Rendered, TemplateProblem> {
+/** `masked`: params that have a mark in place of their value, which is not decoded. */
+export function renderTemplate(
+  template: string,
+  values: AppValues,
+  masked: readonly string[] = [],
+): Verdict<Rendered, TemplateProblem> {
   return attempt(template, (tokens) => {
     checkTokens(tokens, new Set(Object.keys(values)));
-    const writer = new Writer(values, crlfRequest.test(template) ? withCrlf : (text) => text);
+    const writer = new Writer(values, masked, crlfRequest.test(template) ? withCrlf : (text) => text);
     writer.write(tokens);
-    return { text: writer.text(), used: [...writer.used], named: namesIn(tokens) };
+    return { ...writer.content(), used: [...writer.used], named: namesIn(tokens) };
   });
 }
 
@@ -128,12 +143,19 @@ function syntaxProblem(reason: string): string {
   return 'a tag has no end: the closing braces are missing, }}, or }}} after {{{';
 }
 
-function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth = 0): void {
+function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth = 0, hasLine = false): void {
   for (const token of tokens) {
     const [kind, , at, , inner] = token;
     if (kind === 'text' || kind === '!' || kind === '=') continue;
     if (kind === '>') throw new ForeignTag(at, `${shownTag(token)}: one template cannot include another`);
     const { name } = tagOf(token);
+    if (isLineTag(token)) {
+      if (hasLine) continue;
+      throw new ForeignTag(
+        at,
+        `${shownTag(token)} is a line of a list, and must stand between {{#name}} and {{/name}}`,
+      );
+    }
     if (!known.has(name)) {
       if (name === '%crlf')
         throw new Problem('template', at, '{{%crlf}} must stand at the very beginning of the template');
@@ -155,91 +177,156 @@ function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth
         at,
         `${shownTag(token)}: sections are nested more than ${templateDepthMax} deep`,
       );
-    checkTokens(inner, known, depth + 1);
+    checkTokens(inner, known, depth + 1, hasLine || mayRepeat(token));
   }
 }
 
 interface Tag {
   readonly name: string;
-  readonly helper: Helper;
+  readonly helper: Helper | typeof bytesHelperName;
 }
 
 const asItIs: Helper = (value) => ({ ok: true, text: value });
 
 function tagOf(token: Token): Tag {
   const [kind, content, at] = token;
+  if (isFlagSection(token)) return { name: content.slice(0, -1), helper: asItIs };
   if (kind !== 'name') return { name: content, helper: asItIs };
   const [name = '', helperName, ...more] = content.split('|').map((part) => part.trim());
   if (helperName === undefined) return { name, helper: plain };
+  if (helperName === bytesHelperName && more.length === 0) return { name, helper: helperName };
   const helper = Object.hasOwn(helpers, helperName) ? helpers[helperName] : undefined;
   if (helper === undefined || more.length > 0) {
-    const problem = withHint(`after the bar comes one of ${helperNames.join(', ')}`, helperName, helperNames);
+    const problem = withHint(
+      `after the bar comes one of ${[...helperNames, bytesHelperName].join(', ')}`,
+      helperName,
+      helperNames,
+    );
     throw new ForeignTag(at, `${shownTag(token)}: ${problem}`);
   }
   return { name, helper };
 }
 
-function namesIn(tokens: readonly Token[]): readonly string[] {
+function isFlagSection([kind, content]: Token): boolean {
+  return (kind === '#' || kind === '^') && content.endsWith('?');
+}
+
+function isLineTag(token: Token): boolean {
+  return (token[0] === 'name' || token[0] === '&') && tagOf(token).name === lineName;
+}
+
+function mayRepeat(token: Token): boolean {
+  return token[0] === '#' && !isFlagSection(token);
+}
+
+/** Whether a section has a `{{.}}` of its own. As in mustache, the tag belongs to the innermost section that may repeat. */
+function usesLine([, , , , inner]: Token): boolean {
+  return (
+    Array.isArray(inner) && inner.some((token) => isLineTag(token) || (!mayRepeat(token) && usesLine(token)))
+  );
+}
+
+function namesIn(tokens: readonly Token[], list = ''): readonly string[] {
   return tokens.flatMap((token) => {
-    const [kind, , , , inner] = token;
-    if (kind === 'name' || kind === '&') return [tagOf(token).name];
-    return Array.isArray(inner) ? namesIn(inner) : [];
+    const [kind, content, , , inner] = token;
+    if (kind === 'name' || kind === '&') return [isLineTag(token) ? list : tagOf(token).name];
+    return Array.isArray(inner) ? namesIn(inner, mayRepeat(token) ? content : list) : [];
   });
+}
+
+/** One line of the param `name`, for `{{.}}`. */
+interface Line {
+  readonly name: string;
+  readonly value: string;
 }
 
 class Writer {
   readonly #values: AppValues;
+  readonly #masked: readonly string[];
   readonly #withLineEnds: (text: string) => string;
-  readonly #parts: string[] = [];
+  readonly #parts: (string | Uint8Array)[] = [];
+  readonly #repeats = new Map<Token, boolean>();
   #characters = 0;
+  #work = 0;
   readonly used = new Set<string>();
 
-  constructor(values: AppValues, withLineEnds: (text: string) => string) {
+  constructor(values: AppValues, masked: readonly string[], withLineEnds: (text: string) => string) {
     this.#withLineEnds = withLineEnds;
+    this.#masked = masked;
     this.#values = values;
   }
 
-  text(): string {
-    return this.#parts.join('');
+  // i[impl app.template-binary]
+  content(): Pick<Rendered, 'text' | 'bytes'> {
+    const text = this.#parts.filter((part) => typeof part === 'string').join('');
+    const decoded = this.#parts.filter((part) => typeof part !== 'string');
+    if (decoded.length === 0) return { text };
+    // Editors and YAML end a template with a line break, which would damage a binary file.
+    const parts = decoded.length === 1 && text.trim() === '' ? decoded : this.#parts;
+    const encoder = new TextEncoder();
+    const bytes = parts.flatMap((part) => [...(typeof part === 'string' ? encoder.encode(part) : part)]);
+    return { text, bytes: Uint8Array.from(bytes) };
   }
 
-  write(tokens: readonly Token[]): void {
+  write(tokens: readonly Token[], line: Line | null = null): void {
     for (const token of tokens) {
       const [kind, content, at, , inner] = token;
+      this.#spend(1, at);
       // i[impl app.template-line-ends]
       if (kind === 'text') this.#push(this.#withLineEnds(content), at);
-      else if (kind === '&') this.#push(this.#withLineEnds(this.#written(token)), at);
-      // A line break between the quotes of a helper is part of the value, and stays as it is.
-      else if (kind === 'name') this.#push(this.#written(token), at);
-      else if (Array.isArray(inner) && this.#has(content) === (kind === '#')) this.write(inner);
+      else if (kind === '&' || kind === 'name') this.#push(this.#written(token, line), at);
+      else if (Array.isArray(inner)) this.#section(token, inner, line);
     }
   }
 
-  #has(name: string): boolean {
-    const value = this.#values[name];
-    return value !== null && value !== undefined && value !== '';
+  // i[impl app.template-lists] i[impl app.template-flags]
+  #section(token: Token, inner: readonly Token[], line: Line | null): void {
+    const [kind, , at] = token;
+    const { name } = tagOf(token);
+    const value = this.#values[name] ?? '';
+    const holds = isFlagSection(token) ? trueFlag.test(value) : value !== '';
+    if (holds !== (kind === '#')) return;
+    if (!this.#repeats.has(token)) this.#repeats.set(token, mayRepeat(token) && usesLine(token));
+    if (this.#repeats.get(token)) {
+      this.#spend(value.length, at);
+      for (const item of value.split(/\r?\n/))
+        if (item.trim() !== '') this.write(inner, { name, value: item });
+    } else this.write(inner, line);
   }
 
-  #written(token: Token): string {
-    const { name, helper } = tagOf(token);
-    const [, , at] = token;
-    const value = this.#values[name] ?? null;
-    if (value === null) {
-      const problem = `${name} has no value: set one, or write {{#${name}}}…{{/${name}}} around what needs it`;
-      throw new Problem('value', at, `${shownTag(token)}: ${problem}`);
-    }
+  #written(token: Token, line: Line | null): string | Uint8Array {
+    const { name: written, helper } = tagOf(token);
+    const [kind, , at] = token;
+    const { name, value } =
+      written === lineName && line !== null ? line : { name: written, value: this.#values[written] ?? null };
+    const refusal = (problem: string) => new Problem('value', at, `${shownTag(token)}: ${problem}`);
+    if (value === null)
+      throw refusal(`${name} has no value: set one, or write {{#${name}}}…{{/${name}}} around what needs it`);
     this.used.add(name);
-    const written = helper(value);
-    if (written.ok) return written.text;
-    throw new Problem('value', at, `${shownTag(token)}: the value of ${name} ${written.problem}`);
+    this.#spend(value.length, at);
+    if (helper === bytesHelperName) {
+      const bytes = this.#masked.includes(name) ? value : decodedBytes(value);
+      if (bytes !== null) return bytes;
+      throw refusal(`the value of ${name} is not base64: set the output of \`base64 -w0 FILE\``);
+    }
+    const quoted = helper(value);
+    if (!quoted.ok) throw refusal(`the value of ${name} ${quoted.problem}`);
+    // A line break between the quotes of a helper is part of the value, and stays as it is.
+    return kind === '&' ? this.#withLineEnds(quoted.text) : quoted.text;
   }
 
-  #push(text: string, at: number): void {
+  #spend(work: number, at: number): void {
+    this.#work += work;
+    if (this.#work > workMax)
+      throw new Problem('value', at, 'sections repeat too often: shorten the lists, or nest fewer of them');
+  }
+
+  #push(part: string | Uint8Array, at: number): void {
     // A character has at least one byte: a bound on memory before there is a text to measure.
-    this.#characters += text.length;
+    this.#characters += part.length;
     if (this.#characters > renderedBytesMax)
       throw new Problem('value', at, `the file would have more than ${renderedBytesMax} bytes`);
-    this.#parts.push(text);
+    this.#parts.push(part);
   }
 }
 

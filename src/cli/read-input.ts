@@ -7,9 +7,14 @@ import { usageError } from './exit.ts';
 /** Larger than the longest valid value, so that the node can report by how many bytes a value is too long. */
 const inputBytesMax = 1_048_576;
 
+// i[impl app.template-binary]
+/** Follows the refusal of a file as a value. */
+export const binaryRemedy =
+  '. A value is text of at most 64 KiB. For a binary file of up to 48 KiB, set the output of `base64 -w0 FILE`, and write `{{name | from-base64}}` in the template';
+
 /** The text of a file, or of standard input for `-`. Throws a usage error that says what is wrong with it. */
-export async function readInput(io: CtlIo, path: string): Promise<string> {
-  return path === '-' ? readStdin(io.stdin) : readFile(io, path);
+export async function readInput(io: CtlIo, path: string, remedy = ''): Promise<string> {
+  return path === '-' ? readStdin(io.stdin, remedy) : readFile(io, path, remedy);
 }
 
 // i[impl ctl.param-input]
@@ -20,9 +25,9 @@ export async function readValue(
   file: string | undefined,
 ): Promise<string> {
   if (given !== undefined && file !== undefined) throw usageError('give a value or --file, not both');
-  if (file !== undefined) return readInput(io, file);
+  if (file !== undefined) return readInput(io, file, binaryRemedy);
   if (given === undefined) throw usageError('give a value, - for standard input, or --file FILE');
-  return given === '-' ? readStdin(io.stdin) : given;
+  return given === '-' ? readStdin(io.stdin, binaryRemedy) : given;
 }
 
 /** What an input is called in messages about its lines. */
@@ -30,25 +35,26 @@ export function inputName(path: string): string {
   return path === '-' ? 'standard input' : path;
 }
 
-function readFile(io: CtlIo, path: string): string {
+function readFile(io: CtlIo, path: string, remedy: string): string {
   if (path === '') throw usageError('the name of the file is empty');
   try {
-    return readTextFile(expandHome(path, io.env), inputBytesMax);
+    return readTextFile(expandHome(path, io.env), inputBytesMax, remedy);
   } catch (cause) {
     throw usageError((cause as Error).message, { cause });
   }
 }
 
-async function readStdin(stdin: CtlIo['stdin']): Promise<string> {
+async function readStdin(stdin: CtlIo['stdin'], remedy: string): Promise<string> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of stdin) {
     chunks.push(Buffer.from(chunk));
     size += chunk.length;
-    if (size > inputBytesMax) throw usageError(`standard input is longer than ${inputBytesMax} bytes`);
+    if (size > inputBytesMax)
+      throw usageError(`standard input is longer than ${inputBytesMax} bytes${remedy}`);
   }
   const decoded = decodeText(Buffer.concat(chunks));
-  if (!decoded.ok) throw usageError(`standard input ${decoded.problem}`);
+  if (!decoded.ok) throw usageError(`standard input ${decoded.problem}${remedy}`);
   return decoded.text;
 }
 

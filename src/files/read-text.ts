@@ -41,16 +41,16 @@ export function readBytes(path: string, bytesMax: number): Buffer {
   return Buffer.from(bytes);
 }
 
-/** The text of a file that a person saved. Throws an `Error` that names the file and says what is wrong with it. */
-export function readTextFile(path: string, bytesMax: number): string {
+/** The text of a file that a person saved. Throws an `Error` that names the file and says what is wrong with it. `remedy` follows a refusal of its content. */
+export function readTextFile(path: string, bytesMax: number, remedy = ''): string {
   let bytes: Uint8Array;
   try {
     bytes = readBytesUpTo(path, bytesMax + 1);
   } catch (cause) {
     throw new Error(`${path} cannot be read: ${fileReason(cause)}`, { cause });
   }
-  if (bytes.length > bytesMax) throw new Error(`${path} is longer than ${bytesMax} bytes`);
+  if (bytes.length > bytesMax) throw new Error(`${path} is longer than ${bytesMax} bytes${remedy}`);
   const decoded = decodeText(bytes);
-  if (!decoded.ok) throw new Error(`${path} ${decoded.problem}`);
+  if (!decoded.ok) throw new Error(`${path} ${decoded.problem}${remedy}`);
   return decoded.text;
 }

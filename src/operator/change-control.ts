@@ -30,6 +30,8 @@ export interface ChangeControl {
   progress(seq: number, places?: readonly Place[]): Promise<Verdict<ChangeProgress, Refusal>>;
   /** Those of the names that no app is known to follow. Empty on a member, and while no app follows anything. */
   unfollowed(names: readonly string[]): readonly UnfollowedName[];
+  /** A warning for each of these params that is empty in `payload` for a member that requires it. */
+  emptyRequired?(payload: Payload, names: readonly string[]): readonly string[];
   /** The version with the change that fails on this member; null when no stored version is to blame. */
   failedOn(fingerprint: string): Promise<number | null>;
   /** The labels and the fingerprints of revoked members. */

@@ -71,6 +71,7 @@ export {
 } from './server.ts';
 export { isService, serviceDirectory, startService } from './service.ts';
 export { type GroveSettings, settingsOf } from './settings/embedded.ts';
+export { Names } from './settings/names.ts';
 export type * from './settings/types.ts';
 export { showValue, sourceOf } from './settings/views.ts';
 export type { Timers } from './timers.ts';

@@ -291,6 +291,8 @@ export interface AppStore {
   followedParams(): readonly string[];
   /** Those of `followedParams` that an app with a `confirm` command follows. */
   checkedParams?(): readonly string[];
+  /** Those of `followedParams` that a required app param follows. */
+  requiredParams?(): readonly string[];
 
   /** Ascending by app and param. */
   mappings(): readonly MappingRow[];

@@ -20,13 +20,24 @@ export function becomesSecret(
     name,
     value,
     isPublished,
-  }: { readonly name: string; readonly value: string; readonly isPublished: boolean },
+    isList = false,
+  }: {
+    readonly name: string;
+    readonly value: string;
+    readonly isPublished: boolean;
+    readonly isList?: boolean;
+  },
   { secret, plain }: SecretChoices,
 ): boolean {
   if (isChosen(name, secret)) return true;
   if (isChosen(name, plain) || isPublished || value.trim() === '') return false;
   // Ciphertext counts as a secret under any name, and is then refused as one.
-  return secretIn(name, value) !== null || wrappingProblem(value) !== null;
+  return holdsSecret(name, value, isList) || wrappingProblem(value) !== null;
+}
+
+/** The name of a list is often a plural, such as `api-tokens`. */
+export function holdsSecret(name: string, value: string, isList: boolean): boolean {
+  return secretIn(name, value) !== null || (isList && secretIn(name.replace(/s$/, ''), value) !== null);
 }
 
 export function isChosen(name: string, chosen: readonly string[] = []): boolean {
@@ -37,8 +48,10 @@ export function isChosen(name: string, chosen: readonly string[] = []): boolean 
 /** A misspelt name after `--secret` would leave the password in plain text. Null when the choices fit the file. */
 export function choicesProblem(
   { set, isFlat }: SettingsFile,
-  { secret = [], plain = [] }: SecretChoices,
+  { secret = [], plain = [], on }: SecretChoices & { readonly on?: string | undefined },
 ): string | null {
+  if (on !== undefined && isFlat !== true)
+    return '--on is for .env files and flat maps: in a settings file, write the values below groups or members';
   if (secret.length + plain.length === 0) return null;
   if (isFlat !== true)
     return '--secret and --plain are for .env files and flat maps: in a settings file, give the param its kind';

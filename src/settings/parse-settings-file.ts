@@ -1,14 +1,9 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a settings file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
 import { paramsMax } from '../protocol/index.ts';
-import {
-  secretIn,
-  withLineFeeds,
-  withoutByteOrderMark,
-  withoutCodeFence,
-  wrappingProblem,
-} from '../text/index.ts';
+import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
+import { holdsSecret } from './choose-secrets.ts';
 import { isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, paramNameOf, readFlatMap } from './read-flat.ts';
 import { hasLevels, readLevels } from './read-levels.ts';
@@ -37,7 +32,8 @@ function parseText(text: string): ParsedSettings {
   const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
   const { file, problems, warnings } = readYaml(yaml);
   const lines = text.split('\n');
-  const discreet = (found: FileProblem) => (looksSecret(lines[found.line - 1]) ? unquoted(found) : found);
+  const discreet = (found: FileProblem) =>
+    looksSecret(lines.slice(0, found.line)) ? unquoted(found) : found;
   return {
     file,
     problems: problems.map(discreet).sort((left, right) => left.line - right.line),
@@ -58,9 +54,12 @@ function readYaml(yaml: YamlFile): ParsedSettings {
   return { file, problems: yaml.problems, warnings: yaml.warnings };
 }
 
-function looksSecret(line = ''): boolean {
-  const [, name = '', value = line] = /^[\s"']{0,64}([\w.-]{1,128})["']?\s?:(.*)$/.exec(line) ?? [];
-  return secretIn(paramNameOf(name), value) !== null;
+/** Judges the last of these lines. An item of a list has its name on a line above it. */
+function looksSecret(lines: readonly string[]): boolean {
+  const at = lines.findLastIndex((line) => !/^\s*(?:-\s|#|$)/.test(line));
+  const entry = lines.slice(Math.max(0, at)).join('\n');
+  const [, name = '', value = entry] = /^[\s"']{0,64}((?:[\w.-]|::){1,128})["']?\s?:(.*)$/s.exec(entry) ?? [];
+  return holdsSecret(paramNameOf(name), value, /^\s*[-[#]/.test(value));
 }
 
 // i[impl settings.no-echo]

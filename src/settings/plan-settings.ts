@@ -23,6 +23,8 @@ import type { Level, NamedMember, ParsedSettings, ValueSource, WantedGroup, Want
 
 export interface PlanOptions extends SecretChoices {
   readonly prune: boolean;
+  /** The level of a flat file: a group as the grove spells it, or a member's fingerprint. Default: the grove. */
+  readonly on?: string | undefined;
   /** The fingerprints of revoked members, and their labels in lower case. Needed only if `namesStrangers`. */
   readonly revoked?: readonly string[] | undefined;
   /** The value, or why there is none, to end a sentence that begins with the param. */
@@ -51,6 +53,8 @@ export type PlannedRequest = {
 
 export interface SettingsPlan {
   readonly request: PlannedRequest;
+  /** As in the options. */
+  readonly on?: string | undefined;
   /** The names of a flat file that are no names of params as they are written. */
   readonly renamed: readonly { readonly from: string; readonly to: string }[];
   /** The names of the file that are secrets. */
@@ -101,6 +105,7 @@ class Planner {
   readonly #request: PlannedRequest = { set: [], unset: [] };
   readonly #renamed: { from: string; to: string }[] = [];
   readonly #secretLines = new Set<number>();
+  readonly #newLists = new Set<string>();
   readonly #secrets = new Set<string>();
   readonly #sealed: string[] = [];
   readonly #unreadable: FileProblem[] = [];
@@ -123,7 +128,11 @@ class Planner {
     // A kind that the file gives on one level holds on the others too.
     for (const { name, kind } of [file, ...groups, ...members].flatMap(({ set }) => set))
       if (kind !== null) this.#kinds.set(name, kind);
-    this.#addLevel(file, undefined, '');
+    // A list with one item may have three tomorrow, and another kind would stop the apps that follow the param.
+    for (const { name, list } of [file, ...groups, ...members].flatMap(({ set }) => set))
+      if (list !== undefined && !this.#kinds.has(name)) this.#newLists.add(name);
+    // i[impl settings.flat-level]
+    this.#addLevel(file, this.#options.on, '');
     this.#addGroups(groups);
     this.#addMembers(members);
     // A list of groups, also an empty one, tells the leader that the readers come from a file. Released nodes would refuse a new field.
@@ -134,6 +143,7 @@ class Planner {
     const doubts = warnings.map((doubt) => (this.#secretLines.has(doubt.line) ? unquoted(doubt) : doubt));
     return {
       request: this.#request,
+      on: this.#options.on,
       renamed: this.#renamed,
       secrets: [...this.#secrets],
       sealed: this.#sealed,
@@ -196,6 +206,7 @@ class Planner {
   /** Gives a param of a flat file the kind `password` if it becomes a secret. */
   #withChosenKind(param: WantedParam, field: string): WantedParam {
     const { name, line } = param;
+    const { on } = this.#options;
     const kind = this.#kinds.get(name);
     if (kind !== undefined && isParamKind(kind) && isSecretKind(kind)) {
       const problem = `is a secret in the grove: leave out --plain, or run \`grove param unset ${name}\` first`;
@@ -203,12 +214,13 @@ class Planner {
       return param;
     }
     const value = 'value' in param ? param.value : '';
-    const isPublished =
-      kind !== undefined && this.#holds({ name, kind, value: plainValue(kind, value) }, undefined);
-    if (!becomesSecret({ name, value, isPublished }, this.#options)) return param;
+    const isPublished = kind !== undefined && this.#holds({ name, kind, value: plainValue(kind, value) }, on);
+    if (!becomesSecret({ name, value, isPublished, isList: param.list !== undefined }, this.#options))
+      return param;
     this.#sealed.push(name);
-    if (this.#payload.values?.some((other) => other.name === name) === true) {
-      const problem = `would become a secret, but groups or members have plain values of it: unset those, or use --plain ${name}`;
+    if ([...this.#values.values()].some((other) => other.name === name && other.on !== on)) {
+      const others = on === undefined ? 'groups or members' : 'other levels';
+      const problem = `would become a secret, but ${others} have plain values of it: unset those, or use --plain ${name}`;
       this.#problems.push({ line, field, problem });
     } else if (kind !== undefined) {
       const problem =
@@ -226,15 +238,25 @@ class Planner {
       this.#unreadable.push({ line, field, problem: read.reason });
       return;
     }
-    const kind = param.kind ?? this.#kinds.get(name) ?? kindOfValue(read.value);
+    const givenKind = param.kind ?? (this.#newLists.has(name) ? 'multiline' : null);
+    const kind = givenKind ?? this.#kinds.get(name) ?? kindOfValue(read.value);
     const value = plainValue(kind, read.value);
     const isSecret = isParamKind(kind) && isSecretKind(kind);
     const problem = isSecret ? this.#secretProblem(param, value) : this.#unfit({ name, kind, value }, on);
-    if (problem !== null) this.#problems.push({ line, field, problem });
+    const remedy =
+      param.list !== undefined && kind === 'text'
+        ? `. A list needs the kind multiline, in the apps too: \`seedling-ctl set ${name} VALUE --kind multiline\``
+        : '';
+    if (problem !== null) this.#problems.push({ line, field, problem: problem + remedy });
     if (isSecret) {
       this.#secrets.add(name);
-      this.#secretLines.add(line);
-    } else if (value === '' && this.#parsed.file.isFlat === true && !this.#holds({ name, kind, value }, on))
+      for (let at = line; at <= (param.list?.lastLine ?? line); at += 1) this.#secretLines.add(at);
+    } else if (
+      value === '' &&
+      param.list === undefined &&
+      this.#parsed.file.isFlat === true &&
+      !this.#holds({ name, kind, value }, on)
+    )
       this.#warnings.push({
         line,
         field,
@@ -244,7 +266,7 @@ class Planner {
       name,
       value: read.value,
       // Without a kind the leader takes the one in force, also when the param has just become a secret.
-      ...(param.kind === null ? {} : { kind: param.kind }),
+      ...(givenKind === null ? {} : { kind: givenKind }),
       ...(this.#sealed.includes(name) ? { secret: true } : {}),
       ...(on === undefined ? {} : { on }),
       ...(param.for === undefined ? {} : { for: this.#readers(param.for, `${field}.for`) }),
@@ -273,17 +295,18 @@ class Planner {
   }
 
   // i[impl settings.file-prune]
-  /** A flat file cannot name groups, members and signed apps, so their absence says nothing. */
+  /** A flat file cannot name other levels and signed apps, so their absence says nothing. */
   #addPruning(): void {
     if (this.#parsed.file.isFlat !== true) {
       this.#request.prune = true;
       return;
     }
     const kept = new Set(this.#request.set.map(({ name }) => name));
-    const { params, trial } = this.#payload;
-    const tried = (trial?.set ?? []).filter((value) => value.on === undefined && !isSealed(value));
-    const names = new Set([...params, ...tried].filter(({ kind }) => kind !== 'app').map(({ name }) => name));
-    this.#request.unset = [...names].filter((name) => !kept.has(name));
+    const { on } = this.#options;
+    const names = [...this.#values.values(), ...(this.#payload.trial?.set ?? [])]
+      .filter((value) => value.on === on && !isSealed(value) && value.kind !== 'app' && !kept.has(value.name))
+      .map(({ name }) => name);
+    this.#request.unset = [...new Set(names)].map((name) => (on === undefined ? name : { name, on }));
     this.#request.expect_seq = this.#payload.seq;
   }
 

@@ -3,9 +3,10 @@ import { isAlias, isMap, isSeq, type YAMLMap } from 'yaml';
 import { isName, nameRule, paramsMax, printable } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
+import { readList } from './read-list.ts';
 import type { ParsedSettings, WantedParam } from './types.ts';
 
-export interface FlatEntry {
+export interface FlatEntry extends Pick<WantedParam, 'list'> {
   /** As it is written. */
   readonly name: string;
   readonly value: string;
@@ -19,22 +20,29 @@ export interface FlatFile {
 }
 
 const shownCharactersMax = 80;
+/** Ansible's `{{ name }}` and Hiera's `%{name}`. */
+const variable = /\{\{[^{}]{1,200}\}\}|%\{[^{}]{1,200}\}/;
 
 // i[impl settings.flat-map]
 /** Numbers and booleans are the text that was written: `010`, `no` and `1.10` stay so. */
 export function readFlatMap(yaml: YamlFile, root: YAMLMap): FlatFile {
-  const entries = root.items.flatMap(({ key, value: node }) => {
+  const entries = root.items.flatMap(({ key, value: node }): FlatEntry[] => {
     const name = textOf(key) ?? '?';
+    const [field, line] = [printable(name, shownCharactersMax), yaml.lineAt(offset(key))];
+    if (isSeq(node)) return readList(yaml, node, field).map((read) => ({ name, line, ...read }));
     const value = isEmpty(node) ? null : textOf(node);
-    if (value !== null) return [{ name, value, line: yaml.lineAt(offset(key)) }];
-    return yaml.report(offset(key), printable(name, shownCharactersMax), whyNoValue(name, node));
+    return value === null ? yaml.report(offset(key), field, whyNoValue(name, node)) : [{ name, value, line }];
   });
-  return { entries, problems: yaml.problems, warnings: yaml.warnings };
+  const problem =
+    'has {{…}} or %{…}, which is kept as it is written: if that is a variable of Ansible or Hiera, write its value out';
+  const unexpanded = entries
+    .filter(({ value }) => variable.test(value))
+    .map(({ name, line }) => ({ line, field: printable(name, shownCharactersMax), problem }));
+  return { entries, problems: yaml.problems, warnings: [...yaml.warnings, ...unexpanded] };
 }
 
 function whyNoValue(name: string, node: unknown): string {
   if (isAlias(node)) return 'must be written out: aliases are not read';
-  if (isSeq(node)) return 'is a list, and a param holds text: write it as one text in quotes, such as "a,b"';
   if (!isMap(node)) return 'has no value: write "" for an empty text, or delete the line';
   const hint = didYouMean(name, ['set', 'groups', 'members']);
   if (hint !== null) return `is a nested map, and no field of a settings file: ${hint}`;
@@ -52,12 +60,12 @@ export function flatSettings({ entries, problems: found, warnings }: FlatFile): 
   const set: WantedParam[] = [];
   const seen = new Map<string, FlatEntry>();
   for (const entry of entries) {
-    const { name: writtenName, value, line } = entry;
+    const { name: writtenName, line } = entry;
     const name = paramNameOf(writtenName);
     const earlier = seen.get(name.toLowerCase());
     const problem = isName(name) ? collision(entry, earlier) : whyNoName(name);
     if (problem !== null) problems.push({ line, field: printable(writtenName, shownCharactersMax), problem });
-    else set.push({ name, kind: null, value, line, ...(name === writtenName ? {} : { writtenName }) });
+    else set.push({ ...entry, name, kind: null, ...(name === writtenName ? {} : { writtenName }) });
     if (earlier === undefined) seen.set(name.toLowerCase(), entry);
   }
   return {
@@ -67,13 +75,14 @@ export function flatSettings({ entries, problems: found, warnings }: FlatFile): 
   };
 }
 
-/** `DB_HOST`, `db.host` and `DB-HOST` become `db-host`; `dbHost` is a name already. The result may still be no name. */
+/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be no name. */
 export function paramNameOf(written: string): string {
   if (isName(written) && /[a-z]/.test(written)) return written;
-  return written
+  const name = written
     .toLowerCase()
-    .replace(/[\s_.-]+/g, '-')
+    .replace(/(?:[\s_.-]|::)+/g, '-')
     .replace(/^-|-$/g, '');
+  return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
 }
 
 /** Names that differ in letter case alone collide too: a changed name takes the spelling that the grove has. */
@@ -85,7 +94,7 @@ function collision({ name }: FlatEntry, earlier: FlatEntry | undefined): string 
 }
 
 function whyNoName(name: string): string {
-  const longer = `app-${name}`;
+  const longer = `env-${name}`;
   const example = name !== '' && isName(longer) ? `, for example to ${longer}` : '';
   return `cannot become the name of a param (${nameRule}): rename it${example}, or delete the line`;
 }

@@ -4,6 +4,7 @@ import { isName, isParamKind, isSecretKind, nameRule, paramsMax, printable } fro
 import type { ParamKind } from '../protocol/types.ts';
 import { didYouMean, plainLabel, secretIn } from '../text/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
+import { readList } from './read-list.ts';
 import type { Level, NamedMember, SettingsFile, ValueSource, WantedGroup, WantedParam } from './types.ts';
 
 type Fields = ReadonlyMap<string, Pair>;
@@ -101,7 +102,7 @@ class Reader {
     const field = `${prefix}set.${name}`;
     const line = this.#yaml.lineAt(offset(key));
     if (!isMap(node))
-      return this.#text(name, node, field, key).map((value) => ({ name, kind: null, value, line }));
+      return this.#value(name, node, field, key).map((read) => ({ name, kind: null, ...read, line }));
     const fields = this.#fields(node, `${field}.`, 'a param', [
       'kind',
       'value',
@@ -123,7 +124,7 @@ class Reader {
       return this.#source(part, pair, field, kind).map((source) => ({ ...wanted, source }));
     // i[impl settings.secrets]
     if (isSecret) return this.#problem(written, `${field}.kind`, inlineSecretProblem);
-    return this.#text(name, pair.value, `${field}.value`, pair.key).map((value) => ({ ...wanted, value }));
+    return this.#value(name, pair.value, `${field}.value`, pair.key).map((read) => ({ ...wanted, ...read }));
   }
 
   #kind(node: unknown, field: string): ParamKind[] {
@@ -168,9 +169,10 @@ class Reader {
     return readers.length > 0 ? { for: readers } : refuse('must name a member, or be left out');
   }
 
-  /** Accepts text values only. The author has to quote `true`, `010` or `1.0`, which YAML would otherwise change. */
-  #text(name: string, node: unknown, field: string, key: unknown): string[] {
-    if (isScalar(node) && typeof node.value === 'string') return [node.value];
+  /** Accepts a text or a list. The author has to quote a single `true`, `010` or `1.0`, which YAML would otherwise change. */
+  #value(name: string, node: unknown, field: string, key: unknown): { readonly value: string }[] {
+    if (isSeq(node)) return readList(this.#yaml, node, field);
+    if (isScalar(node) && typeof node.value === 'string') return [{ value: node.value }];
     const written = isEmpty(node) ? null : textOf(node);
     const problem = isAlias(node)
       ? 'must be written out: aliases are not read'

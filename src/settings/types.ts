@@ -11,6 +11,8 @@ export type WantedParam = {
   readonly writtenName?: string;
   /** Null: the kind it has now, or the one that fits the value. */
   readonly kind: ParamKind | null;
+  /** The value was written as a list. */
+  readonly list?: { readonly lastLine: number };
   /** Who can read a secret of the grove's level. Without both, its present readers. */
   readonly for?: readonly NamedMember[];
   readonly forAll?: true;
@@ -39,7 +41,7 @@ export interface WantedGroup extends Level {
 export interface SettingsFile extends Level {
   readonly groups?: readonly WantedGroup[];
   readonly members?: readonly (Level & NamedMember)[];
-  /** A .env file or a flat map: it describes the grove's level only. */
+  /** A .env file or a flat map: it describes one level only. */
   readonly isFlat?: true;
 }
 

@@ -22,6 +22,7 @@ type MappingReads =
   | 'missingFollows'
   | 'followedParams'
   | 'checkedParams'
+  | 'requiredParams'
   | 'unmap'
   | 'pending'
   | 'pendingOf'
@@ -141,7 +142,7 @@ function readMappings(
 // g[impl report.missing]
 function readFollows(
   connection: Writer,
-): Pick<MappingsTable, 'missingFollows' | 'followedParams' | 'checkedParams'> {
+): Pick<MappingsTable, 'missingFollows' | 'followedParams' | 'checkedParams' | 'requiredParams'> {
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
      WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
@@ -155,6 +156,13 @@ function readFollows(
      WHERE app_name IN (SELECT name FROM apps WHERE json_extract(definition_json, '$.confirm.command') IS NOT NULL)
      ORDER BY grove_param_name`,
   );
+  const required = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings
+     WHERE (app_name, app_param_name) IN (
+       SELECT apps.name, param.value ->> 'name' FROM apps, json_each(apps.definition_json, '$.params') AS param
+       WHERE param.value ->> 'required')
+     ORDER BY grove_param_name`,
+  );
   const followed = connection.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings WHERE app_name IN (SELECT name FROM apps)
      ORDER BY grove_param_name`,
@@ -162,6 +170,7 @@ function readFollows(
   return {
     missingFollows: () => missing.all(),
     checkedParams: () => checked.all().map(({ name }) => name),
+    requiredParams: () => required.all().map(({ name }) => name),
     followedParams: () => followed.all().map(({ name }) => name),
   };
 }

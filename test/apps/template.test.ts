@@ -81,15 +81,15 @@ describe('a template', () => {
     ['{{#pott}}{{/pott}}', 'template 1: {{#pott}}: the app has no param pott: did you mean port?'],
     ['{{#port}}\n\n{{toString}}{{/port}}', 'template 3: {{toString}}: the app has no param toString'],
     ['{{constructor.name}}', 'template 1: {{constructor.name}}: the app has no param constructor.name'],
-    ['{{.}}', 'template 1: {{.}}: the app has no param .'],
+    ['{{.}}', 'template 1: {{.}} is a line of a list, and must stand between {{#name}} and {{/name}}'],
     ['\n{{> other}}', 'template 2: {{>other}}: one template cannot include another'],
     [
       '{{port | html}}',
-      'template 1: {{port | html}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv',
+      'template 1: {{port | html}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv, from-base64',
     ],
     [
       '{{port | toString}}',
-      'template 1: {{port | toString}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv',
+      'template 1: {{port | toString}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv, from-base64',
     ],
     ['\n{{#port}}', 'template 2: what {{#port}} or {{^port}} begins has no end: {{/port}} is missing'],
     ['\n\n{{port', 'template 3: a tag has no end: the closing braces are missing, }}, or }}} after {{{'],

@@ -73,7 +73,12 @@ it.each([
   ['DB_HOST="a\nb"\n\ndb.host=c', /^line 4: db.host and DB_HOST in line 1 both become db-host: rename/],
   ['{"DB_HOST": "a",\n"db-host": "b"}', /^line 2: db-host and DB_HOST in line 1 both become db-host/],
   ['PORT=1\nPORT=2', /^line 2: PORT is in line 1 too: keep one$/],
-  ['TZ=UTC', /^line 1: TZ cannot become the name .* for example to app-tz, or delete the line$/],
+  ['TZ=UTC\nENV_TZ=UTC', /^line 2: ENV_TZ and TZ in line 1 both become env-tz/],
+  [
+    'ntp::servers: a\nntp_servers: b',
+    /^line 2: ntp_servers and ntp::servers in line 1 both become ntp-servers/,
+  ],
+  ['host: "%{facts.fqdn}"', /^line 1: host has .* kept as it is written/],
   ['GRÖSSE=1', /^line 1: GRÖSSE cannot become the name .*: rename it, or delete the line$/],
   ['[mail]\nHOST=a\nPORT', /^line 1: file has a line that is not NAME=value.*\nline 3: /],
   ['ONE="a\nTWO=b', /^line 1: ONE has a quote \("\) that is not closed/],
@@ -84,7 +89,8 @@ it.each([
   ['DIR="C:\\temp"', /^line 1: DIR has \\n, \\r or \\t between double quotes/],
   ['MOTTO=“kia ora”', /^line 1: MOTTO stands in curly quotes/],
   ['db:\n  host: a', /^line 1: db is a nested map.* such as db-host\./],
-  ['hosts: [a, b]', /^line 1: hosts is a list/],
+  ['hosts:\n- a\n- b: c', /^line 3: hosts is a list with a map/],
+  ['hosts: ["a\\nb"]', /^line 1: hosts is a list with an item of several lines/],
   ['{"host": null}', /^line 1: host has no value: write ""/],
   ['KEY=v\n'.repeat(1_025), /^line 1: file has 1025 params: a grove has at most 1024 params$/],
 ])('a remark on flat file %# names the line and what to do', (text, remark) => {
@@ -97,6 +103,8 @@ it.each([
   'DB_PASSWORD=hunter2 #5',
   'KEY=-----BEGIN PRIVATE KEY-----\nhunter2+/=\n-----END PRIVATE KEY-----',
   'DB_PASSWORD: !hunter2',
+  'db::root_pw: hunter2 #5',
+  'api_tokens:\n  - first\n  - hunter2 #5',
   'dbPassword: hunter2 #5',
   'set:\n  db-password:hunter2',
 ])('the remark on %j does not repeat the secret', (text) => {

@@ -124,7 +124,12 @@ members:
     ['set:\n  greeting: true', 2, 'set.greeting', 'must be text: put it in quotes, "true"'],
     ['set:\n  greeting: 010', 2, 'set.greeting', 'must be text: put it in quotes, "010"'],
     ['set:\n  greeting:', 2, 'set.greeting', 'must be text; to take a param away, name it under unset'],
-    ['set:\n  greeting: [a]', 2, 'set.greeting', 'must be text; to take a param away, name it under unset'],
+    [
+      'set:\n  greeting: [[a]]',
+      2,
+      'set.greeting',
+      'is a list with a map, a list or an alias in it: write each item as one text, or give it a name at the top',
+    ],
     ['set:\n  greeting:\n    kind: text', 2, 'set.greeting', 'has no value'],
     [
       'set:\n  greeting:\n    value: x\n    kind: number',

@@ -263,10 +263,13 @@ function* compareWithJournal(
   const { render, values } = request;
   const good = savedFiles(run, readJournal(run), values).find(({ target }) => target === render.target);
   if (good?.content == null) return failed;
+  const { bytes } = good.content;
+  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+  const isBinary = text.includes('\ufffd');
   const verbatim = {
     ...request,
-    render: { ...render, template: '{{{text}}}', template_file: null },
-    values: { text: new TextDecoder('utf-8', { ignoreBOM: true }).decode(good.content.bytes) },
+    render: { ...render, template: isBinary ? '{{text | from-base64}}' : '{{{text}}}', template_file: null },
+    values: { text: isBinary ? btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) : text },
   };
   return yield* wait((resume) => run.parts.actions.compareFile(verbatim, resume));
 }

@@ -38,6 +38,8 @@ export interface HeldApp {
   readonly owed: OwedReason | null;
   /** The newest values were undone, so the app runs with its last good ones, whatever `attempts` says. */
   readonly isPutBack?: boolean;
+  /** The app has files, and no run has written them for good yet. */
+  readonly isUnwritten?: boolean;
   /** Of params that were ever set. */
   readonly values: { readonly [name: string]: HeldValue };
   readonly mappings: readonly {
@@ -142,7 +144,9 @@ export function planChange(
       asked?.value === null ? `the value of the grove param ${groveParam} ${groveValue.unreadable}` : null;
     progress.push({ appParam, appliedSeq: groveValue.seq, misfit });
   }
-  const changes = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
+  const differing = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
+  // g[impl apps.defaults]
+  const changes = differing.length === 0 && app.isUnwritten === true ? untoldValues(after) : differing;
   const hasNews = (changes.length > 0 || owed !== null) && isRunFor(after.definition);
   const runs = after.installed && hasNews && missingValues(after.definition, after.values).length === 0;
   const seqs = seqOfParams(app, progress);
@@ -194,13 +198,18 @@ export function missingValues(
  * The changes that `on_change` has not received yet. After a failed operation they include all of its params, also a param
  * that has its old value again, because the failed command may have used the other value.
  */
-export function untoldChanges({ definition, values, toldGeneration, attempts }: HeldApp): ParamChange[] {
+export function untoldChanges(app: HeldApp): ParamChange[] {
+  return untoldValues(app).filter(({ old_value, new_value }) => app.attempts > 0 || old_value !== new_value);
+}
+
+/** Every param that was set since the last success, also to its default or to its old value. */
+function untoldValues({ definition, values, toldGeneration }: HeldApp): ParamChange[] {
   return definition.params.flatMap(({ name, default_value }): ParamChange[] => {
     const held = values[name];
     if (held === undefined || held.generation <= toldGeneration) return [];
     const old_value = held.toldValue ?? default_value;
     const new_value = held.value ?? default_value;
-    return attempts === 0 && old_value === new_value ? [] : [{ name, old_value, new_value }];
+    return [{ name, old_value, new_value }];
   });
 }
 

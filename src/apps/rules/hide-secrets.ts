@@ -4,13 +4,15 @@
  */
 import type { HeldApp } from './app-plan.ts';
 import { lineDiff } from './line-diff.ts';
-import { writtenForms } from './template-helpers.ts';
+import { decodedBytes, writtenForms } from './template-helpers.ts';
 
 export const secretMark = '[secret]';
 /** Number of lines of a multi-line secret, such as a private key, that are hidden one by one. */
 const secretLinesMax = 512;
 /** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
 export const secretLineCharactersMin = 8;
+/** Any password of four letters is valid base64, and its three bytes would be found in other text by chance. */
+const decodedBytesMin = 4;
 
 /** The values of an app's secret params, and the earlier values that its last run had. */
 export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition' | 'values'>): string[] {
@@ -22,14 +24,27 @@ export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition
 // i[impl app.secret-forms]
 /** The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them. */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
-  const forms = secrets.flatMap((secret) => {
-    const lines = secret
-      .split('\n', secretLinesMax)
-      .map((line) => line.trim())
-      .filter((line) => line.length >= lineCharactersMin);
-    return [secret, ...lines].flatMap(writtenForms);
+  const forms = secrets.flatMap((secret) => withLines(secret, lineCharactersMin).flatMap(writtenForms));
+  const decoded = decodedForms(secrets, (bytes) => new TextDecoder().decode(bytes), lineCharactersMin);
+  return [...new Set([...forms, ...decoded])].filter((form) => form !== '');
+}
+
+/** The bytes that `from-base64` makes of secrets, read by `toText`: whole and line by line. */
+export function decodedForms(
+  secrets: readonly string[],
+  toText: (bytes: Uint8Array) => string,
+  lineCharactersMin = 1,
+): readonly string[] {
+  return secrets.flatMap((secret) => {
+    const bytes = decodedBytes(secret);
+    if (bytes === null || bytes.length < decodedBytesMin) return [];
+    return withLines(toText(bytes), Math.max(lineCharactersMin, secretLineCharactersMin));
   });
-  return [...new Set(forms)].filter((form) => form !== '');
+}
+
+function withLines(secret: string, lineCharactersMin: number): readonly string[] {
+  const lines = secret.split('\n', secretLinesMax).map((line) => line.trim());
+  return [secret, ...lines.filter((line) => line.length >= lineCharactersMin)];
 }
 
 /** `text` with a mark in place of each secret. */

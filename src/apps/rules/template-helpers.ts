@@ -76,6 +76,16 @@ export const helpers: { readonly [name: string]: Helper } = {
 
 export const helperNames: readonly string[] = Object.keys(helpers);
 
+/** The one helper that writes bytes instead of text. */
+export const bytesHelperName = 'from-base64';
+
+/** The bytes of base64 with its padding, on any number of lines; null for other text. */
+export function decodedBytes(value: string): Uint8Array | null {
+  const text = value.replace(/\s/g, '');
+  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return null;
+  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+}
+
 // i[impl app.template-dotenv]
 /**
  * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape, so the value

@@ -5,6 +5,7 @@ import { paramValueBytesMax } from '../../protocol/index.ts';
 import type { Verdict } from '../../protocol/types.ts';
 import type { ValueSource } from '../../settings/index.ts';
 import type { CtlIo } from '../context.ts';
+import { binaryRemedy } from '../read-input.ts';
 
 /** A value of full length in UTF-16, with CRLF. */
 const fileBytesMax = 4 * paramValueBytesMax + 2;
@@ -23,7 +24,7 @@ export function readSource(io: CtlIo, settingsPath: string, source: ValueSource)
     return { ok: false, reason: 'has a text under file, where the path of a file belongs' };
   const path = resolve(dirname(expandHome(settingsPath, io.env)), expandHome(source.file, io.env));
   try {
-    return { ok: true, value: readTextFile(path, fileBytesMax) };
+    return { ok: true, value: readTextFile(path, fileBytesMax, binaryRemedy) };
   } catch (cause) {
     return { ok: false, reason: `has no value: ${(cause as Error).message}` };
   }

@@ -4,18 +4,17 @@ import type { Payload } from '../../protocol/types.ts';
 import type { ParsedSettings, SettingsPlan } from '../../settings/index.ts';
 
 // i[impl settings.exit-code]
-/** A flat file cannot name groups and members, so their secrets do not count for it. */
+/** A flat file describes one level, so the secrets of other levels do not count for it. */
 export function unpublishedDifferences(
   payload: Payload,
   { file }: ParsedSettings,
-  { request }: SettingsPlan,
+  { request, on }: SettingsPlan,
 ): readonly string[] {
   const named = byPlace(
     [...request.set, ...request.unset].map((place) => (typeof place === 'string' ? { name: place } : place)),
   );
   const secrets = allValues(payload).filter(
-    (value) =>
-      isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === undefined),
+    (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
   );
   return [
     ...(payload.trial === undefined ? [] : [`trial ${payload.trial.id} is running`]),

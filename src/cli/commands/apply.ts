@@ -1,6 +1,7 @@
 /** `grove apply`: a file of settings, published as one version, or not at all when nothing differs. */
 
 import type { Command } from 'commander';
+import { Names } from '../../operator/index.ts';
 import { allValues, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import {
@@ -32,7 +33,7 @@ import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnin
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { withSignedFiles } from '../signed-files.ts';
-import { followerWarnings } from './params.ts';
+import { followerWarnings, levelOption } from './params.ts';
 import { countingDown, finishPublish, unfollowedWarnings } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
@@ -41,6 +42,7 @@ interface ApplyOptions extends PublishOptions, SecretChoices {
   readonly dryRun?: true;
   readonly exitCode?: true;
   readonly prune?: true;
+  readonly on?: string;
 }
 
 const fileHelp = `
@@ -56,8 +58,7 @@ The file is YAML or JSON, as grove export writes it:
   members:
     clinic-7: { set: { greeting: hello } }
 
-A .env file, or a flat map in YAML or JSON, sets values for the whole grove: DB_HOST becomes db-host. With --prune such a
-file unsets the grove's other values, and leaves those of groups and members alone. Values that look like passwords become secrets.
+A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line. Values that look like passwords become secrets. --prune unsets the other values of that level only.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
@@ -65,6 +66,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .command('apply')
     .description('publish the groups, values and secrets of a file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
+    .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
     .option('--secret <name>', 'in a .env or flat file: make this name a secret; once for each', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
@@ -80,6 +82,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
           'seedling-ctl apply settings.yaml --prune --dry-run --exit-code',
           'seedling-ctl apply settings.yaml --prune --try-on 2 --promote --wait',
           'seedling-ctl apply .env',
+          'seedling-ctl apply group_vars/north.yml --on north',
         ),
     );
   addPublishOptions(apply).action(run(applyFile));
@@ -116,6 +119,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const warnings = [
     ...plan.warnings.map((doubt) => describeProblems([doubt], inputName(path))),
     ...unfollowedWarnings(answer),
+    ...(answer.empty_required ?? []),
     ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
   ];
@@ -179,14 +183,15 @@ function parseFile(name: string, text: string): ParsedSettings {
 async function planFile(
   { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
-  { prune, secret, plain }: ApplyOptions,
+  { prune, secret, plain, on }: ApplyOptions,
 ): Promise<Required<SettingsPlan>> {
   const name = inputName(path);
-  const misnamed = choicesProblem(parsed.file, { secret, plain });
+  const misnamed = choicesProblem(parsed.file, { secret, plain, on });
   if (misnamed !== null) throw usageError(misnamed);
   const revoked = namesStrangers(parsed, payload) ? await ifKnown(request('/grove/members/revoked')) : null;
   const plan = planSettings(parsed, payload, {
     revoked: revoked?.names,
+    ...(on !== undefined && findLevel(payload, on)),
     secret,
     plain,
     prune: prune === true,
@@ -197,6 +202,12 @@ async function planFile(
     throw new CtlError(exitCodes.refused, 'requirements_invalid', describeProblems(plan.problems, name));
   if (plan.prunesAll) throw usageError(`${name} ${emptyFileProblem}`);
   return plan;
+}
+
+function findLevel(payload: Payload, name: string): { readonly on?: string } {
+  const level = new Names(payload).level(name);
+  if (level.ok) return level.value;
+  throw new CtlError(exitCodes.refused, level.reason.code, level.reason.message);
 }
 
 function planParams({ request }: SettingsPlan, { dryRun, prune, expectSeq }: ApplyOptions): RequestOptions {

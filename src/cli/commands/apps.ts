@@ -321,6 +321,7 @@ async function setParam(
   const answer = await request('/apps/params/set', { app, name, value });
   output.result(answer);
   if (!output.json) output.line(`set ${safe(name)} of ${safe(app)}${scheduleText(answer)}`);
+  showWarnings(output, answer.warnings ?? []);
 }
 
 async function unsetParam({ request, output }: CommandContext, app: string, name: string): Promise<void> {

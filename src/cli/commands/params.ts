@@ -74,7 +74,7 @@ export function addDailyParamCommands(program: Command, run: Run): void {
 }
 
 /** An empty variable in a script must not turn a change for one member into a change for everybody. */
-function levelOption(description: string): Option {
+export function levelOption(description: string): Option {
   return new Option('--on <member|group>', description).argParser((text, earlier: string | undefined) => {
     if (earlier !== undefined)
       throw new InvalidArgumentError('It can be given once: for several members, make a group.');
@@ -382,6 +382,7 @@ async function setParam(
   const warnings = [
     ...(isSecret ? emptyWarnings(name, value) : secretWarnings(name, value)),
     ...unfollowedWarnings(answer),
+    ...(answer.empty_required ?? []),
   ];
   if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq, overridden = 0 } = answer;

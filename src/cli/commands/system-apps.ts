@@ -185,7 +185,7 @@ async function compareFiles(
   { params, render }: AppDefinition,
   given: AppValues,
 ): Promise<AnswerOf<'/apps/diff'>['files']> {
-  const { renderTemplate } = await import('../../apps/index.ts');
+  const { comparedTexts, renderTemplate } = await import('../../apps/index.ts');
   const values = Object.fromEntries(
     params.map(({ name, secret, default_value }) => {
       const value = given[name] ?? default_value;
@@ -204,14 +204,15 @@ async function compareFiles(
       const rendered = renderTemplate(
         template ?? readTextFile(safePath(template_file ?? ''), templateFileBytesMax),
         values,
+        secrets,
       );
       if (!rendered.ok) return unknown(rendered.reason.message);
-      const found = readIfThere(target, renderedBytesMax);
-      if (found === rendered.value.text) return { target, state: 'same', detail: null, diff: null };
+      const { found, wanted } = comparedTexts(rendered.value, readIfThere(target, renderedBytesMax));
+      if (found === wanted) return { target, state: 'same', detail: null, diff: null };
       const holdsSecret = rendered.value.named.some((name) => secrets.includes(name));
       const hide = (part: readonly DiffLine[]) =>
         part.map((line) => (holdsSecret && line.sign === '-' ? { ...line, text: secretMark } : line));
-      const diff = lineDiff(found ?? '', rendered.value.text, hide);
+      const diff = lineDiff(found ?? '', wanted, hide);
       return {
         target,
         state: 'differs',
@@ -224,10 +225,10 @@ async function compareFiles(
   });
 }
 
-function readIfThere(path: string, bytesMax: number): string | null {
+function readIfThere(path: string, bytesMax: number): Buffer | null {
   try {
     if (!statSync(path).isFile()) throw new Error('it is not a plain file');
-    return withSafePath(path, (safe) => readBytes(safe, bytesMax)).toString();
+    return withSafePath(path, (safe) => readBytes(safe, bytesMax));
   } catch (error) {
     if (isCode(error, 'ENOENT')) return null;
     throw error;

@@ -24,6 +24,7 @@ import {
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
 import { editDistance, oneEditAway } from '../../text/index.ts';
+import { requiredOnMembers } from '../problems/empty-values.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { readHistory } from './read-history.ts';
@@ -46,6 +47,8 @@ export function changeControl(parts: ControlSources): ChangeControl {
     retried: (scope) => retriedMembers(parts, scope),
     concerns: (before, after, changes) => concerns(parts, before, after, changes),
     unfollowed: (names) => unfollowed(parts, names),
+    emptyRequired: (payload, names) =>
+      requiredOnMembers(parts, payload, (name) => names.includes(name)).map(({ message }) => message),
     failedOn: (fingerprint) => failedOn(sources, fingerprint),
     revokedNames: () => revokedNames(parts),
   };

@@ -8,6 +8,7 @@ import {
   shortFingerprint,
 } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
+import { emptyValuesAdvice } from './empty-values.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
 import { recoveryKeyNeeded } from './removals.ts';
@@ -44,7 +45,7 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
       ...unreadableSecretsAdvice(payload, system),
       ...roomAdvice(payload),
     );
-  return [...advice, ...singleHubAdvice(parts, payload)];
+  return [...advice, ...emptyValuesAdvice(parts, payload), ...singleHubAdvice(parts, payload)];
 }
 
 /** Reading the versions takes time, and their number is the same until the next payload. */

@@ -100,6 +100,7 @@ import type {
   StoredPayload,
   TakenOver,
   TokenCreated,
+  Warned,
 } from './results.ts';
 
 type Contract = typeof contract;
@@ -400,6 +401,7 @@ export const contract = {
       z.strictObject({
         text: z.string(),
         prune: z.boolean().default(false),
+        on: nameSchema.optional(),
         secret: z.array(nameSchema).max(paramsMax).optional(),
         plain: z.array(nameSchema).max(paramsMax).optional(),
         ...settingsOptions,
@@ -596,7 +598,7 @@ export const contract = {
   '/apps/params/set': {
     role: 'admin',
     params: () => z.strictObject({ app: paramNameSchema, name: paramNameSchema, value: z.string() }),
-    result: result<Scheduled>(),
+    result: result<Scheduled & Warned>(),
   },
   /** Unsets an app param on this node. */
   '/apps/params/unset': {

@@ -2,6 +2,7 @@
 
 import { definitionToJson, parseDefinitionFile, unreadVariables } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
+import { problemOf } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
@@ -51,9 +52,14 @@ export const appsMethods = [
   }),
   implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
   implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
-  implement('/apps/params/set', (call, { app, name, value }) =>
-    ask(call, app, { what: 'set', name, value }, scheduled),
-  ),
+  implement('/apps/params/set', async (call, { app, name, value }) => {
+    const outcome = await ask(call, app, { what: 'set', name, value }, scheduled);
+    if (!outcome.ok || value !== '') return outcome;
+    // i[impl settings.empty-required]
+    const view = call.control.apps.show(app);
+    if (!view.ok || !view.value.params.some((param) => param.name === name && param.required)) return outcome;
+    return { ok: true, value: { ...outcome.value, warnings: [problemOf('param-empty', name, app).message] } };
+  }),
   implement('/apps/params/unset', (call, { app, name }) =>
     ask(call, app, { what: 'unset', name }, scheduled),
   ),

@@ -14,6 +14,7 @@ import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { implement, type Method } from '../method.ts';
 import { applySettings } from '../settings/apply.ts';
+import { Names } from '../settings/names.ts';
 
 // i[impl settings.methods]
 export const settingsFileMethods = [
@@ -31,16 +32,19 @@ export const settingsFileMethods = [
       value: { seq: version.value.seq, text, ...(filled.length > 0 && { filled_by_tokens: filled }) },
     };
   }),
-  implement('/grove/apply-file', async (call, { text, prune, secret, plain, expect_seq, ...options }) => {
+  implement('/grove/apply-file', async (call, { text, prune, secret, plain, on, expect_seq, ...options }) => {
     const parsed = parseSettingsFile(text);
     if (parsed.problems.length > 0)
       return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
-    const misnamed = choicesProblem(parsed.file, { secret, plain });
+    const misnamed = choicesProblem(parsed.file, { secret, plain, on });
     if (misnamed !== null) return refuse('invalid_request', misnamed);
     const version = call.control.version();
     if (!version.ok) return version;
+    const level = new Names(version.value).level(on);
+    if (!level.ok) return level;
     const revoked = namesStrangers(parsed, version.value) ? await call.control.changes?.revokedNames() : [];
     const plan = planSettings(parsed, version.value, {
+      ...level.value,
       revoked,
       prune,
       secret,
@@ -63,7 +67,7 @@ export const settingsFileMethods = [
       changes: withoutSecretLooks(changes, plan.secrets),
       renamed: plan.renamed,
       ...(plan.sealed.length === 0 ? {} : { sealed: plan.sealed }),
-      warnings: [...doubts, ...changeWarnings(changes, plain)],
+      warnings: [...doubts, ...(outcome.value.empty_required ?? []), ...changeWarnings(changes, plain)],
     };
     return { ok: true, value: value };
   }),

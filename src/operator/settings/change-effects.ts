@@ -1,4 +1,4 @@
-/** What a change does that its operator may not expect: values that change with a group, and new names that no app follows. */
+/** What a change does that its operator may not expect: values that change with a group, new names that no app follows, and empty values. */
 import {
   allValues,
   changedNames,
@@ -37,6 +37,19 @@ export function unfollowedNames(
   );
   const unfollowed = control?.unfollowed([...names].filter((name) => !willFollow(apps, name))) ?? [];
   return unfollowed.length === 0 ? {} : { unfollowed };
+}
+
+// i[impl settings.empty-required]
+export function emptyRequired(
+  { changes: control }: NodeControl,
+  after: Payload,
+  changes: readonly HistoryChange[],
+): Pick<Published, 'empty_required'> {
+  const names = changes.flatMap((one) =>
+    one.change === 'param-set' && one.new_value === '' ? [one.name] : [],
+  );
+  const warnings = names.length === 0 ? [] : (control?.emptyRequired?.(after, names) ?? []);
+  return warnings.length === 0 ? {} : { empty_required: warnings };
 }
 
 // i[impl settings.group-effects]

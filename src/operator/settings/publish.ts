@@ -19,7 +19,7 @@ import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
-import { regroupedNotes, unfollowedNames } from './change-effects.ts';
+import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
@@ -177,7 +177,7 @@ function describe(
   after: Payload,
   older: readonly NamedMember[],
   { showsReaders = false, dry_run = false, force = false }: PublishOptions,
-): Pick<Published, 'changes' | 'unfollowed' | 'concerns' | 'notes' | 'new_readers'> {
+): Pick<Published, 'changes' | 'unfollowed' | 'empty_required' | 'concerns' | 'notes' | 'new_readers'> {
   const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
   const readers = describeReaderChanges(before, after, dry_run, refusal);
   const changes = listChanges(diffPayloads(before, after));
@@ -192,6 +192,7 @@ function describe(
   const told = {
     changes,
     ...unfollowedNames(control, before, changes),
+    ...emptyRequired(control, after, changes),
     ...(concerns.length > 0 && { concerns }),
   };
   return notes.length === 0 ? told : { ...told, ...readers, notes };

@@ -69,6 +69,8 @@ export interface Published {
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
   /** New params that no app is known to follow. Absent without any. */
   readonly unfollowed?: readonly UnfollowedName[];
+  /** Warnings about params that the change leaves empty although an app requires them. Absent without any. */
+  readonly empty_required?: readonly string[];
   /** For the first 20 changed params: how many of the members that get the value follow it. Absent in a grove without apps. */
   readonly concerns?: readonly Concern[];
   /** The version asks members to try again. */

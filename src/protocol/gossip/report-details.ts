@@ -70,6 +70,8 @@ export interface OwnDetails {
   readonly follows: readonly string[];
   /** Names of the grove params that apps with a health check follow. */
   readonly checked?: readonly string[];
+  /** Names of the grove params that required app params follow. */
+  readonly required?: readonly string[];
   /** Names of the grove params that the failing apps follow. Absent when no app fails. */
   readonly failingFollows?: readonly string[];
   /** The same for the apps that wait. */
@@ -99,6 +101,8 @@ export interface ReportDetails {
   readonly waitingFollows?: string;
   /** The digests of the names that apps with a health check follow. Absent without any. */
   readonly checked?: string;
+  /** The digests of the names that required app params follow, as many as fit. */
+  readonly required?: string;
   readonly takesSeconds: number;
   readonly trial: TriedApps | null;
 }
@@ -115,6 +119,18 @@ const digestCharacters = 5;
 // g[impl report.details]
 /** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
+  const fields = stateFields(own, bytesMax);
+  if (own.required === undefined) return fields;
+  // These names serve only a warning, so they get the room that is left.
+  const room = Math.max(0, bytesMax - bytesOf({ ...fields, required: '' }));
+  const required = own.required
+    .slice(0, Math.floor(room / digestCharacters))
+    .map(nameDigest)
+    .join('');
+  return required === '' ? fields : { ...fields, required };
+}
+
+function stateFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { listed } = own;
   if (listed === undefined) return judgedFields(own, bytesMax);
   // The apps in trouble keep their room, up to half of all, however many params the node follows.
@@ -183,7 +199,7 @@ function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const waiting = fields['waiting_follows'];
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
-  const { failing_follows: failing, checked } = fields;
+  const { failing_follows: failing, checked, required } = fields;
   return {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
@@ -196,6 +212,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     failingFollows: isDigests(failing) ? failing : null,
     ...(isDigests(waiting) && { waitingFollows: waiting }),
     ...(isDigests(checked) ? { checked } : {}),
+    ...(isDigests(required) && { required }),
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
   };

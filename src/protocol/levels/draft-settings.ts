@@ -290,7 +290,7 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
     const bytes = utf8Length(value);
     return refuse(
       'requirements_invalid',
-      `the value of ${name} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed`,
+      `the value of ${name} has ${bytes} bytes, at most ${paramValueBytesMax} are allowed (${paramValueBytesMax / 1_024} KiB)`,
       { name, value_bytes: bytes, value_bytes_max: paramValueBytesMax },
     );
   }

@@ -35,7 +35,8 @@ export function kindOfValue(value: string): ParamKind {
 // i[impl app.value-kinds]
 /** Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds the value. */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
-  if (exceedsBytes(value, paramValueBytesMax)) return `is longer than ${paramValueBytesMax} bytes`;
+  if (exceedsBytes(value, paramValueBytesMax))
+    return `is longer than ${paramValueBytesMax} bytes (${paramValueBytesMax / 1_024} KiB)`;
   if (!isWellFormed(value)) return 'is not text: it holds half a character';
   switch (kind) {
     case 'multiline':

@@ -598,6 +598,12 @@ export const problemTable = {
     words: (places: readonly string[], { hasLevels }: { hasLevels: boolean }) =>
       say`this node leads, but cannot read ${places.join(', ')}, and so not pass it on to new members: set it again with ${hasLevels ? setSecret('[--on GROUP|MEMBER]') : setSecret()}`,
   },
+  'param-empty': {
+    gravity: 'advice',
+    title: 'A required param is empty',
+    words: (name: string, requiredBy: string) =>
+      say`${name} is empty, and is required by ${requiredBy}. An empty text counts as a value, so no default replaces it: set a value, or unset it to get the default${unquoted(step('grove params', '--all'))}`,
+  },
   'single-hub': {
     gravity: 'advice',
     title: 'The grove hangs on one hub',

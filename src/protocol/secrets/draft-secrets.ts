@@ -409,7 +409,10 @@ export function secretProblem({ name }: Pick<SecretChange, 'name'>, value: strin
   const shown = printable(name, 64);
   if (!isName(name)) return refuse('requirements_invalid', `${shown} is not a name: ${nameRule}`);
   if (utf8Length(value) > paramValueBytesMax)
-    return refuse('requirements_invalid', `the value of ${name} has more than ${paramValueBytesMax} bytes`);
+    return refuse(
+      'requirements_invalid',
+      `the value of ${name} has more than ${paramValueBytesMax} bytes (${paramValueBytesMax / 1_024} KiB)`,
+    );
   // g[impl secret.lines]
   const problem = paramValueProblem('multiline', value);
   return problem === null ? null : refuse('requirements_invalid', `the value of ${name} ${problem}`);

@@ -77,7 +77,7 @@ const concernsShownMax = 3;
 
 /** Says no more than that it was published: the strip tells whether the change works. */
 export function announce(
-  { seq, changes, trial, retry, concerns = [], unfollowed = [] }: Published,
+  { seq, changes, trial, retry, concerns = [], unfollowed = [], empty_required = [] }: Published,
   more = '',
 ): void {
   const whom = concerns
@@ -88,6 +88,7 @@ export function announce(
   else if (changes.length === 0) notify('Nothing differs, so nothing was published.');
   else notify(`${trial !== seq ? 'Published as' : 'The trial began with'} version ${seq}.${more}${whom}`);
   for (const name of unfollowed) notify(`${unfollowedText(name)}.`, 'bad');
+  for (const warning of empty_required) notify(`${warning}.`, 'bad');
 }
 
 interface OptionsProps {

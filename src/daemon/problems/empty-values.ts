@@ -1,0 +1,68 @@
+/** Empty values of required app params. The empty text is a value, so the app runs with it, but it is seldom meant. */
+import type { Advice } from '../../operator/index.ts';
+import {
+  allValues,
+  detailsOf,
+  isSealed,
+  likenessIn,
+  listsName,
+  problemOf,
+  valuesOf,
+} from '../../protocol/index.ts';
+import type { Payload, Value } from '../../protocol/types.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { knownReports } from '../control/grove-view.ts';
+
+/** Params in one answer, and members in one sentence. */
+const paramsMax = 10;
+const labelsMax = 5;
+
+// i[impl settings.empty-required]
+/** For this node's apps, and on the leader also for those of the other members. */
+export function emptyValuesAdvice(parts: ControlSources, payload: Payload): readonly Advice[] {
+  const { store, system, ownFingerprint } = parts;
+  const own = (store.apps.appsCount() === 0 ? [] : store.apps.apps()).flatMap((row) =>
+    (system.survey.emptyRequired?.(row) ?? []).map((name) =>
+      problemOf('param-empty', name, row.definition.name),
+    ),
+  );
+  const ofOthers =
+    payload.leader_fp === ownFingerprint
+      ? requiredOnMembers(parts, payload, (_name, fp) => fp !== ownFingerprint)
+      : [];
+  return [...own.slice(0, paramsMax), ...ofOthers];
+}
+
+/** One advice for each param that is empty for a member which requires it. */
+export function requiredOnMembers(
+  parts: ControlSources,
+  payload: Payload,
+  isMeant: (name: string, fingerprint: string) => boolean,
+): readonly Advice[] {
+  if (emptyNames([...allValues(payload), ...(payload.trial?.set ?? [])]).length === 0) return [];
+  const { known } = knownReports(parts);
+  const likenessOf = likenessIn(payload);
+  const namesByLikeness = new Map<string, readonly string[]>();
+  const labelsByName = new Map<string, string[]>();
+  for (const { fp, label } of payload.members) {
+    const report = known.get(fp)?.report;
+    const own = fp === parts.ownFingerprint ? parts.store.apps.requiredParams?.() : undefined;
+    const digests = report && detailsOf(report).required;
+    if (own === undefined && digests === undefined) continue;
+    const names = namesByLikeness.get(likenessOf(fp)) ?? emptyNames(valuesOf(payload, fp));
+    namesByLikeness.set(likenessOf(fp), names);
+    for (const name of names) {
+      if (!isMeant(name, fp) || !(own?.includes(name) ?? listsName(digests ?? '', name))) continue;
+      if (!labelsByName.has(name)) labelsByName.set(name, []);
+      labelsByName.get(name)?.push(label);
+    }
+  }
+  return [...labelsByName].slice(0, paramsMax).map(([name, labels]) => {
+    const more = labels.length > labelsMax ? ` and ${labels.length - labelsMax} more` : '';
+    return problemOf('param-empty', name, `an app on ${labels.slice(0, labelsMax).join(', ')}${more}`);
+  });
+}
+
+function emptyNames(values: readonly Value[]): readonly string[] {
+  return values.filter((value) => !isSealed(value) && value.value === '').map(({ name }) => name);
+}

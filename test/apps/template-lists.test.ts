@@ -1,0 +1,62 @@
+/** Lists, flags and binary files in templates. */
+import { expect, it } from 'vitest';
+import { renderTemplate } from '../../src/apps/index.ts';
+import { type AppValues, hideSecrets } from '../../src/apps/rules/index.ts';
+import { copyWithoutSecrets } from '../../src/apps/secret-bytes.ts';
+
+function rendered(template: string, values: AppValues) {
+  const result = renderTemplate(template, values);
+  if (!result.ok) return result.reason.message;
+  return result.value.bytes === undefined ? result.value.text : Buffer.from(result.value.bytes);
+}
+
+// i[verify app.template-lists]
+it.each([
+  ['{{#hosts}}\nserver {{.}}\n{{/hosts}}\n', 'server a\nserver b c\n'],
+  ['{{#hosts}}{{. | json}}{{#fast?}}={{. | url}}{{/fast?}};{{/hosts}}', '"a"=a;"b c"=b%20c;'],
+  ['{{#fast}}<{{#hosts}}{{{.}}},{{/hosts}}>{{/fast}}', '<a,b c,>'],
+  ['{{#hosts}}once {{{hosts}}}{{/hosts}}', 'once a\n\nb c\n'],
+  ['{{#none}}{{.}}{{/none}}{{^none}}nothing{{/none}}', 'nothing'],
+  ['{{^none}}{{.}}{{/none}}', expect.stringContaining('must stand between')],
+])('a section repeats only for a line tag of its own: %j', (template, text) => {
+  expect(rendered(template, { hosts: 'a\n\nb c\n', fast: 'true', none: '' })).toEqual(text);
+});
+
+it('a list counts as named in its file, so that a secret one makes the file private', () => {
+  expect(renderTemplate('{{#keys}}{{.}}{{/keys}}', { keys: null })).toMatchObject({
+    value: { named: ['keys'] },
+  });
+});
+
+it('nested lists that write nothing are bounded too', () => {
+  const values = { many: 'a\n'.repeat(1_000), blank: ' '.repeat(60_000) };
+  expect(rendered('{{#many}}{{.}}{{#blank}}{{.}}{{/blank}}{{/many}}', values)).toContain('repeat too often');
+});
+
+// i[verify app.template-flags]
+it('a section tests a flag, and a plain section still takes "false" for a value', () => {
+  const flags = ['true', 'True', 'yes', 'ON', '1', 'false', 'no', '0', '10', '', null];
+  const template = '{{#flag?}}+{{/flag?}}{{^flag?}}-{{/flag?}}';
+  expect(flags.map((flag) => rendered(template, { flag })).join('')).toBe('+++++------');
+  expect(rendered('{{#flag}}+{{/flag}}', { flag: 'false' })).toBe('+');
+});
+
+// i[verify app.template-binary]
+it('from-base64 writes exactly the bytes, and refuses other text', () => {
+  const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+  const data = bytes.toString('base64').replace(/.{76}/g, '$&\n');
+  expect(rendered('{{data | from-base64}}\n', { data })).toEqual(bytes);
+  expect(rendered('é={{data | from-base64}}\n', { data: 'YQ==' })).toEqual(Buffer.from('é=a\n'));
+  for (const wrong of ['YQ=', 'Y=Q=', 'a-b!'])
+    expect(rendered('{{data | from-base64}}', { data: wrong })).toContain('is not base64');
+});
+
+// i[verify app.secret-forms]
+it('a secret is hidden in its decoded form', () => {
+  expect(hideSecrets('key hunter2', [btoa('hunter2')])).toBe('key [secret]');
+  const key = Buffer.from([0xff, 0, 0xfe, 1, 0x80]);
+  const secrets = [key.toString('base64')];
+  expect(copyWithoutSecrets(Buffer.from([...key, 33]), { secrets, wanted: null }).toString()).toBe(
+    '[secret]!',
+  );
+});

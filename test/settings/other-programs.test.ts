@@ -1,0 +1,78 @@
+/** Files of Compose, Ansible and Hiera, applied to a real leader. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { allValues, isSealed } from '../../src/protocol/index.ts';
+import { ctl } from '../cli/ctl.ts';
+import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
+
+const sample = (name: string) => readFileSync(new URL(`samples/${name}`, import.meta.url), 'utf8');
+const apply = ({ dataDir }: OperatedNode, stdin: string, ...flags: readonly string[]) =>
+  ctl(['--data-dir', dataDir, 'apply', '-', ...flags], { stdin });
+
+function valuesOn(node: OperatedNode, on?: string) {
+  const values = allValues(payloadOf(node)).filter((value) => value.on === on);
+  return Object.fromEntries(values.map((value) => [value.name, isSealed(value) ? null : value.value]));
+}
+
+// i[verify settings.lists] i[verify settings.names]
+it('the samples give the values that their own readers give, and their export changes nothing', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  // The output of python-dotenv, PyYAML's safe_load and Ruby's YAML.safe_load_file.
+  const read: Record<string, object> = JSON.parse(sample('read.json'));
+  for (const [file, values] of Object.entries(read)) {
+    const { stdout } = await apply(leader, sample(file), '--prune', '--json');
+    const renamed: { from: string; to: string }[] = JSON.parse(stdout).renamed;
+    const expected = Object.entries(values).map(([name, value]) => [
+      renamed.find(({ from }) => from === name)?.to ?? name,
+      Array.isArray(value) ? value.map((item) => String(item).trimEnd()).join('\n') : String(value),
+    ]);
+    expect(valuesOn(leader)).toEqual(Object.fromEntries(expected));
+    for (const text of [sample(file), await leader.run('export')])
+      expect((await apply(leader, text, '--prune')).stdout).toContain('nothing differs');
+  }
+  await apply(leader, 'set: {classes: [one, two]}');
+  expect(valuesOn(leader)['classes']).toBe('one\ntwo');
+});
+
+// i[verify settings.flat-level]
+it('--on sets, seals and prunes on its level only', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  await apply(leader, 'set: {motd: all}\ngroups: {north: {members: [office], set: {old: x}}}');
+  const file = 'TZ: UTC\napi_tokens: [hunter1, hunter2]';
+  const { stdout } = await apply(leader, file, '--on', 'North', '--prune');
+  expect(stdout).toContain('TZ becomes env-tz');
+  expect(openedBy(leader)).toEqual(['hunter1\nhunter2']);
+  expect(valuesOn(leader, 'north')).toEqual({ 'env-tz': 'UTC', 'api-tokens': null });
+  const compare = async (text: string) =>
+    (await apply(leader, text, '--on', 'north', '--prune', '--dry-run', '--exit-code')).exitCode;
+  expect([await compare(file), await compare('TZ=UTC'), await compare('set: {motd: x}')]).toEqual([0, 5, 2]);
+  expect((await apply(leader, file, '--on', 'nroth')).exitCode).toBe(1);
+  expect((await apply(leader, 'MOTD=x', '--on', 'north', '--secret', 'MOTD')).stderr).toContain(
+    'other levels',
+  );
+  await apply(leader, 'MOTD=own', '--on', 'office', '--prune');
+  expect([valuesOn(leader), valuesOn(leader, leader.fingerprint)]).toEqual([
+    { motd: 'all' },
+    { motd: 'own' },
+  ]);
+});
+
+// i[verify settings.empty-required]
+it('the leader and the member warn of an empty value for a required param', async () => {
+  const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
+  await apply(leader, 'DB_HOST=db\nNOTE=x');
+  const stdin =
+    'app: shop\nparams: [{name: host, required: true}, {name: note}, {name: own, required: true, default_value: x}]\nfollow: {host: db-host, note: note}';
+  await ctl(['--data-dir', member.dataDir, 'apps', 'apply', '-'], { stdin });
+  const eventually = (read: () => Promise<string>) => expect.poll(read, { timeout: 30_000, interval: 200 });
+  const warning = 'db-host is empty, and is required by an app on clinic';
+  await eventually(() => leader.run('set', 'db-host', '', '--dry-run')).toContain(warning);
+  const { stderr } = await apply(leader, 'DB_HOST=\nNOTE=');
+  expect(stderr).toContain(warning);
+  expect(stderr).not.toContain('note is empty, and is required');
+  await eventually(() => leader.run('status')).toContain(warning);
+  await eventually(() => member.run('status')).toContain('host is empty, and is required by shop');
+  expect(await member.run('apps', 'param', 'set', 'shop', 'own', '')).toContain('own is empty');
+  await apply(leader, 'DB_HOST=db', '--on', 'clinic');
+  expect(await leader.run('status')).not.toContain(warning);
+});
