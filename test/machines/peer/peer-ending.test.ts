@@ -46,7 +46,7 @@ const cases: readonly Case[] = [
 checkCases('closing', cases);
 
 /** A link of a node whose links actor, tree and applier note what they hear, with a manual clock. */
-function startLink() {
+function startLink(systemId = 'links') {
   const clock = new ManualClock();
   const heard: { readonly by: string; readonly event: AnyEventObject }[] = [];
   const lines: PeerToWire[] = [];
@@ -77,7 +77,7 @@ function startLink() {
     ],
     on: { '*': { guard: 'isTold', actions: 'note' } },
   });
-  const actor = createActor(node, { systemId: 'links', clock });
+  const actor = createActor(node, { systemId, clock });
   actor.start();
   return {
     clock,
@@ -89,17 +89,20 @@ function startLink() {
 }
 
 describe('a running link', () => {
-  it('tells links actor, tree and applier what concerns each of them', () => {
-    const { heard, send } = startLink();
-    for (const event of [hello(5), payload, hello(6), { type: 'patch.unreadable' } as const]) send(event);
-    expect(heard.map(({ by, event }) => `${by} ${event.type}`)).toEqual([
-      'tree link.greeted',
-      'links peer.greeted',
-      'applier candidate',
-      'tree link.heard',
-      'tree patch.unreadable',
-    ]);
-  });
+  it.each(['links', 'supervisor'])(
+    'tells tree, applier and its parent named %s what concerns each of them',
+    (parent) => {
+      const { heard, send } = startLink(parent);
+      for (const event of [hello(5), payload, hello(6), { type: 'patch.unreadable' } as const]) send(event);
+      expect(heard.map(({ by, event }) => `${by} ${event.type}`)).toEqual([
+        'tree link.greeted',
+        'links peer.greeted',
+        'applier candidate',
+        'tree link.heard',
+        'tree patch.unreadable',
+      ]);
+    },
+  );
 
   // g[verify gossip.hello]
   it('ends when its peer says no hello for five seconds', () => {
