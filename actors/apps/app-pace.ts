@@ -30,8 +30,17 @@ export interface ProbationNotes {
   invocation?: string | undefined;
 }
 
+/** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
+interface FormerNotes {
+  isAsked?: boolean;
+  isMendDue?: boolean;
+  isLinkBack?: boolean;
+  unknowns?: number;
+  probeOutput?: string | undefined;
+}
+
 /** The clocks of an app. Its state is in the store. */
-export interface AppNotes {
+export interface AppNotes extends FormerNotes {
   /** When the last run ended. */
   ranMs?: number;
   spreadEndsMs?: number | undefined;

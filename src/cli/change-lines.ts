@@ -1,5 +1,5 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
-import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answers.ts';
+import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
 import { valueChange } from './value-change.ts';
 

@@ -1,5 +1,5 @@
 /** The end of a command that prints its changes as the history does. */
-import type { PublishedAnswer } from './answers.ts';
+import type { PublishedAnswer } from './answer-types.ts';
 import { showChanges, showConcerned } from './change-lines.ts';
 import { finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';

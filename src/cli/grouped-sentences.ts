@@ -1,9 +1,9 @@
 /** Puts the leader's sentences about many members that stand alike into one sentence. */
-import type { RolloutAnswer } from './answers.ts';
+import type { ShownRollout } from './answer-types.ts';
 import { groupedMin, labelList } from './output.ts';
 
-type Sentence = RolloutAnswer['sentences'][number];
-type Member = RolloutAnswer['members'][number];
+type Sentence = ShownRollout['sentences'][number];
+type Member = ShownRollout['members'][number];
 
 // i[impl ctl.tables]
 /** The leader words ten members at most, and counts the others in a last sentence. A group includes those, so they are counted anew. */

@@ -502,3 +502,12 @@ export function read<Schema extends z.ZodType>(schema: () => Schema, answer: Jso
     `the node's answer is not understood (${field}): does it run another release of Grove? --json shows the answer as it is`,
   );
 }
+
+// The types that 0.2.0 exported from `answers.js`. Commands use those of `answer-types.ts`.
+export type SourceAnswer = z.infer<ReturnType<typeof sourceAnswer>>;
+export type GroveStatusAnswer = z.infer<ReturnType<typeof groveStatusAnswer>>;
+export type RolloutAnswer = z.infer<ReturnType<typeof rolloutAnswer>>;
+export type ParamAnswer = z.infer<ReturnType<typeof paramsAnswer>>[number];
+export type ValueAnswer = z.infer<ReturnType<typeof valuesAnswer>>[number];
+export type ChangeAnswer = z.infer<ReturnType<typeof changesAnswer>>[number];
+export type TrialAnswer = NonNullable<z.infer<ReturnType<typeof trialAnswer>>['trial']>;

@@ -3,7 +3,7 @@ import type { AnswerOf } from '../operator/index.ts';
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { naturalOrder } from '../text/index.ts';
-import type { TrialAnswer } from './answers.ts';
+import type { Shown, TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { duration, memberTable, type Output, safe, sentenceCharactersMax, table } from './output.ts';
@@ -163,7 +163,19 @@ class Progress {
 }
 
 /** The node's sentence about the trial, its members, and the operator's next step. */
-export function showTrial(output: Output, { state, text, next, members, waves = [] }: TrialAnswer): void {
+export function showTrial(
+  output: Output,
+  {
+    state,
+    text,
+    next,
+    members,
+    waves = [],
+  }: Shown<
+    Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
+    'state' | 'text' | 'next' | 'members' | 'label'
+  >,
+): void {
   const { good, bad, strong } = output.style;
   const paint = ['aborted', 'paused'].includes(state)
     ? bad

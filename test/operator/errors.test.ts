@@ -30,7 +30,7 @@ describe('docs/reference/errors.md', () => {
       'cli/commands/apply.ts',
       'cli/trial-watch.ts',
       'cli/program.ts',
-      'cli/answers.ts',
+      'cli/answer-types.ts',
       'cli/connect.ts',
       'cli/commands/doctor.ts',
       'operator/local-key.ts',

@@ -1,7 +1,7 @@
 /** Prints how a file changes the grove: groups first, then the values in the order of the file, then those that go. */
 import { listedValue } from '../../protocol/index.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
-import type { ChangeAnswer } from '../answers.ts';
+import type { ChangeAnswer } from '../answer-types.ts';
 import { levelText, showChanges } from '../change-lines.ts';
 import { type Output, safe } from '../output.ts';
 import { valueChange } from '../value-change.ts';

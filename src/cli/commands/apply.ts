@@ -17,7 +17,7 @@ import {
   withoutSecretLooks,
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answers.ts';
+import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/older-node.ts';
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';

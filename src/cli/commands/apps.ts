@@ -5,7 +5,7 @@ import type { AnswerOf } from '../../operator/index.ts';
 import { isName, isParamKind, isSecretKind, nameRule, paramKinds } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import type { SourceAnswer } from '../answers.ts';
+import type { SourceAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';

@@ -1,10 +1,10 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
-import type { GroveStatusAnswer } from '../answers.ts';
+import type { ShownStatus } from '../answer-types.ts';
 import { count, type Output, safe } from '../output.ts';
 
 type Field = readonly [name: string, value: string | number];
 
-export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
+export function groveSummary(status: ShownStatus): readonly Field[] {
   if (!status.is_member) {
     return [['grove', status.state === 'outside' ? 'none' : status.state]];
   }
@@ -33,7 +33,7 @@ function roomText(room: { bytes_left: number; bytes_max: number; members_left: n
 
 // i[impl ctl.advice]
 /** What needs attention, and below it what is worth doing while nothing is wrong. */
-export function showProblems(output: Output, status: GroveStatusAnswer): void {
+export function showProblems(output: Output, status: ShownStatus): void {
   for (const { message } of status.problems)
     output.note(`${output.style.bad('problem:')} ${safe(message, 2_000)}`);
   if (status.is_member)

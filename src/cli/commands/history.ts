@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
+import type { ChangeAnswer, Shown } from '../answer-types.ts';
 import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run, withExamples } from '../help.ts';
@@ -45,7 +46,10 @@ async function history(
   if (!output.json) for (const version of answer) showVersion(output, version);
 }
 
-type Version = AnswerOf<'/grove/history'>[number];
+type Entry = AnswerOf<'/grove/history'>[number];
+type Version = Shown<Omit<Entry, 'changes'>, 'seq' | 'created_at' | 'label' | 'fingerprint'> & {
+  readonly changes: readonly ChangeAnswer[];
+};
 
 export function showVersion(output: Output, version: Version): void {
   const { seq, created_at, actor, user, changes, set_aside_by, hash, message } = version;

@@ -15,7 +15,7 @@ import {
 } from '../../protocol/index.ts';
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import { fitColumns, plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
-import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answers.ts';
+import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';

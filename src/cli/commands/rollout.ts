@@ -5,7 +5,7 @@ import type { RequestOf } from '../../operator/contract/methods.ts';
 import { type ChangeProgress, holdsUpWait } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
-import type { PublishedAnswer, RolloutAnswer } from '../answers.ts';
+import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
@@ -94,9 +94,9 @@ async function showRollout(context: CommandContext, options: WaitOptions): Promi
 /** Sentences about the grove, each with the next command or step for the operator. Shared by `status`. */
 export function showSentences(
   output: Output,
-  { sentences, members = [] }: Pick<RolloutAnswer, 'sentences'> & Partial<Pick<RolloutAnswer, 'members'>>,
+  { sentences, members = [] }: Pick<ShownRollout, 'sentences'> & Partial<Pick<ShownRollout, 'members'>>,
 ): void {
-  for (const { text, next, mood } of groupedSentences(sentences, members)) {
+  for (const { text, next = null, mood } of groupedSentences(sentences, members)) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
     output.line(paint(safe(text, 2_000)));

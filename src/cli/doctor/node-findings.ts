@@ -2,16 +2,19 @@
 import type { AnswerOf } from '../../operator/index.ts';
 import { packageVersion } from '../../operator/index.ts';
 import { protocolVersion } from '../../protocol/index.ts';
-import type { RolloutAnswer } from '../answers.ts';
+import type { Shown, ShownRollout } from '../answer-types.ts';
 import { count, duration } from '../output.ts';
 import { advice, bad, type Finding, good } from './finding.ts';
 
 export interface NodeAnswers {
-  readonly status: AnswerOf<'/server/status'>;
+  readonly status: Shown<
+    AnswerOf<'/server/status'>,
+    'uptime_secs' | 'listen' | 'grove' | 'is_member' | 'problems' | 'message' | 'connected_peers'
+  >;
   /** Null from a node of an earlier version. */
-  readonly rollout: RolloutAnswer | null;
+  readonly rollout: ShownRollout | null;
   /** Empty outside a grove. */
-  readonly peers: AnswerOf<'/grove/peers'>;
+  readonly peers: Shown<AnswerOf<'/grove/peers'>, 'fingerprint'>;
 }
 
 /** Clocks that are set by a time server differ by much less than this. */
@@ -92,8 +95,8 @@ function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']
   return [bad('clock', message, 'set the wrong one of the two, and let a time server keep both')];
 }
 
-function rolloutFindings({ sentences }: RolloutAnswer): readonly Finding[] {
-  return sentences.map(({ text, next, actions = [], mood }) => {
+function rolloutFindings({ sentences }: ShownRollout): readonly Finding[] {
+  return sentences.map(({ text, next = null, actions = [], mood }) => {
     const state = mood === 'good' ? 'good' : mood === 'working' ? 'advice' : 'bad';
     return { check: 'grove', state, message: text, next, actions };
   });

@@ -6,7 +6,11 @@ import { standOf } from './member-rows.ts';
 const arrivalsMax = 12;
 const endedMax = 20;
 
-export type ListedToken = ResultOf<'/grove/token/list'>[number];
+type Token = ResultOf<'/grove/token/list'>[number];
+
+export interface ListedToken extends Pick<Token, Exclude<keyof TokenRow, 'arrivals'>> {
+  readonly members: readonly Pick<TokenRow['arrivals'][number], 'fingerprint' | 'label' | 'host'>[];
+}
 
 /** Newest first. */
 export function tokenRowsOf(tokens: readonly ListedToken[], rollout: Rollout): readonly TokenRow[] {
