@@ -16,7 +16,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is linked to no other member"
-          description: "`seedling-ctl grove peers` on it has the last error of each."
+          description: "`seedling-ctl peers` on it has the last error of each."
 
       # The leader has these figures; other members have no such series.
       - alert: GroveMembersBehind
@@ -25,7 +25,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Members without the newest version: {{ $value }}"
-          description: "`seedling-ctl grove rollout` on {{ $labels.instance }} names them, and says why."
+          description: "`seedling-ctl rollout` on {{ $labels.instance }} names them, and says why."
 
       - alert: GroveMembersFailing
         expr: grove_rollout_members{state="failing"} > 0
@@ -33,7 +33,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Members with the newest version whose apps fail: {{ $value }}"
-          description: "`seedling-ctl grove rollout` on {{ $labels.instance }} names them, and says what to do."
+          description: "`seedling-ctl rollout` on {{ $labels.instance }} names them, and says what to do."
 
       - alert: GroveAppUnhealthy
         expr: grove_rollout_unhealthy_members > 0
@@ -49,7 +49,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members lost after the newest version: {{ $value }}"
-          description: "The change may be the cause, or a hub that went at the same time. `seedling-ctl grove rollout` on {{ $labels.instance }} names the members and the likely cause."
+          description: "The change may be the cause, or a hub that went at the same time. `seedling-ctl rollout` on {{ $labels.instance }} names the members and the likely cause."
 
       - alert: GroveMembersOff
         expr: grove_rollout_members{state="off"} > 0
@@ -57,7 +57,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "Members that are off: {{ $value }}"
-          description: "`seedling-ctl grove rollout` on {{ $labels.instance }} says which, and since when."
+          description: "`seedling-ctl rollout` on {{ $labels.instance }} says which, and since when."
 
       - alert: GroveTrialPaused
         expr: grove_trial_state{state="paused"} == 1
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A trial is paused, and its members run other values than the rest"
-          description: "`seedling-ctl grove trial` on {{ $labels.instance }} says why. Resume, promote or abort it."
+          description: "`seedling-ctl trial` on {{ $labels.instance }} says why. Resume, promote or abort it."
 
       # What cannot wait: a copied key, two payloads under one number, a disk that takes nothing.
       - alert: GroveSeriousProblem
