@@ -126,13 +126,16 @@ function reasonOf(
 /** The failed run is followed by its undo, and perhaps by some repairs of files. */
 const operationsLooked = 8;
 
+/** These steps run no command of the app, and the output of their operation is that of a command that succeeded. */
+const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
+
 /** Empty when the failure was that of no command. */
 function failedOutput(apps: AppStore, { definition, failedStep }: AppRow): string {
-  if (failedStep === null || failedStep === 'link' || failedStep === 'render') return '';
-  for (const { state, checks, output } of apps.operations(definition.name, operationsLooked)) {
-    const check = checks?.findLast(({ passed }) => !passed);
-    if (failedStep === 'confirm' ? check !== undefined : state === 'failed')
-      return check?.output ?? output ?? '';
-  }
-  return '';
+  if (stepsWithoutOutput.includes(failedStep)) return '';
+  const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
+  const last = apps
+    .operations(definition.name, operationsLooked)
+    .find(({ state, reason }) => state !== 'running' && kindOf(reason) === kindOf(failedStep));
+  if (failedStep === 'confirm') return last?.checks?.findLast(({ passed }) => !passed)?.output ?? '';
+  return last?.state === 'failed' ? (last.output ?? '') : '';
 }

@@ -57,7 +57,7 @@ type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
-  Partial<Pick<NodeResources, 'reporter'>>;
+  Partial<Pick<NodeResources, 'reporter' | 'routineChecks'>>;
 
 export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
@@ -181,6 +181,7 @@ function consider(
         plan: planned.value,
         installAgain,
         bringsDefinition: assigned !== null,
+        isUnhealthy: parts.routineChecks?.healthOf(app) === 'unhealthy',
         triedParams: isWithheld
           ? row.triedParams
           : triedParamsAfter(parts, row, held, planned.value, assignment),

@@ -106,9 +106,12 @@ export function registryActor(parts: RegistryNeeds) {
             wakeApp,
             trialEnded: offerAgain,
           });
-          parts.routineChecks?.begin((happened) => {
-            if (happened.length > 0) tell({ type: 'app.happened', events: happened });
-            report();
+          parts.routineChecks?.begin({
+            wakeApp,
+            changed: (happened) => {
+              if (happened.length > 0) tell({ type: 'app.happened', events: happened });
+              report();
+            },
           });
           return null;
         },

@@ -2,7 +2,10 @@
  * Goes on running the health check of each app whose definition says `confirm.every`.
  *
  * A probation judges a change, and ends. A service can die an hour later, and the leader would still show its member as up to date.
- * These checks only observe: the values have worked, so undoing them would be a guess.
+ * These checks undo nothing: the values have worked, so undoing them would be a guess.
+ *
+ * The leader's retry has an unhealthy app checked at once. Its steps run again only if that check fails, so that a dead service
+ * is started without a visit, and a service that has recovered is not restarted.
  *
  * The results live in memory, because a full disk is a common cause of a failing service and must not hide it. The store has a
  * copy, so that a restart of the node does not make a dead service look healthy.
@@ -27,14 +30,19 @@ import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { knownSecrets, readApp } from './app-values.ts';
 import { lastGoodOf } from './last-good.ts';
+import { noteChecks } from './note-checks.ts';
 
 interface CheckParts {
   readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
   readonly log: GroveLog;
 }
 
-/** Called when the health of an app has changed, with the events for operators. */
-type Listener = (events: readonly GroveEvent[]) => void;
+interface Listener {
+  /** The health of an app has changed. The events are for operators. */
+  changed(events: readonly GroveEvent[]): void;
+  /** The app has a run to do. */
+  wakeApp(app: string): void;
+}
 
 interface Watched {
   readonly app: string;
@@ -44,6 +52,8 @@ interface Watched {
   /** By the monotonic clock. */
   dueMs: number;
   running: RunningTask | null;
+  /** The leader has asked for a retry, and the next check decides whether the app runs again. */
+  isRetried?: boolean;
 }
 
 export type UnhealthyApp = Extract<CheckedHealth, { is: 'unhealthy' }> & { readonly app: string };
@@ -106,13 +116,12 @@ export class RoutineChecks {
       case 'AppConfirmed':
         this.#guarded(() => this.#confirmed(event.app));
         break;
-      // The change would otherwise wait behind a check that hangs.
       case 'OperationStarted':
-        cancel(this.#watched.get(event.app));
+      case 'AppHeld':
+        supersede(this.#watched.get(event.app));
         break;
       case 'grove.retry-asked':
-        for (const watched of this.#watched.values())
-          if (watched.health?.is === 'unhealthy') watched.dueMs = 0;
+        if (event.param === null) this.#guarded(() => this.#retry(event.app));
         break;
       default:
         return;
@@ -135,6 +144,29 @@ export class RoutineChecks {
     if (everyMs !== undefined) this.#watch(app, null).dueMs = 0;
     else if (this.#watched.delete(app)) apps.listing?.noteHealth(app, null);
     return everyMs;
+  }
+
+  // g[impl retry.unhealthy]
+  /** `named` is null for all apps. */
+  #retry(named: string | null): void {
+    for (const watched of this.#watched.values()) {
+      if (watched.health?.is !== 'unhealthy' || (named !== null && named !== watched.app)) continue;
+      cancel(watched);
+      watched.dueMs = 0;
+      watched.isRetried = this.#isSettled(watched.app);
+    }
+  }
+
+  #runAgain(app: string): void {
+    if (!this.#isSettled(app)) return;
+    this.#parts.ports.store.apps.owe(app, 'run');
+    this.#listener?.wakeApp(app);
+  }
+
+  /** False for an app that is held, changes, is in a trial, or has a failure that the retry takes up anyway. */
+  #isSettled(app: string): boolean {
+    const row = this.#parts.ports.store.apps.app(app);
+    return row?.phase.is === 'settled' && isAtRest(row);
   }
 
   /** The probation has just run the same check. */
@@ -168,14 +200,17 @@ export class RoutineChecks {
     const everyMs = row === null ? undefined : runningDefinition(row).confirm?.every_ms;
     if (row === null || everyMs === undefined) {
       this.#reread(watched.app);
-      this.#listener?.([]);
+      this.#listener?.changed([]);
       return;
     }
     watched.dueMs = clock.monotonicMs() + Math.min(everyMs, postponedMs);
     const state = checkedState(this.#parts, row);
     if (state === null) return;
     let isOver = false;
-    const done = ({ failure, exitCode, output }: ChangeOutcome) => {
+    const done = (outcome: ChangeOutcome) => {
+      const { failure, exitCode, output } = outcome;
+      const { app, health: before, isRetried } = watched;
+      watched.isRetried = false;
       isOver = true;
       watched.running = null;
       watched.dueMs = clock.monotonicMs() + everyMs;
@@ -185,6 +220,8 @@ export class RoutineChecks {
           ? { is: 'healthy' }
           : { is: 'unhealthy', message: failure.message, exitCode, output },
       );
+      if (failure !== null && watched.health !== before) noteChecks(this.#parts, app, outcome);
+      if (failure !== null && isRetried) this.#guarded(() => this.#runAgain(app));
       this.#plan();
     };
     this.#count += 1;
@@ -199,8 +236,9 @@ export class RoutineChecks {
     if (found.is === before?.is || (found.is === 'unhealthy' && watched.failures < failuresMax)) return;
     watched.health = found;
     this.#guarded(() => this.#parts.ports.store.apps.listing?.noteHealth(app, found));
-    if (found.is === 'unhealthy') this.#listener?.([{ type: 'AppUnhealthy', app, reason: found.message }]);
-    else this.#listener?.(before === null ? [] : [{ type: 'AppHealthy', app }]);
+    if (found.is === 'unhealthy')
+      this.#listener?.changed([{ type: 'AppUnhealthy', app, reason: found.message }]);
+    else this.#listener?.changed(before === null ? [] : [{ type: 'AppHealthy', app }]);
   }
 
   #guarded(work: () => unknown): void {
@@ -208,6 +246,12 @@ export class RoutineChecks {
       this.#parts.log.warn('the health of an app could not be read or stored', { detail }),
     );
   }
+}
+
+/** An operation or a hold takes the place of a retry, and must not wait behind a check that hangs. */
+function supersede(watched: Watched | undefined): void {
+  cancel(watched);
+  if (watched !== undefined) watched.isRetried = false;
 }
 
 function cancel(watched: Watched | undefined): void {

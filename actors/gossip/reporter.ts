@@ -206,7 +206,15 @@ export class Reporter {
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
         ...(ports.verifier?.hasSigners() && { hasSigners: true }),
-        listed: { apps: [], cutCount: 0, ...list, seq: version.seq, hostname: ports.host?.name?.() ?? null },
+        listed: {
+          apps: [],
+          cutCount: 0,
+          ...list,
+          seq: version.seq,
+          hostname: ports.host?.name?.() ?? null,
+          // The leader's own report goes over every link, and nobody needs its addresses.
+          addresses: this.#standing?.role === 'leader' ? [] : (ports.host?.addresses?.() ?? []),
+        },
         ...ofApps,
       },
     };

@@ -265,7 +265,11 @@ function assemble(
     }),
   );
   // To the actors, a move of the endpoint is a change of the network: they tell the members the new addresses.
-  const host = { name: hostname, networkState: () => `${systemHost.networkState()}\n${endpoint.listening}` };
+  const host = {
+    name: hostname,
+    addresses: () => transport.addresses(),
+    networkState: () => `${systemHost.networkState()}\n${endpoint.listening}`,
+  };
   const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
   // Some happen while it starts.
   const newestEvent = store.eventBounds()?.newest ?? '';

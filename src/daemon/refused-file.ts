@@ -10,17 +10,19 @@ const wordsMax = 500;
 
 // g[impl report.refused-file]
 export function refusedFile(path: string, why: string): RefusedFile {
-  const text = textOf(path);
-  const fieldOf = (field: string) =>
-    new RegExp(`(?:^[ \\t]*|[{,] ?)"?${field}"?: *["']?([\\w-]+)`, 'm').exec(text ?? '')?.[1]?.toLowerCase();
-  const words = [...new Set(text?.toLowerCase().match(/[a-z0-9-]+/g))].filter(isName);
+  const text = (textOf(path) ?? '').replaceAll(/^[ \t]*#.*$/gm, '');
+  const words = [...new Set(text.match(/[a-z0-9-]+/gi))].filter(isName);
   return {
-    app:
-      [fieldOf('app') ?? '', parse(path).name.toLowerCase().replaceAll(/[_.]/g, '-')].find(isName) ??
-      'unnamed-app',
+    app: [fieldOf(text, 'app'), parse(path).name.replaceAll(/[_.]/g, '-')].find(isName) ?? 'unnamed-app',
     words: words.length === 0 || words.length > wordsMax ? null : words,
-    reason: ['true', 'yes', 'on'].includes(fieldOf('tell_leader') ?? '') ? why : null,
+    reason: /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader')) ? why : null,
   };
+}
+
+/** Empty without the field. A field at the start of a line wins, because an indented one may be a line of a template. */
+function fieldOf(text: string, field: string): string {
+  const after = (start: string) => new RegExp(`${start}"?${field}"? ?: *["']?([\\w-]+)`, 'm').exec(text)?.[1];
+  return after('^') ?? after('(?:^[ \\t]+|[{,] ?)') ?? '';
 }
 
 /** Null when the file cannot be read, which its refusal has said already. */

@@ -72,6 +72,8 @@ export interface Fleet {
 export interface MemberApps {
   /** Null when the member has not reported it. */
   readonly hostname: string | null;
+  /** Of a member behind NAT, these may be addresses of its own network. */
+  readonly addresses: readonly string[];
   /** Of a member without a link to this node: the label of the neighbour that forwards its reports. */
   readonly heard_through: string | null;
   /** Worst first. */

@@ -4,4 +4,6 @@ export interface Host {
   networkState(): string;
   /** The host name, for reports. */
   name?(): string;
+  /** Where the node listens, for reports. */
+  addresses?(): readonly string[];
 }

@@ -56,7 +56,6 @@ it.runIf(isLongRun && canSeparate())(
       expect(await post(cleo, method)).toContain('"unauthorized"');
 
     writeDefinition('typo', 'follow');
-    writeFileSync(shared('died', 'service'), '');
     writeFileSync(shared('undid', '2.0'), '');
     await ben.getByRole('button', { name: 'Retry all apps on all members' }).click();
     await submit(ben, 'Retry');
@@ -118,7 +117,7 @@ async function startFleet() {
       app: 'till',
       params: [{ name: 'release' }],
       [follow]: { release: 'release' },
-      on_change: ['/bin/true'],
+      on_change: ['touch', shared(site, 'service')],
       confirm: { command: ['/bin/sh', '-c', check, shared(site)], within: '5s', every: '2s' },
       tell_leader: true,
     };

@@ -88,6 +88,12 @@ it('the output of a failed command is shown as harmless text, and never to a key
     expect(JSON.stringify(answer)).toContain('undid release');
     expect(JSON.stringify(answer)).not.toContain('no route');
   }
+  node.own.hooks.manner = () => ({ exitCode: 3, output: 'no route' });
+  await install(node.own, 'own', 'release', { tell_leader: true, check: ['/bin/check'] });
+  node.grove.advance(1_000);
+  expect(JSON.stringify(await json('apps show own'))).toContain('no route');
+  const own = await reader.request('/apps/show', { app: 'own' });
+  expect([own.ok, JSON.stringify(own).includes('no route')]).toEqual([true, false]);
   expect(await reader.request('/grove/retry', {})).toMatchObject({ reason: { code: 'unauthorized' } });
 });
 

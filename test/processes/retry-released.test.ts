@@ -39,3 +39,22 @@ it.runIf(isLongRun).each<Release>(['961862f5', 'ea6f906'])(
       .toMatchObject({ payload: { after: { retries: [{}, { on: old.fingerprint }] } } });
   },
 );
+
+// g[verify retry.kept]
+it.runIf(isLongRun)('a revert keeps a request, and a standby of 0.2.0 takes over after it', async () => {
+  const [office, old] = await Promise.all([
+    place.start('office'),
+    place.start('old', { program: unpackReleased(place.directory('released'), '961862f5') }),
+  ]);
+  await formGrove(place, office, old);
+  await office.ask('grove', 'standby', 'add', old.fingerprint);
+  const { seq } = (await office.ask('set', 'release', '1')) as { seq: number };
+  await office.ask('retry');
+  await office.ask('set', 'release', '2');
+  await office.ask('grove', 'revert', String(seq));
+  await office.ask('rollout', '--wait', '--all');
+  expect(await old.ask('grove', 'payload')).toMatchObject({ payload: { after: { retries: [{}] } } });
+  await old.ask('grove', 'take-over', '--force');
+  await old.ask('set', 'release', '3', '--wait', '--all');
+  expect(JSON.stringify(await office.ask('history'))).not.toContain('set_aside_by');
+});

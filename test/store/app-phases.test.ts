@@ -74,10 +74,15 @@ it('every app of a database of 0.2.0 goes on in its phase', () => {
             started_at) VALUES (?, 'on_change', ?, 1, 3, '[]', '{}', 'succeeded', '')`)
         .run(name, reason);
   }
+  database.exec(`INSERT INTO app_operations (app_name, kind, reason, attempt, generation, grove_seq, changes_json, actor_json,
+      state, started_at) VALUES ('undone', 'on_change', 'changed', 1, 2, 7, '[]', '{}', 'succeeded', ''),
+      ('undone', 'on_change', 'changed', 1, 3, 9, '[]', '{}', 'succeeded', '')`);
   database.close();
   const store = openStore({ directory: directory.path });
   const found = store.apps.apps().map(({ definition, phase, hold }) => [definition.name, { phase, hold }]);
+  const listed = store.apps.listing?.rows(['undone'], 1);
   store.close();
+  expect(listed).toMatchObject([{ app: 'undone', runsSeq: 7 }]);
   const expected = Object.entries(apps).map(([name, [, phase]]) => [
     name,
     { phase, hold: name === 'on-hold' ? { until: null } : null },

@@ -81,6 +81,8 @@ export interface Occasion {
   readonly isAfterPrepare: boolean;
   /** The grove brings another signed definition, which is stored with the plan. */
   readonly bringsDefinition?: boolean;
+  /** The checks of `confirm.every` keep failing. */
+  readonly isUnhealthy?: boolean;
 }
 
 export interface Decision extends Pick<PhaseChange, 'phase' | 'failure' | 'triedParams' | 'isRetryDue'> {
@@ -134,7 +136,8 @@ export function decide(app: AppFacts, occasion: Occasion): Decision {
   if (isReplaced || !hasSomethingToRetry(app)) return { ...plain, isRetryDue: false };
   const retried = decideAsAsked(app, { ...occasion, ask: 'retry' });
   // After an undo the service works, so a whole fleet must not restart it at once.
-  const waitsFor = app.phase.is === 'undone' && app.hasGoodValues ? 'spread' : 'rest';
+  const waitsFor =
+    app.phase.is === 'undone' && app.hasGoodValues && !occasion.isUnhealthy ? 'spread' : 'rest';
   return { ...retried, isRetryDue: false, ...(retried.run === 'change' && { waitsFor }) };
 }
 
@@ -239,7 +242,7 @@ function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
   if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
   // While newer values wait, nothing else runs: no repair, no run after a restore, and no change that a crash cut short.
   const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || app.owed === 'run';
-  const works = app.hasGoodValues && !isNewMachine && !needsRun;
+  const works = app.hasGoodValues && !isNewMachine && !needsRun && !occasion.isUnhealthy;
   const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
 }

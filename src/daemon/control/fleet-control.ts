@@ -27,7 +27,7 @@ export function fleetControl(parts: ControlSources): FleetControl {
       const payload = currentPayload(parts);
       const member = verdictsOf(parts.system, parts.clock)?.members.find(({ fp }) => fp === fingerprint);
       if (payload === null || member === undefined) return null;
-      const { apps, gap, hostname } = appsOf(member, payload);
+      const { apps, gap, hostname, addresses } = appsOf(member, payload);
       const runningOf = await readRunning(parts, payload, apps, turns);
       if (turns.isOver()) await turns.pause();
       const shown = worstFirst(apps).map((app) =>
@@ -35,6 +35,7 @@ export function fleetControl(parts: ControlSources): FleetControl {
       );
       return {
         hostname,
+        addresses,
         heard_through: forwarderOf(member, payload, parts.ownFingerprint),
         apps: shown,
         apps_gap: gap && { cause: gap, text: gapTexts[gap] },

@@ -71,7 +71,7 @@ export function appsOf(member: JudgedMember, payload: Payload) {
   const isOlder = report !== undefined || evidence.link?.sendsReports === false;
   const gap: FleetGap['cause'] | null =
     list === null ? (isOlder ? 'older' : 'unreported') : isCut ? 'cut' : apps.length === 0 ? 'without' : null;
-  return { apps, gap, hostname: list?.hostname ?? null };
+  return { apps, gap, hostname: list?.hostname ?? null, addresses: list?.addresses ?? [] };
 }
 
 /** Why a report lacks an app that the grove assigns to its author. */
@@ -104,7 +104,7 @@ const plainReasons: { readonly [State in FleetState]: string | null } = {
 };
 
 function reasonOf(
-  { app, health, digest }: ListedApp,
+  { app, health, digest, isReasonCut }: ListedApp,
   state: FleetState,
   { evidence: { heard } }: JudgedMember,
 ): string | null {
@@ -117,6 +117,7 @@ function reasonOf(
     ...(troubles.length === 0 ? [plain] : troubles.map((trouble) => troubleReason(trouble).reason)),
     ...(isHealthUntold ? [plainReasons.unhealthy] : []),
     ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
+    ...(isReasonCut ? ['the report has no room for the output'] : []),
   ].join('; ');
 }
 

@@ -160,9 +160,7 @@ export interface ListedMember extends NamedMember, Partial<MemberProgress> {
   readonly groups?: readonly string[];
 }
 
-export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {
-  readonly addresses: readonly string[];
-}
+export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {}
 
 export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
 

@@ -11,6 +11,7 @@ import type { AppApplied, Mapped, ShownApp, Warned } from '../contract/results.t
 import type { Refused } from '../errors.ts';
 import { operationsShownMax } from '../limits.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
+import { showsOutput } from './fleet.ts';
 
 // i[impl apps.methods]
 export const appsMethods = [
@@ -48,7 +49,9 @@ export const appsMethods = [
   implement('/apps/list', (call) => ({ ok: true, value: call.control.apps.list() })),
   implement('/apps/show', (call, { app }) => {
     const view = call.control.apps.show(app);
-    return view.ok ? { ok: true, value: viewOf(view.value) } : view;
+    if (!view.ok) return view;
+    const isHidden = view.value.definition.tell_leader === true && !showsOutput(call);
+    return { ok: true, value: viewOf(isHidden ? withoutOutput(view.value) : view.value) };
   }),
   implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
   implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
@@ -150,6 +153,17 @@ function mistakes(problems: readonly FileProblem[]): Refusal {
     message,
     details: { problems: problems.map((problem) => ({ ...problem })) },
   };
+}
+
+// i[impl fleet.output]
+/** The leader's own apps would otherwise show a `read` key the reasons that `/grove/apps` keeps from it. */
+function withoutOutput(view: AppView): AppView {
+  const operations = view.operations.map(({ checks, ...operation }) => ({
+    ...operation,
+    output: null,
+    ...(checks && { checks: checks.map((check) => ({ ...check, output: null })) }),
+  }));
+  return { ...view, operations };
 }
 
 // i[impl apps.round-trip]

@@ -8,7 +8,7 @@ import { refuseUnknownApp } from '../settings/retry.ts';
 const unavailable = refuse('not_found', 'this node has no reports of members');
 
 // i[impl fleet.output]
-function showsOutput({ role }: MethodCall): boolean {
+export function showsOutput({ role }: MethodCall): boolean {
   return role !== 'read';
 }
 
@@ -30,9 +30,12 @@ export const fleetMethods = [
     const peers = control.peers();
     if (!peers.ok) return peers;
     if (apps == null || standing === undefined) return unavailable;
-    const addresses = standing.is_self
+    const known = standing.is_self
       ? call.dialableAddresses()
       : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);
-    return { ok: true, value: { ...standing, addresses, ...apps } };
+    return {
+      ok: true,
+      value: { ...standing, ...apps, addresses: [...new Set([...known, ...apps.addresses])] },
+    };
   }),
 ] satisfies Method[];

@@ -2,9 +2,10 @@
  * The list of apps in a report.
  *
  * A member on a metered line sends this list with every report, so it is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
- * has the app's name, a letter each for its state and its health, the version that it runs, the digests of its first params, and
+ * has the app's name, a letter each for its state and its health (and `o` when it has a reason), the version that it runs, the digests of its first params, and
  * the start of its signed definition's digest. The version is empty when it is that of the report.
  */
+import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { isName } from '../payload/names.ts';
 import type { Json, ReportFacts } from '../types.ts';
@@ -35,6 +36,8 @@ export interface ListedApp {
   readonly digest?: string;
   /** Why the app fails, for `openReason`. */
   readonly sealedReason?: string;
+  /** The member has a reason for which its report had no room. */
+  readonly isReasonCut?: true;
 }
 
 export interface ListedApps {
@@ -43,6 +46,8 @@ export interface ListedApps {
   /** Further apps that the member has. */
   readonly cutCount: number;
   readonly hostname: string | null;
+  /** Where the member listens, for people to read. Behind NAT these are addresses of its own network, so nobody dials them. */
+  readonly addresses?: readonly string[];
 }
 
 /** What a node has to say, with the version of its report. */
@@ -51,6 +56,8 @@ export type OwnApps = ListedApps & { readonly seq: number };
 /** More entries than this never fit a report. */
 export const listedAppsMax = 160;
 const digestDigits = 12;
+const addressesMax = 2;
+const reasonLetter = 'o';
 const hostnamePattern = /^[\w.-]{1,64}$/;
 
 export function isInTrouble({ state, health }: ListedApp): boolean {
@@ -61,7 +68,7 @@ export function isInTrouble({ state, health }: ListedApp): boolean {
 export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
 
 // g[impl report.app-list]
-/** Room goes to the apps in trouble, then to their reasons, the host name and the other apps. */
+/** Room goes to the apps in trouble, then to their reasons, the host name, the other apps and the addresses. */
 export function appFields(own: OwnApps, bytesMax: number): { readonly [field: string]: Json } {
   let room = bytesMax - appFieldsBytesMin;
   if (room < 0) return {};
@@ -84,20 +91,26 @@ export function appFields(own: OwnApps, bytesMax: number): { readonly [field: st
   const host = own.hostname ?? '';
   const hasHost = hostnamePattern.test(host) && takesRoom(`,"host":"${host}"`);
   const others = first.length < troubled.length ? [] : fitting(own.apps.filter((app) => !isInTrouble(app)));
+  const addr = own.addresses?.slice(0, addressesMax).join() ?? '';
+  const hasAddresses = addr !== '' && takesRoom(JSON.stringify({ addr }));
   const cutCount = own.cutCount + own.apps.length - first.length - others.length;
   return {
     runs: [...first, ...others].map((app) => entryOf(app, own.seq)).join(),
     ...(cutCount > 0 && { runs_cut: cutCount }),
     ...(hasHost && { host }),
+    ...(hasAddresses && { addr }),
     ...(reasons.length > 0 && { reasons }),
   };
 }
 
-function entryOf({ app, state, health, seq, follows, digest = '' }: ListedApp, reportSeq: number): string {
+function entryOf(
+  { app, state, health, seq, follows, digest = '', sealedReason }: ListedApp,
+  reportSeq: number,
+): string {
   const version = seq === reportSeq ? '' : (seq ?? 0);
   const parts = [
     app,
-    stateLetters[state] + healthLetters[health],
+    stateLetters[state] + healthLetters[health] + (sealedReason === undefined ? '' : reasonLetter),
     version,
     follows,
     digest.slice(0, digestDigits),
@@ -115,32 +128,40 @@ export function listedAppsOf(report: Pick<ReportFacts, 'seq'>): ListedApps | nul
 }
 
 function readList(fields: { readonly [field: string]: Json }, seq: number): ListedApps | null {
-  const { runs, runs_cut, host, reasons } = fields;
+  const { runs, runs_cut, host, addr, reasons } = fields;
   if (typeof runs !== 'string') return null;
   const entries = runs === '' ? [] : runs.split(',');
   const apps = new Map<string, ListedApp>();
   for (const [index, entry] of entries.entries()) {
-    const listed = readEntry(entry, seq);
-    const sealedReason = Array.isArray(reasons) ? reasons[index] : '';
-    const hasReason = typeof sealedReason === 'string' && sealedReason !== '';
-    if (listed !== null) apps.set(listed.app, hasReason ? { ...listed, sealedReason } : listed);
+    const listed = readEntry(entry, seq, Array.isArray(reasons) ? reasons[index] : '');
+    if (listed !== null) apps.set(listed.app, listed);
   }
   return {
     apps: [...apps.values()],
     // An entry that a later program wrote in another form is missing from the list, like one that had no room.
     cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
     hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
+    ...(typeof addr === 'string' && { addresses: normalisePeerAddresses(addr.split(',', addressesMax)) }),
   };
 }
 
 const [states, healths] = [byLetter(stateLetters), byLetter(healthLetters)];
 
-function readEntry(entry: string, reportSeq: number): ListedApp | null {
+function readEntry(entry: string, reportSeq: number, sealedReason: Json | undefined): ListedApp | null {
   const [app = '', letters = '', version = '', follows = '', digest = ''] = entry.split(':');
   const [state, health] = [states.get(letters.charAt(0)), healths.get(letters.charAt(1))];
   if (!isName(app) || state === undefined || health === undefined || !/^\d{0,15}$/.test(version)) return null;
-  const listed = { app, state, health, seq: version === '' ? reportSeq : Number(version) || null, follows };
-  return /^[0-9a-f]{12}$/.test(digest) ? { ...listed, digest } : listed;
+  const hasReason = typeof sealedReason === 'string' && sealedReason !== '';
+  return {
+    app,
+    state,
+    health,
+    seq: version === '' ? reportSeq : Number(version) || null,
+    follows,
+    ...(/^[0-9a-f]{12}$/.test(digest) && { digest }),
+    ...(hasReason && { sealedReason }),
+    ...(!hasReason && letters.charAt(2) === reasonLetter && { isReasonCut: true }),
+  };
 }
 
 function byLetter<Word extends string>(letters: Record<Word, string>): ReadonlyMap<string, Word> {

@@ -115,6 +115,8 @@ const conflictsMax = 2;
 const featuresMax = 32;
 const takesSecondsMax = 86_400;
 const digestCharacters = 5;
+/** Room for the fields of every report and the counts of a trial, which a hub with many lost members must still send. */
+const judgedBytesMin = 350;
 
 // g[impl report.details]
 /** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
@@ -133,8 +135,9 @@ export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
 function stateFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { listed } = own;
   if (listed === undefined) return judgedFields(own, bytesMax);
-  // The apps in trouble keep their room, up to half of all, however many params the node follows.
-  const urgent = appFields({ ...listed, apps: listed.apps.filter(isInTrouble) }, bytesMax / 2);
+  // The apps in trouble keep up to half of the room, however many params the node follows.
+  const urgentMax = Math.min(bytesMax / 2, bytesMax - judgedBytesMin);
+  const urgent = appFields({ ...listed, apps: listed.apps.filter(isInTrouble) }, urgentMax);
   const fields = judgedFields(own, bytesMax - bytesOf(urgent) - appFieldsBytesMin);
   return { ...fields, ...appFields(listed, bytesMax - bytesOf(fields)) };
 }

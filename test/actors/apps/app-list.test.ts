@@ -1,8 +1,9 @@
 /** Whole nodes that tell the leader which apps they run, whether these are healthy, and why they fail. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noticesOf } from '../../../actors/notice-board.ts';
-import type { AppDefinition } from '../../../src/apps/rules/index.ts';
-import { failsApartFrom, listedAppsOf, listsName } from '../../../src/protocol/index.ts';
+import { type AppDefinition, spreadShareMs } from '../../../src/apps/rules/index.ts';
+import { createPureSigner, failsApartFrom, listedAppsOf, listsName } from '../../../src/protocol/index.ts';
+import type { RetryScope } from '../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
@@ -17,10 +18,14 @@ let leader: TestNode;
 let member: TestNode;
 let directory: string;
 let isDead: boolean;
+/** Runs of `on_change`, which starts a dead service. */
+let starts: number;
 
 /** A value that names a command makes that command fail. */
 function prepare(hooks: SimulatedHooks): void {
   hooks.manner = ({ environment: { OPERATION = '', PARAM_GREETING = '' } }) => {
+    if (OPERATION === 'on_change') [isDead, starts] = [false, starts + 1];
+    if (OPERATION === 'confirm' && PARAM_GREETING === 'hangs') return { ms: minuteMs };
     const fails = PARAM_GREETING.includes(OPERATION) || (isDead && OPERATION === 'confirm');
     return { exitCode: Number(fails), output: `${OPERATION} got ${PARAM_GREETING}` };
   };
@@ -28,6 +33,7 @@ function prepare(hooks: SimulatedHooks): void {
 
 beforeEach(async () => {
   isDead = false;
+  starts = 0;
   grove = new TestGrove();
   directory = grove.directory();
   const nodes = await grove.formed(2, (number) => (number === 2 ? { prepare, directory } : {}));
@@ -88,6 +94,28 @@ describe('the list of apps', () => {
     },
   );
 
+  it('does not explain a failure with the output of an earlier one', async () => {
+    await begin({ confirm, tell_leader: true });
+    await publish('confirm');
+    await publish('hangs');
+    expect(listed()).toMatchObject({ state: 'undone', reason: expect.stringContaining('10') });
+  });
+
+  it('has a reason that the next leader can read', async () => {
+    await begin({ confirm, tell_leader: true });
+    await publish('confirm');
+    const standby = grove.node(3);
+    await leader.change({ kind: 'invite', member: standby.member });
+    await standby.join(leader);
+    await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+    await leader.change({ kind: 'standby', add: true, fp: standby.fingerprint });
+    grove.advance(10_000);
+    await standby.change({ kind: 'take-over' }, { force: true });
+    grove.advance(10_000);
+    leader = standby;
+    expect(listed()?.reason).toBe('confirm got confirm');
+  });
+
   it('has no reason without tell_leader', async () => {
     await begin({ confirm });
     await publish('confirm');
@@ -147,5 +175,59 @@ describe('an app with confirm.every', () => {
     isDead = false;
     await publish('better');
     expect(stateOfMember()).toBe('up-to-date');
+  });
+});
+
+// g[verify retry.unhealthy] g[verify change.spread]
+describe('an unhealthy app', () => {
+  const spread = { spread_ms: 60 * minuteMs };
+
+  beforeEach(async () => {
+    await begin({ confirm, ...spread });
+    isDead = true;
+    grove.advance(4 * minuteMs);
+    starts = 0;
+  });
+
+  async function retry(scope: RetryScope = {}) {
+    await leader.change({ kind: 'retry', scope });
+    grove.advance(10_000);
+    return [starts, listed()?.health];
+  }
+
+  it('lists its failed check with its last operation', () => {
+    const [last] = member.store.apps.operations('web', 1);
+    expect(last?.checks?.at(-1)).toMatchObject({ passed: false, output: 'confirm got good' });
+  });
+
+  it('is started once by a retry that names it', async () => {
+    for (const scope of [{ app: 'shop' }, { param: 'hail' }])
+      expect(await retry(scope)).toEqual([0, 'unhealthy']);
+    expect(await retry({ app: 'web' })).toEqual([1, 'healthy']);
+    expect(stateOfMember()).toBe('up-to-date');
+    isDead = true;
+    grove.advance(4 * minuteMs);
+    expect(starts).toBe(1);
+  });
+
+  it('is not restarted by a retry when it has recovered', async () => {
+    isDead = false;
+    expect(await retry()).toEqual([0, 'healthy']);
+  });
+
+  it('is not started by a retry that came during a hold', async () => {
+    await member.askApp('web', { what: 'hold', forMs: null, lastGood: false });
+    await retry();
+    await member.askApp('web', { what: 'resume' });
+    grove.advance(2 * minuteMs);
+    expect(starts).toBe(0);
+  });
+
+  it('takes the value that cures it without its spread, and passes the trial of that value', async () => {
+    expect(spreadShareMs(appOf('web', spread), member.fingerprint)).toBeGreaterThan(minuteMs);
+    const tryOn = { members: [member.fingerprint], bakeSeconds: 10, promotes: true };
+    await leader.change({ kind: 'settings', set: [{ name: 'hail', kind: 'text', value: 'cure' }], tryOn });
+    grove.advance(minuteMs);
+    expect([leader.store.apps.groveParam('hail')?.value, stateOfMember()]).toEqual(['cure', 'up-to-date']);
   });
 });

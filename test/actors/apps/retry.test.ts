@@ -113,6 +113,7 @@ describe('a retry that the leader asks for', () => {
     await site.stop();
     await retry();
     await retry({ app: 'web' });
+    await leader.change({ kind: 'settings', set: [{ name: 'other', kind: 'text', value: '' }] });
     await leader.stop();
     expect(await standby.change({ kind: 'take-over' }, { force: true })).toMatchObject({ ok: true });
     site = started(site);

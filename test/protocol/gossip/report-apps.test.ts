@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { detailFields, type ListedApp, listedAppsOf } from '../../../src/protocol/index.ts';
+import {
+  appFields,
+  detailFields,
+  detailsOf,
+  type ListedApp,
+  listedAppsOf,
+} from '../../../src/protocol/index.ts';
 
 const roomBytes = 1_400;
 const well = (app: string): ListedApp => ({
@@ -39,6 +45,42 @@ describe('the list of apps in a report', () => {
     const { apps = [], cutCount } = sent([...names(150).map(well), held, undone], names(400)) ?? {};
     expect(apps.slice(0, 2)).toEqual([held, undone]);
     expect(cutCount).toBe(152 - apps.length);
+  });
+
+  // Eight lost members leave about 500 bytes.
+  it.each([420, 480, 550])(
+    'leaves room for a trial in %i bytes, and tells of a reason without room',
+    (bytes) => {
+      const apps = names(8).map((app) => ({ ...undone, app }));
+      const trial = { id: 9, followed: 1, waiting: 0, failing: 0 };
+      const boot = '1'.repeat(20);
+      const fields = detailFields(
+        {
+          program: '0.3.0',
+          boot,
+          witness: { prefix: '0123456789ab', boot },
+          conflicts: [],
+          troubles: apps.map(({ app }) => ({ app, code: 'app-rolled-back' })),
+          follows: names(8),
+          takesSeconds: 60,
+          trial,
+          listed: { apps, cutCount: 0, hostname: null, seq: 9 },
+        },
+        bytes,
+      );
+      const report = { ...fields, seq: 9 };
+      expect(JSON.stringify(fields).length).toBeLessThanOrEqual(bytes);
+      expect(detailsOf(report).trial).toEqual(trial);
+      expect(listedAppsOf(report)?.apps[0]).toMatchObject({ app: 'name-0', isReasonCut: true });
+    },
+  );
+
+  it('has a host name in capitals, and only real addresses', () => {
+    const own = { apps: [], cutCount: 0, hostname: 'TILL-7', seq: 9, addresses: ['10.0.0.7:7891', '<b>'] };
+    expect(listedAppsOf({ ...appFields(own, roomBytes), seq: 9 })).toMatchObject({
+      hostname: 'TILL-7',
+      addresses: ['10.0.0.7:7891'],
+    });
   });
 
   it('is absent from the report of an older program', () => {

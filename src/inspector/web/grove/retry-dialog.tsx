@@ -20,8 +20,9 @@ export function RetryDialog({ app, member }: RetryProps) {
       said={(seq) => `The retry is published as version ${seq}.`}
     >
       <p>
-        Undone and failed changes are tried once more, refused definitions are read again, and failed health
-        checks run at once. Apps that work are left alone, and an app that is held on site stays held.
+        Undone and failed changes are tried once more, refused definitions are read again, and an app that is
+        still unhealthy runs its steps again. Apps that work are left alone, and an app that is held on site
+        stays held.
       </p>
     </ChangeDialog>
   );
