@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
+import { appsReported } from '../processes/publishing.ts';
 import { seriousFindings } from './axe.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
@@ -50,7 +51,7 @@ describe('apps on the page', () => {
       JSON.stringify({ app: 'shop', ...follows, on_change: ['true'], confirm: { command, within: '2s' } }),
     );
     await node.ask('apps', 'apply', file);
-    await node.ask('grove', 'rollout', '--wait');
+    await appsReported(node, node);
     await node.ask('grove', 'param', 'set', 'release', 'leaky');
     const page = await browser.open(node, { view: 'node' });
     await page.locator('.chip', { hasText: 'undid a change' }).first().waitFor();

@@ -15,20 +15,21 @@ export async function growGrove<const Labels extends readonly [string, ...string
   labels: Labels,
 ): Promise<{ readonly [Index in keyof Labels]: Daemon }> {
   const [first, ...others] = labels;
-  const leader = await startInspected(place, first);
+  const [leader, ...members] = await Promise.all([
+    startInspected(place, first),
+    ...others.map((label) => startInspected(place, label)),
+  ]);
   await leader.ask('grove', 'init', '--label', first);
-  const members: Daemon[] = [];
-  for (const label of others) {
-    const member = await startInspected(place, label);
-    const invited = await leader.ask('grove', 'invite', member.fingerprint, label);
+  for (const [index, member] of members.entries()) {
+    const invited = await leader.ask('grove', 'invite', member.fingerprint, others[index] ?? '');
     await member.ask('grove', 'join', (invited as { readonly invite: string }).invite);
-    members.push(member);
   }
   const watch = await leader.follow('');
   for (const { fingerprint } of members) {
     await watch.event(({ type, fp }) => type === 'grove.peer-connected' && fp === fingerprint, 'a link');
   }
   await levelWith(leader);
+  await leader.ask('rollout', '--wait', '--all');
   return [leader, ...members] as unknown as { readonly [Index in keyof Labels]: Daemon };
 }
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
+import { appsReported } from '../processes/publishing.ts';
 import { connectLocally } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
 import { growGrove, startInspected } from './nodes.ts';
@@ -65,6 +66,7 @@ describe('the params', () => {
       await node.ask('apps', 'create', 'till', '--param', 'release', '--on-change', '/bin/true');
       await node.ask('grove', 'map', 'till', 'release', 'release');
     }
+    await appsReported(leader, leader, member);
     const page = await browser.open(leader, { view: 'params' });
     await button(page, 'Change release').click();
     await page.getByLabel('Value', { exact: true }).fill('1.6');

@@ -21,9 +21,7 @@ async function install(node: OperatedNode, app: string, ...names: readonly strin
 
 function until(leader: OperatedNode, label: string, wanted: object) {
   return expect
-    .poll(() => leader.control.rollout().members.find((member) => member.label === label), {
-      timeout: 20_000,
-    })
+    .poll(() => leader.control.rollout().members.find((member) => member.label === label))
     .toMatchObject(wanted);
 }
 
@@ -105,7 +103,7 @@ describe('a file with the values of a passed trial', () => {
   it('is judged by its other changes too, and takes the trial through its own waves before it promotes', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
     for (const node of [leader, site]) await install(node, 'web', 'release');
-    await until(leader, 'site', { apps: { followed: 1 } });
+    for (const label of ['office', 'site']) await until(leader, label, { apps: { followed: 1 } });
     await leader.run('grove', 'invite', 'a'.repeat(64), 'absent');
     await leader.run('set', 'release', 'new', '--try-on', 'site', '--bake', '0', '--wait');
     const file = fileOn(leader, 'set: {release: new}\nmembers: {absent: {set: {own: x}}}');
@@ -155,6 +153,7 @@ describe('undo', () => {
   it('passes over the versions in which the leader takes a trial onward', async () => {
     const [leader] = (await groveOf()) as Three;
     await install(leader, 'web', 'release');
+    await until(leader, 'office', { apps: { followed: 1 } });
     await leader.run('set', 'release', 'one', '--try-on', 'office', '--bake', '1s');
     const { seq } = await leader.json('set', 'motd', 'mistaken');
     await leader.run('grove', 'trial', '--wait');
@@ -173,6 +172,7 @@ describe('undo', () => {
   it('aborts a running trial, and takes a promoted one back by the number of its start', async () => {
     const [leader] = (await groveOf()) as Three;
     await install(leader, 'web', 'release');
+    await until(leader, 'office', { apps: { followed: 1 } });
     await leader.run('set', 'release', 'one', '--try-on', 'office');
     await leader.run('undo');
     expect((await leader.json('grove', 'trial')).trial.state).toBe('aborted');

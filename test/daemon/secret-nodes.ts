@@ -26,7 +26,10 @@ export async function operatedNode(options: Partial<NodeOptions> = {}) {
   return { dataDir, control, system, fingerprint, listening, close, attempt, run, json };
 }
 
-/** A leader `office`, and members of these labels. */
+/**
+ * A leader `office`, and members of these labels whose reports it has. Without its report a member gets no secret, and a trial
+ * counts it as following every param.
+ */
 export async function groveOf(...labels: readonly string[]): Promise<OperatedNode[]> {
   const leader = await operatedNode();
   await leader.run('grove', 'init', '--label', 'office');
@@ -40,6 +43,9 @@ export async function groveOf(...labels: readonly string[]): Promise<OperatedNod
     );
     nodes.push(member);
   }
+  const unsettled = () =>
+    leader.control.rollout().members.filter(({ is_self, apps }) => !is_self && apps?.waiting !== 0);
+  await vi.waitFor(() => expect(unsettled()).toEqual([]), 30_000);
   return nodes;
 }
 

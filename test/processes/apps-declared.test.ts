@@ -209,7 +209,7 @@ it.runIf(canMount)(
         await request(leader.watch, '/grove/params/set', { name: 'greeting', kind: 'text', value: newest });
         return JSON.stringify(await request(member.watch, '/grove/status'));
       };
-      await expect.poll(publishAndLook, { timeout: 20_000 }).toContain('disk');
+      await expect.poll(publishAndLook).toContain('disk');
       await publishAndLook();
       expect(read(target)).not.toBe(newest);
       data.empty();

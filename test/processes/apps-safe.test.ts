@@ -82,7 +82,7 @@ it.each(variations<'ea6f906' | 'f6b46d1'>('ea6f906', 'f6b46d1'))(
     const watch = await place.follow(await place.start('a'));
     const differs = async () =>
       ((await request(watch, '/apps/show', { app: 'web' })) as { difference: string | null }).difference;
-    await expect.poll(differs, { timeout: 10_000 }).not.toBeNull();
+    await expect.poll(differs).not.toBeNull();
     expect(await show(watch, 'web')).toMatchObject({ state: 'idle', operations: [{ reason: 'operator' }] });
     expect([readFileSync(target, 'utf8'), notes.lines.length]).toEqual(['by hand', 1]);
 

@@ -158,13 +158,13 @@ describe('the demo, run by a script', () => {
   });
 
   it('gives up when a node does not catch up, and kills even a node that ignores signals', async () => {
-    const demo = startDemo(['--once', '--timeout', '8', '--publishes', '10000']);
+    const demo = startDemo(['--once', '--timeout', '20', '--publishes', '10000']);
     await demo.shows(/The leader publishes a change/);
     const pids = demo.pids();
     process.kill(pids[2] ?? 0, 'SIGSTOP');
     const { exitCode, stderr } = await demo.ended;
     expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/clinic-3 has not applied version \d+ within 8 s/);
+    expect(stderr).toMatch(/clinic-3 has not applied version \d+ within 20 s/);
     expect(pids.map(isRunning)).toEqual([false, false, false]);
     expect(readdirSync(temporary)).toEqual([]);
   });

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
+import { appsReported } from './publishing.ts';
 import { type CtlRun, createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
 
 const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.url), 'utf8');
@@ -42,6 +43,7 @@ beforeAll(async () => {
     await clinic.ask('grove', 'join', invite);
     await clinic.ask('apps', 'apply', join(work, 'shop.yaml'));
   }
+  await appsReported(leader, ...clinics);
   await leader.ask('rollout', '--wait', '--all');
 });
 afterAll(() => place.clear());

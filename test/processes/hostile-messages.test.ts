@@ -277,9 +277,7 @@ describe('a payload that is not a valid successor', () => {
     const before = await statusOf(grove.member);
     const peer = await greet(endpoint, grove.member, hello());
     peer.send(versionLine(await forged({ created_at: '2126-01-01T00:00:00Z' })));
-    await expect
-      .poll(async () => (await statusOf(grove.leader)).current_seq, { timeout: 20_000 })
-      .toBe(before.current_seq + 1);
+    await expect.poll(async () => (await statusOf(grove.leader)).current_seq).toBe(before.current_seq + 1);
     await peer.close();
     await expectService(grove);
   });

@@ -31,6 +31,7 @@ it('a change is refused by their names; forced, the old member keeps its link an
     place.start('current'),
   ]);
   await formGrove(place, leader, old, standby, current);
+  await leader.ask('rollout', '--wait', '--all');
   const [oldLabel, standbyLabel, currentLabel] = ['member 0', 'member 1', 'member 2'];
 
   await leader.ask('grove', 'standby', 'add', standbyLabel);

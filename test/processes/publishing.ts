@@ -1,4 +1,6 @@
 /** Forming a grove of real nodes, and publishing to it. */
+import { expect } from 'vitest';
+import type { Rollout } from '../../src/operator/index.ts';
 import type { Daemon, Place } from './support.ts';
 
 /** Makes `leader` found a grove that the others join, and waits until a param has come to all. */
@@ -29,4 +31,13 @@ export async function publishTo(
       return params.some((param) => param.value === value) ? true : null;
     }, `the param on ${watch.client.fingerprint}`);
   }
+}
+
+/** Waits until the leader knows of one app that follows on each of these nodes. `rollout --wait` can end before it hears of a new app. */
+export async function appsReported(leader: Daemon, ...nodes: readonly Daemon[]): Promise<void> {
+  const following = async () => {
+    const { members } = (await leader.ask('grove', 'rollout')) as unknown as Rollout;
+    return members.filter(({ apps }) => apps?.followed === 1).map(({ fingerprint }) => fingerprint);
+  };
+  await expect.poll(following).toEqual(expect.arrayContaining(nodes.map(({ fingerprint }) => fingerprint)));
 }

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Rollout, TrialStatus } from '../../src/operator/index.ts';
 import { unpackReleased } from '../released/program.ts';
 import { Notes } from './apps-support.ts';
-import { formGrove } from './publishing.ts';
+import { appsReported, formGrove } from './publishing.ts';
 import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
 
 let place: Place;
@@ -74,8 +74,7 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
     installShop(two, 'two'),
     installShop(first, 'spare'),
   ]);
-  const followed = async () => (await rolloutOn(office)).members.filter(({ apps }) => apps?.followed === 1);
-  await expect.poll(followed, patiently).toHaveLength(3);
+  await appsReported(office, one, two, first);
 
   await first.stop();
   const shortly = ['--bake', '1s', '--promote', '--wait'];
@@ -114,6 +113,7 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
   two.process.kill('SIGCONT');
   await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking', bake_secs: 3_600 });
   expect(await office.ask('grove', 'trial', 'resume')).toMatchObject({ changes: [] });
+  await expect.poll(() => trialOn(spare), patiently).toMatchObject({ bake_secs: 3_600 });
   await office.stop('SIGKILL');
   await spare.ask('grove', 'take-over');
   expect(await trialOn(spare)).toMatchObject({
@@ -174,9 +174,7 @@ it('a member of version 0.2.0 takes part in a trial with waves, and needs no upg
   await office.ask('set', 'release', '1.5');
   await office.ask('set', 'key', '--kind', 'password', '--file', fileWith('key', 'the key of all'));
   const [atOld] = await Promise.all([installShop(old, 'old'), installShop(office, 'office')]);
-  await expect
-    .poll(async () => (await rolloutOn(office)).members.map(({ apps }) => apps?.followed), patiently)
-    .toEqual([1, 1]);
+  await appsReported(office, office, old);
   await office.ask('set', 'release', '1.6', '--try-on', '1', '--then', '100%', '--bake', '1h', '--promote');
   await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking' });
   expect([(await rolloutOn(office)).up_to_date, valuesIn(atOld, 'release').at(-1)]).toEqual([2, '1.6']);

@@ -4,7 +4,6 @@
  */
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
-import { noticesOf } from '../../actors/notice-board.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import type { Json, SignedPayload } from '../../src/protocol/index.ts';
 import { type Identity, loadIdentity } from '../../src/transport/index.ts';
@@ -55,8 +54,11 @@ export class PreparedGrove {
   /** Waits for the member's report first, because a trial treats a member that never reported as following every param. */
   async stop(name: string): Promise<void> {
     const { node, fingerprint } = this.named(name);
-    const reports = () => noticesOf(this.named('leader').node.system.supervisor.system).reports;
-    await vi.waitFor(() => expect(reports()?.known.get(fingerprint)).toBeDefined(), patience);
+    const seen = () =>
+      this.named('leader')
+        .node.control.rollout()
+        .members.find((member) => member.fingerprint === fingerprint);
+    await vi.waitFor(() => expect(seen()?.apps?.waiting).toBe(0), patience);
     await node.close();
   }
 

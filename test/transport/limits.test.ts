@@ -277,7 +277,7 @@ onBothCarriers('connections', (carrier) => {
       connection.close(0, '');
     }
     await expect
-      .poll(() => [server.stats(), client.stats()], { timeout: 10_000 })
+      .poll(() => [server.stats(), client.stats()])
       .toMatchObject([
         { connections: 1, handshakes: 0, timers: 1, connectionsByAlpn: { [alpn]: 1 } },
         { connections: 1, handshakes: 0, timers: 1 },
