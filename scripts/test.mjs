@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm test`: format and lint, types and rules at once, then build and tests. A failing step does not hide the
+ * `npm test`: the build, then lint, types and rules at once, then the tests. A failing step does not hide the
  * ones after it, but for the build, without which tests would run old code. The last line printed is
  * `N passed, M failed` (`, K skipped`): vitest's own counts, and one failure for every other step that
  * failed. `--fast` runs only the fast tests, as `npm run test:newest-node` does.
@@ -28,6 +28,8 @@ async function main(fastOnly) {
   let failedSteps = 0;
   let built = true;
   if (!fastOnly) {
+    // Some programs of the tests take their types from dist/.
+    built = step('build', join(root, 'scripts/build.mjs'), ['--if-stale']) === 0;
     const tsc = program('typescript', 'tsc');
     // Each thread of tsc works out the same types again, so three programs with one thread each end sooner.
     const passed = await Promise.all([
@@ -38,7 +40,6 @@ async function main(fastOnly) {
       check('rules', join(root, 'scripts/spec.mjs'), []),
     ]);
     failedSteps = passed.filter((hasPassed) => !hasPassed).length;
-    built = step('build', join(root, 'scripts/build.mjs'), ['--if-stale']) === 0;
   }
   const tests = built ? runTests(fastOnly) : { passed: 0, failed: 1, skipped: 0 };
   const failed = tests.failed + failedSteps;

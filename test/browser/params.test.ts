@@ -78,7 +78,7 @@ describe('the params', () => {
     expect(await seriousFindings(page)).toEqual([]);
     await button(page, 'Start the trial').click();
     await page.locator('[data-trial="baking"]').getByText('left of 5 min').waitFor();
-    expect(await wordsOf(page.locator('[data-level].tried'))).toEqual(['1.6 on trial 1 member']);
+    await expect.poll(() => wordsOf(page.locator('[data-level].tried'))).toEqual(['1.6 on trial 1 member']);
     expect(await seriousFindings(page)).toEqual([]);
 
     const waves = () => wordsOf(page.locator('.trial-waves li'));
@@ -97,7 +97,7 @@ describe('the params', () => {
     await page.locator('[data-trial]').getByRole('button', { name: 'Abort…' }).click();
     await button(page, 'Abort').click();
     await page.locator('[data-trial="aborted"]').waitFor();
-    expect(await page.locator('[data-level].tried').count()).toBe(0);
+    await expect.poll(() => page.locator('[data-level].tried').count()).toBe(0);
 
     // A restarted leader has forgotten the reports, which does not mean that the member has no app.
     await browser.closePages();

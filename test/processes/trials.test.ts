@@ -113,7 +113,8 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
   two.process.kill('SIGCONT');
   await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking', bake_secs: 3_600 });
   expect(await office.ask('grove', 'trial', 'resume')).toMatchObject({ changes: [] });
-  await expect.poll(() => trialOn(spare), patiently).toMatchObject({ bake_secs: 3_600 });
+  const { seq: newest } = await rolloutOn(office);
+  await expect.poll(() => spare.ask('grove', 'status'), patiently).toMatchObject({ current_seq: newest });
   await office.stop('SIGKILL');
   await spare.ask('grove', 'take-over');
   expect(await trialOn(spare)).toMatchObject({
