@@ -23,6 +23,6 @@ describe('the convergence view', () => {
     expect(await page.locator('.plot').getAttribute('aria-label')).toMatch(
       /^Plot of \d publishes\. Newest: number 5/,
     );
-    expect(await page.locator('.plot canvas').count()).toBe(1);
+    await expect.poll(() => page.locator('.plot canvas').count()).toBe(1);
   });
 });

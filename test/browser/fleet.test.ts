@@ -38,5 +38,5 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
   await line.getByText('not watched').waitFor();
-  expect(await line.textContent()).toContain('release=1.6');
+  await expect.poll(() => line.textContent()).toContain('release=1.6');
 });

@@ -84,7 +84,7 @@ describe('the members view', () => {
     await dialog.getByRole('button', { name: 'Revoke clinic-2' }).click();
     const revoked = await browser.open(member);
     await revoked.locator('.top .chip.bad', { hasText: /^revoked/ }).waitFor();
-    expect(await revoked.locator('main h2').first().textContent()).toBe('This node was revoked');
+    await expect.poll(() => revoked.locator('main h2').first().textContent()).toBe('This node was revoked');
     await goTo(page, 'members?state=revoked');
     await page.locator('[data-member="clinic-2"]').waitFor();
   });

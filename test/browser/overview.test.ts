@@ -31,7 +31,7 @@ describe('the overview', () => {
     await page.locator('button:focus', { hasText: 'Invite…' }).waitFor();
 
     await keys.press(page.getByRole('link', { name: 'Overview' }));
-    expect(await page.locator('.standing li').textContent()).toMatch(/^st Mary`s: invited/);
+    await expect.poll(() => page.locator('.standing li').textContent()).toMatch(/^st Mary`s: invited/);
     expect(await page.locator('main').textContent()).not.toContain('seedling-ctl');
     await keys.press(page.getByRole('button', { name: 'Show its invite…' }));
     const invite = await page.getByLabel('Invite', { exact: true }).inputValue();
@@ -66,10 +66,10 @@ describe('the overview', () => {
     await page.locator('.standing li', { hasText: 'shop: till failed' }).waitFor();
     await goTo(page, 'history');
     const strip = page.getByRole('region', { name: 'The newest version' });
-    expect(await strip.textContent()).toMatch(
-      /Version 4: 1 follows, 1 fails\s*shop: till failed .*on_change exited with 1/,
-    );
-    expect(await page.locator('.top .chip.bad').textContent()).toBe('1 fails');
+    await expect
+      .poll(() => strip.textContent())
+      .toMatch(/Version 4: 1 follows, 1 fails\s*shop: till failed .*on_change exited with 1/);
+    await expect.poll(() => page.locator('.top .chip.bad').textContent()).toBe('1 fails');
     await expect.poll(() => page.title()).toMatch(/1 fails · office · History/);
     await leader.ask('set', 'motd', 'later', '--wait');
     await strip.getByText('Version 5: 1 follows, 1 fails').waitFor();
