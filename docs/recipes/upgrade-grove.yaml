@@ -175,4 +175,6 @@ on_change:
   timeout_ms: 3600000
 confirm:
   command: [sh, -ec, '. /var/lib/grove-upgrade/wanted; is_installed']
+  # `--wait` on the leader allows a member this time, which must cover the download and the installation.
+  within: 1h
   every: 1m

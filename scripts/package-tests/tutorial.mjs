@@ -37,10 +37,7 @@ export async function tryTutorial(site, deb) {
   for (const file of ['fleet/web.yaml', 'fleet/settings.yaml']) await save(laptop, file, page.take(file));
   await next(laptop);
   const shown = page.take('on site-1 and site-2').trim();
-  const line = find(
-    new RegExp(shown.replace('join', '(?:grove )?join').replaceAll(/[A-Z_]{5,}/g, '.+')),
-    await next(office),
-  );
+  const line = find(new RegExp(shown.replaceAll(/[A-Z_]{5,}/g, '.+')), await next(office));
   for (const machine of sites) {
     assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
     await machine.type(line);
