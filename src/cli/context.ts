@@ -16,6 +16,8 @@ export interface CtlIo {
   readonly columns?: number | undefined;
   /** Ends `events --follow`, with exit code 0, and withdraws a change that still waits in the node. */
   readonly signal?: AbortSignal;
+  /** Aborted when nobody reads `stdout` any more. */
+  readonly readerGone?: AbortSignal;
 }
 
 /** The global options, which come before the command. */
@@ -39,6 +41,14 @@ export interface CommandContext {
   request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<AnswerFor<Name>>;
   /** No call resolves to this overload. It lets a function that answers any JSON implement `request`, as in 0.2.0. */
   request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<Json>;
+}
+
+// i[impl ctl.closed-pipe]
+/** For a command that runs until it is interrupted: losing the reader of its output interrupts it too. */
+export function endingWithReader(context: CommandContext): CommandContext {
+  const { io } = context;
+  const signal = AbortSignal.any([io.signal, io.readerGone].filter((one) => one !== undefined));
+  return { ...context, io: { ...io, signal } };
 }
 
 /** A method that the contract lacks takes and gives any JSON. */

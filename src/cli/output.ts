@@ -10,6 +10,7 @@ import {
   plainFingerprint,
 } from '../text/index.ts';
 import type { CtlError } from './exit.ts';
+import { withShortCommands } from './short-commands.ts';
 import { type TableRow, tableLines } from './table-layout.ts';
 
 /** Where text goes. */
@@ -24,6 +25,10 @@ export interface Output {
   result(value: Json): void;
   /** A line for a person. Not with --json. */
   line(text?: string): void;
+  /** See `showAdvice`. */
+  advice?(text: string): void;
+  /** See `showRecord`. */
+  record?(text: string): void;
   /** A remark on stderr for a person. Not with --json. */
   note(text: string): void;
   error(error: CtlError): void;
@@ -59,20 +64,36 @@ export function createOutput(options: {
   const { stdout, stderr, json, columns } = options;
   const style = createStyle(stdout.isTTY === true && !options.noColor);
   const errorStyle = createStyle(stderr.isTTY === true && !options.noColor);
+  const print = (sink: TextSink, text: string) => !json && sink.write(`${text}\n`);
+  const adviceFor = ({ isTTY }: TextSink, text: string) =>
+    fitColumns(isTTY === true ? withShortCommands(text) : text, columns);
   return {
     json,
     style: { ...style, columns },
     result: (value) => json && stdout.write(`${jsonText(value)}\n`),
-    line: (text = '') => !json && stdout.write(`${fitColumns(text, columns)}\n`),
-    note: (text) => !json && stderr.write(`${fitColumns(text, columns)}\n`),
+    line: (text = '') => print(stdout, fitColumns(text, columns)),
+    advice: (text) => print(stdout, adviceFor(stdout, text)),
+    record: (text) => print(stdout, stdout.isTTY === true ? fitColumns(text, columns) : text),
+    note: (text) => print(stderr, adviceFor(stderr, text)),
     error: ({ code, message, details }) => {
       const error = details === undefined ? { code, message } : { code, message, details };
       const text = json
         ? jsonText({ error })
-        : fitColumns(`${errorStyle.bad('error:')} ${lines(message)}`, columns);
+        : adviceFor(stderr, `${errorStyle.bad('error:')} ${lines(message)}`);
       stderr.write(`${text}\n`);
     },
   };
+}
+
+/** Prints a line that names commands, which a terminal gets in their short spelling. Not for values. */
+export function showAdvice({ line, advice = line }: Output, text: string): void {
+  advice(text);
+}
+
+// i[impl ctl.columns]
+/** Prints an event or a line of a log. Programs read those line by line, so only a terminal gets them broken. */
+export function showRecord({ line, record = line }: Output, text: string): void {
+  record(text);
 }
 
 /** The variable `COLUMNS`, or else the width of the terminal. A pipe has none. */

@@ -12,9 +12,11 @@ for (const name of ['SIGINT', 'SIGTERM'] as const) {
     setTimeout(() => process.exit(130), 1_000).unref();
   });
 }
-// A reader that closes the pipe early (`| head`) is no failure. Any other write error of stdout is one.
+// When the reader closes the pipe early (`| head`), the command goes on, so that its exit code still says how a change ended.
+// Any other write error of stdout is a failure.
+const readerGone = new AbortController();
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(exitCodes.done);
+  if (error.code === 'EPIPE') return readerGone.abort();
   process.stderr.write(`error: the answer cannot be written: ${error.message}\n`);
   process.exit(exitCodes.unreachable);
 });
@@ -29,6 +31,7 @@ process.exitCode = await runCtl(process.argv.slice(2), {
   env,
   columns: terminalColumns(env.COLUMNS, stdout.columns),
   signal: interrupted.signal,
+  readerGone: readerGone.signal,
 });
 // Standard input may still be open, and would keep the process.
 stdin.destroy();

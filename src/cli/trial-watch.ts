@@ -6,7 +6,15 @@ import { naturalOrder } from '../text/index.ts';
 import type { Shown, TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
-import { duration, memberTable, type Output, safe, sentenceCharactersMax, table } from './output.ts';
+import {
+  duration,
+  memberTable,
+  type Output,
+  safe,
+  sentenceCharactersMax,
+  showAdvice,
+  table,
+} from './output.ts';
 
 const lookEveryMs = 250;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
@@ -182,8 +190,8 @@ export function showTrial(
     : ['passed', 'promoted'].includes(state)
       ? good
       : strong;
-  output.line(paint(safe(text, sentenceCharactersMax)));
-  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
+  showAdvice(output, paint(safe(text, sentenceCharactersMax)));
+  if (next !== null) showAdvice(output, `  next: ${safe(next, sentenceCharactersMax)}`);
   const waveRows = waves.map((wave, index) => [
     `${index + 1}: ${wave.name}`,
     wave.state,

@@ -37,7 +37,7 @@ export function valueChange(
   ).split('\n');
   const shown = lines.slice(0, linesMax).map((line) => `    ${shownLine(line)}`);
   const more = lines.length - shown.length;
-  const rest = more > 0 ? [`    … ${count(more, 'more line')}: grove param get ${safe(name)}`] : [];
+  const rest = more > 0 ? [`    … ${count(more, 'more line')}: seedling-ctl get ${safe(name)}`] : [];
   return [`${from === null ? '+' : '~'} ${named}:`, ...shown, ...rest];
 }
 

@@ -2,8 +2,9 @@
  * Where a node listens when no setting says so. It begins on loopback, so that trying Grove opens no port to the network. Dials leave
  * from the listening socket, so such a node cannot reach another machine either. When it is told to join one, it moves to all addresses
  * of its machine. A file records that before the join, because a member that came back on loopback after a restart would be cut off.
+ * When the join fails, the node moves back and deletes the file.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
@@ -18,7 +19,12 @@ const explanation =
 export class DefaultListening {
   readonly #path: string;
   readonly #endpoint: Endpoint;
-  #moved: Promise<void> | null = null;
+  #isEverywhere = false;
+  /** The file is from a join that has not succeeded yet. */
+  #isProvisional = false;
+  /** The setting `join` makes the node ask again after a failure. */
+  #keepsAsking = false;
+  #lastStep: Promise<unknown> = Promise.resolve();
 
   constructor(dataDir: string, endpoint: Endpoint) {
     this.#path = join(dataDir, listenEverywhereFileName);
@@ -30,22 +36,50 @@ export class DefaultListening {
     if (existsSync(this.#path)) await this.#move();
   }
 
+  /** For the token of the setting `join`. Writes no file, because the setting is read at each start. Throws `ListenError`. */
+  async keepReaching(invite: Invite): Promise<void> {
+    this.#keepsAsking = !isOnLoopback(invite);
+    if (this.#keepsAsking) await this.#move();
+  }
+
   /** Listens where the members of the invite can be reached. Throws when the port is taken there, or the disk is full. */
-  async reach(invite: Invite): Promise<void> {
-    if (invitersOf(invite).every(({ address }) => isLoopback(address))) return;
-    await this.#move();
-    replaceFileDurably(this.#path, Buffer.from(explanation), 0o644);
+  reach(invite: Invite): Promise<void> {
+    return this.#inTurn(async () => {
+      if (isOnLoopback(invite) && !this.#keepsAsking) return;
+      this.#isProvisional ||= !existsSync(this.#path);
+      await this.#move();
+      replaceFileDurably(this.#path, Buffer.from(explanation), 0o644);
+    });
+  }
+
+  /** Called when no join is under way any more. Takes `reach` back, unless a join has succeeded. */
+  settle(hasJoined: () => boolean): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.#isProvisional) return;
+      this.#isProvisional = false;
+      if (hasJoined()) return;
+      rmSync(this.#path, { force: true });
+      if (!this.#isEverywhere || this.#keepsAsking) return;
+      await this.#endpoint.moveTo?.('127.0.0.1');
+      this.#isEverywhere = false;
+    });
   }
 
   async #move(): Promise<void> {
-    this.#moved ??= this.#endpoint.moveTo?.(hasIpv6() ? '[::]' : '0.0.0.0') ?? null;
-    try {
-      await this.#moved;
-    } catch (error) {
-      this.#moved = null;
-      throw error;
-    }
+    if (!this.#isEverywhere) await this.#endpoint.moveTo?.(hasIpv6() ? '[::]' : '0.0.0.0');
+    this.#isEverywhere = true;
   }
+
+  /** The endpoint makes one move at a time. */
+  #inTurn(step: () => Promise<void>): Promise<void> {
+    const done = this.#lastStep.then(step, step);
+    this.#lastStep = done;
+    return done;
+  }
+}
+
+function isOnLoopback(invite: Invite): boolean {
+  return invitersOf(invite).every(({ address }) => isLoopback(address));
 }
 
 function isLoopback(address: string): boolean {

@@ -191,7 +191,7 @@ async function listenByDefault(
   await listening.resume();
   const token = join === undefined || store.membership() !== null ? null : readToken(join);
   // `enrolNode` reports a token that cannot be read.
-  if (token?.ok) await listening.reach(token.value.invite);
+  if (token?.ok) await listening.keepReaching(token.value.invite);
   return listening;
 }
 
@@ -321,7 +321,7 @@ function assemble(
     signer,
     store,
     random: systemRandom,
-    reach: async (invite) => options.byDefault?.reach(invite),
+    listening: options.byDefault,
   });
   const control = instruments?.measure(plainControl) ?? plainControl;
   const keys = openKeys(dataDir, store, log);

@@ -161,7 +161,7 @@ export const settingsTable = {
   },
   join: {
     flag: '--join <token>',
-    help: 'become a member with what `grove token create` printed, or with the path of a file that holds it',
+    help: 'become a member with what `token create` printed, or with the path of a file that holds it',
     form: 'path',
     schema: z.string().superRefine((text, context) => {
       const token = isPath(text) ? null : decodeEnrolmentToken(text);

@@ -11,7 +11,7 @@ const program = '(?:sudo )?(?:seedling-ctl|seedlingd|grove-sim|systemctl|journal
 const commandLine = new RegExp(`^(?:[^\`]*[|&] | *)${program}`);
 const commandInText = `(?<=: | {2}|\\b(?:[Ss]ee|[Rr]un|use|with) )${program}(?:"[^"]*"|'[^']*'|(?![,;.] ).)*\\S?`;
 const blanksAndWord = new RegExp(`( *)(${commandInText}|(?:\`[^\`]*\`|[^ ])+)`, 'g');
-const copiedWhole = /[ /]|grove(?:token)?\d+:|^\W?[0-9a-f]{64}\W*$/;
+const copiedWhole = /[ /]|grove(?:token)?\d+:|\b[0-9a-f]{64}\b/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour begins with the escape character
 const colour = /\u001b\[\d+m/g;
 const colourOrCharacter = new RegExp(`${colour.source}|.`, 'gu');

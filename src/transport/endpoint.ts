@@ -150,7 +150,7 @@ class SharedEndpoint implements Endpoint {
     }
   }
 
-  async moveTo(wildcard: '0.0.0.0' | '[::]'): Promise<void> {
+  async moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void> {
     const [old, ...others] = this.#listening;
     assert(old !== undefined && others.length === 0, 'an endpoint that moves has one address');
     // The system binds no wildcard while another socket has its port.
@@ -158,7 +158,7 @@ class SharedEndpoint implements Endpoint {
     if (this.#closing !== null) return;
     this.#missing = this.#missing.filter(({ kind }) => kind !== 'port_taken');
     try {
-      this.#listening[0] = await this.#listen(parseListenAddress(`${wildcard}:${old.address.port}`));
+      this.#listening[0] = await this.#listen(parseListenAddress(`${host}:${old.address.port}`));
     } catch (error) {
       await this.#listen(old);
       throw error;

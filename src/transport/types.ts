@@ -142,10 +142,10 @@ export interface Endpoint {
   /** The HTTP proxy of dials over TCP. */
   readonly proxy?: string | undefined;
   /**
-   * Moves an endpoint with one address to a wildcard that covers it. The port and the open connections stay. Throws `ListenError`, and
+   * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open connections stay. Throws `ListenError`, and
    * then listens where it did.
    */
-  moveTo?(wildcard: '0.0.0.0' | '[::]'): Promise<void>;
+  moveTo?(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
   /** Exactly one of the handler's methods is called, once, unless cancelled first. Returns how to cancel. */
   dial(

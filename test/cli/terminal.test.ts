@@ -33,6 +33,14 @@ async function run(line: string, ...more: readonly string[]) {
   return { ...ended, text: ended.stdout + ended.stderr };
 }
 
+async function onTerminal(line: string): Promise<string> {
+  const ended = await ctl(['--data-dir', node.directory, ...line.split(' ')], {
+    columns: 80,
+    terminal: true,
+  });
+  return ended.stdout + ended.stderr;
+}
+
 /** Tokens, invites and paths may be longer than a line. */
 function tooWide(text: string): readonly string[] {
   return text
@@ -80,7 +88,6 @@ describe('on 80 columns', () => {
     'standby list',
     'undone',
     'audit',
-    'events',
     'version',
     'apps list',
     'apps show shop',
@@ -88,6 +95,15 @@ describe('on 80 columns', () => {
     'revert 2 --dry-run',
   ])('%s fits', async (line) => {
     await expectToFit(line);
+  });
+
+  // i[verify ctl.columns]
+  it('an event is one line in a pipe, and fits a terminal', async () => {
+    const { stdout } = await run('events');
+    expect(tooWide(stdout)).not.toEqual([]);
+    expect(stdout).not.toMatch(/^ /m);
+    const isFingerprint = (line: string) => /^ *\S*[0-9a-f]{64}\S*$/.test(line);
+    expect(tooWide(await onTerminal('events')).filter((line) => !isFingerprint(line))).toEqual([]);
   });
 
   it('the help of every command fits', async () => {
@@ -173,3 +189,13 @@ it.each([
 ])('--bake %s is repeated in words', async (time, line) => {
   expect(await expectToFit('set motd hi --try-on office --dry-run --bake', time)).toContain(line);
 });
+
+// i[verify ctl.short-advice]
+it.each(['status', 'rollout', 'trial', 'invite clinic-7', 'token withdraw 0123456789ab'])(
+  'the advice of %s has the word grove in a pipe, and not on a terminal',
+  async (line) => {
+    const longSpelling = /(?:`|seedling-ctl )grove /;
+    expect((await run(line)).text).toMatch(longSpelling);
+    expect(await onTerminal(line)).not.toMatch(longSpelling);
+  },
+);

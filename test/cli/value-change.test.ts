@@ -38,5 +38,5 @@ it('of a long line the place is shown where old and new part', () => {
 it('a new value of many lines is cut with a hint, and nothing in it reaches the terminal as a command', () => {
   const lines = valueChange('ca-bundle', null, ['\u001b[2J', ...certificate].join('\n'));
   expect(lines[1]).toBe('    +\\u{1b}[2J');
-  expect(lines.at(-1)).toMatch(/^ {4}… \d+ more lines: grove param get ca-bundle$/);
+  expect(lines.at(-1)).toMatch(/^ {4}… \d+ more lines: seedling-ctl get ca-bundle$/);
 });

@@ -1,7 +1,11 @@
 /** `join TOKEN` on a running node, and where a node listens that has no setting for it. */
+import { readdirSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { preparingJoins } from '../../src/daemon/control/prepare-joins.ts';
 import { DefaultListening } from '../../src/daemon/default-listening.ts';
+import type { AskingNode } from '../../src/daemon/enrol-node.ts';
 import { startNode } from '../../src/daemon/node.ts';
+import { type NodeControl, refuse } from '../../src/operator/index.ts';
 import { assert, inviteFromParts } from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
@@ -42,6 +46,46 @@ describe('a node without the setting listen', { timeout: 60_000 }, () => {
     assert(invite.ok, 'the invite is valid');
     return invite.value;
   }
+
+  // i[verify daemon.listen-default]
+  it.each([{ tcp: false }, { quic: false }])(
+    'moves back only while no join has succeeded: %j',
+    async (carriers) => {
+      const { path: dataDir, remove } = temporaryDirectory();
+      onTestFinished(remove);
+      const reload = async () => join(false);
+      const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...carriers, reload });
+      onTestFinished(node.close);
+      // The joins dial nobody, and need no token.
+      const answers: boolean[] = [];
+      const control = preparingJoins(
+        {
+          ...node.control,
+          execute: async () =>
+            answers.shift() ? { ok: true, value: {} } : refuse('not_found', 'nobody answers'),
+        },
+        { ...({} as AskingNode), listening: new DefaultListening(dataDir, node.endpoint) },
+      );
+      function join(succeeds: boolean): ReturnType<NodeControl['execute']> {
+        answers.push(succeeds);
+        return control.execute(
+          { type: 'join', invite: inviteAt('192.0.2.7:7891') },
+          { kind: 'node', id: node.fingerprint, display: 'test' },
+        );
+      }
+      const state = () => ({
+        isOnLoopback: node.endpoint.listening[0] === node.listening[0],
+        hasFile: readdirSync(dataDir).includes('listen-everywhere'),
+      });
+
+      // The operator's connection outlives both moves.
+      expect((await ctl(['--data-dir', dataDir, 'reload'])).stderr).toContain('nobody answers');
+      expect(state()).toEqual({ isOnLoopback: true, hasFile: false });
+      await Promise.all([join(false), join(true)]);
+      await join(false);
+      expect(state()).toEqual({ isOnLoopback: false, hasFile: true });
+    },
+  );
 
   // i[verify daemon.listen-default]
   it.each([{ tcp: false }, { quic: false }])(

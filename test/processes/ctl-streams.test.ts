@@ -1,8 +1,11 @@
 /** The exit code of the command line when its output or its home directory cannot be written. */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ctl } from '../cli/ctl.ts';
+import { startNode } from '../operator/fixture.ts';
 import { ctlProgram, startChild, within } from './support.ts';
 
 /** Linux' file that takes nothing: every write fails as on a full disk. */
@@ -34,6 +37,27 @@ describe.skipIf(process.platform !== 'linux')('a home where no directory can be 
       /^error: your own key \/proc\/.* set XDG_STATE_HOME to a directory/,
     );
   });
+});
+
+// i[verify ctl.closed-pipe]
+it('a closed pipe leaves the exit code of a wait as it is, and ends a stream of events', {
+  timeout: 60_000,
+}, async () => {
+  const node = await startNode();
+  onTestFinished(() => node.stop());
+  const at = ['--data-dir', node.directory];
+  await ctl([...at, 'init']);
+  await ctl([...at, 'invite', 'ab'.repeat(32), 'absent']);
+  const unread = async (...words: readonly string[]) => {
+    const child = spawn(process.execPath, [ctlProgram, ...at, ...words], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    onTestFinished(() => void child.kill());
+    child.stdout.destroy();
+    return (await once(child, 'exit'))[0];
+  };
+  expect(await unread('set', 'greeting', 'hi', '--on', 'absent', '--wait', '--timeout', '0.1')).toBe(4);
+  expect(await unread('events', '--follow', '--since', '')).toBe(0);
 });
 
 async function run(argv: readonly string[], broken: 'stdout' | 'stderr') {

@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { withShortCommands } from '../../src/cli/short-commands.ts';
 import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
@@ -158,7 +159,8 @@ describe('a lost leader is replaced', () => {
     const invite = /grove1:\S+/.exec(printed)?.[0] ?? '';
     words.INVITE = invite;
     // The page gives the line that the first command prints.
-    for (const command of move ?? []) expect(printed).toContain(command.replace('INVITE', invite));
+    for (const command of move ?? [])
+      expect(withShortCommands(printed)).toContain(command.replace('INVITE', invite));
     await follow(eight, move);
     await expectToFollow(seven, eight);
     await seven.ask('grove', 'param', 'set', 'greeting', 'haere mai');

@@ -46,7 +46,7 @@ interface ApplyOptions extends PublishOptions, SecretChoices {
 }
 
 const fileHelp = `
-The file is YAML or JSON, as grove export writes it:
+The file is YAML or JSON, as \`export\` writes it:
   set:
     greeting: kia ora
     site-certificate: { kind: multiline, file: site.crt }

@@ -12,7 +12,7 @@ import { describeProblems } from '../../text/yaml/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, showWarnings, table } from '../output.ts';
+import { type Output, safe, showRecord, showWarnings, table } from '../output.ts';
 import { inputName } from '../read-input.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
@@ -289,7 +289,8 @@ interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][numbe
 export function showOperation(output: Output, operation: ShownOperation): void {
   const { started_at, kind, reason, state, detail, output: printed = null, checks = [] } = operation;
   const print = (text: string | null, indent: string) => {
-    for (const line of text?.replace(/\n$/, '').split('\n') ?? []) output.line(indent + safe(line, 4_096));
+    for (const line of text?.replace(/\n$/, '').split('\n') ?? [])
+      showRecord(output, indent + safe(line, 4_096));
   };
   const remark = detail === null ? '' : `: ${safe(detail, 512)}`;
   output.line(`${started_at} ${reason === 'prepare' || reason === 'undo' ? reason : kind} ${state}${remark}`);

@@ -9,7 +9,7 @@ import { nodeFindings } from '../doctor/node-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
-import { count, type Output, safe } from '../output.ts';
+import { count, type Output, safe, showAdvice } from '../output.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
 import { askRolloutIfKnown } from './rollout.ts';
 
@@ -53,10 +53,12 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
   }
 }
 
-function show({ line, style }: Output, { check, state, message, next }: Finding): void {
+function show(output: Output, { check, state, message, next }: Finding): void {
+  const { style } = output;
   const mark = { good: style.good('✓'), advice: style.strong('•'), bad: style.bad('✗') }[state];
-  line(`${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
-  if (next !== null) line(`  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
+  showAdvice(output, `${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
+  if (next !== null)
+    showAdvice(output, `  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
 }
 
 /** The longest name of a check. */

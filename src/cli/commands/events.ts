@@ -6,10 +6,10 @@ import {
   OperatorError,
   type OperatorFailure,
 } from '../../operator/index.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, endingWithReader } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe } from '../output.ts';
+import { type Output, safe, showRecord } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 
 /** The id before the first stored event. */
@@ -37,7 +37,9 @@ export function addEventsCommands(program: Command, run: Run): void {
       'after',
       example('seedling-ctl events', 'seedling-ctl events --follow --since 0mh3k2x9a0001'),
     )
-    .action(run(events));
+    .action(
+      run((context: CommandContext, options: EventsOptions) => events(endingWithReader(context), options)),
+    );
 }
 
 // i[impl ctl.events-since]
@@ -151,7 +153,8 @@ function show(output: Output, event: EventLine): void {
   const who = asked === null ? '' : ` by ${safe(String(asked))}`;
   const when = typeof timestamp === 'string' ? safe(timestamp, 32) : '-'.padEnd(20);
   const what = Object.entries(data).map(([name, value]) => `${safe(name)}=${safe(plain(value))}`);
-  output.line(
+  showRecord(
+    output,
     `${output.style.dim(when)}  ${output.style.strong(safe(type))}  ${what.join(' ')}${who}`.trimEnd(),
   );
 }

@@ -9,7 +9,7 @@ import { type VersionName, versionName } from '../version-name.ts';
 export function addExportCommand(grove: Command, run: Run): void {
   grove
     .command('export')
-    .description('print the groups and values, without secrets, as a file that grove apply reads')
+    .description('print the groups and values, without secrets, as a file that `apply` reads')
     .addOption(
       new Option(
         '--seq <n>',

@@ -16,7 +16,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, fields, named, safe, short, showNotes, table } from '../output.ts';
+import { count, fields, named, safe, short, showAdvice, showNotes, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { showMember } from './fleet.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
@@ -177,7 +177,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
   grove
     .command('accept-jump')
     .description("accept a version that waits because it is far ahead; ask the leader's operator first")
-    .argument('<version>', 'as grove status names it', wholeNumber)
+    .argument('<version>', 'as `status` names it', wholeNumber)
     .addHelpText('after', example('seedling-ctl accept-jump 1048577'))
     .action(run(acceptJump));
 }
@@ -189,10 +189,10 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.result(answer);
   if (output.json) return;
   output.line(`this node leads grove ${safe(answer.grove_id)}`);
-  output.line('next: seedling-ctl grove invite FINGERPRINT LABEL');
+  showAdvice(output, 'next: seedling-ctl grove invite FINGERPRINT LABEL');
   output.line('keep these away from this machine, so that the grove outlives it:');
   output.line('  a backup, made again after changes:\n    seedling-ctl backup FILE --passphrase-file FILE');
-  output.line('  the recovery key, made once:\n    seedling-ctl grove recovery-key create FILE');
+  showAdvice(output, '  the recovery key, made once:\n    seedling-ctl grove recovery-key create FILE');
   await warnIfUnreachable(context);
 }
 
@@ -270,7 +270,7 @@ async function addPeerAddress(
   output.result(added);
   if (output.json) return;
   output.line(`${short(added.fingerprint)} can be reached at ${safe(added.address, 300)}`);
-  output.line('it is dialled there now, unless it is linked: see seedling-ctl grove peers');
+  showAdvice(output, 'it is dialled there now, unless it is linked: see seedling-ctl grove peers');
 }
 
 interface LabelOptions extends ChangeOptions {
@@ -312,7 +312,7 @@ async function inviteMember(
   const invitedAgain = 'it comes back by itself; if it left the grove meanwhile, run on it:';
   const newNode = label === undefined ? invitedAgain : 'on the new node run:';
   output.line(already_member ? 'if it has not joined yet, run on it:' : newNode);
-  output.line(`  seedling-ctl grove join ${safe(invite, 16_384)}`);
+  showAdvice(output, `  seedling-ctl grove join ${safe(invite, 16_384)}`);
   if (at !== undefined) output.line(`this node dials ${safe(at, 300)} every 10 s for an hour`);
   await warnIfUnreachable(context);
 }

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { packageVersion } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, endingWithReader } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { safe } from '../output.ts';
@@ -15,11 +15,15 @@ export function addPageCommand(program: Command, run: Run): void {
     .description("serve the node's page on this machine, with the rights of your key, until Ctrl-C")
     .option('--port <port>', 'listen on this port of 127.0.0.1 (default: any free one)', portNumber)
     .addHelpText('after', example('seedling-ctl page', 'seedling-ctl --host 192.0.2.7:7891 page'))
-    .action(run(page));
+    .action(run((context: CommandContext, options: PageOptions) => page(endingWithReader(context), options)));
+}
+
+interface PageOptions {
+  readonly port?: number;
 }
 
 // w[impl ctl.page]
-async function page(context: CommandContext, { port = 0 }: { readonly port?: number }): Promise<void> {
+async function page(context: CommandContext, { port = 0 }: PageOptions): Promise<void> {
   const { io, output } = context;
   let end: (failure: Error | null) => void = () => {};
   const ended = new Promise<Error | null>((resolve) => {

@@ -17,6 +17,7 @@ import {
   memberTable,
   type Output,
   safe,
+  showAdvice,
   showNotes,
   showWarnings,
   withWarnings,
@@ -99,8 +100,8 @@ export function showSentences(
   for (const { text, next = null, mood } of groupedSentences(sentences, members)) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
-    output.line(paint(safe(text, 2_000)));
-    if (next !== null) output.line(`  next: ${safe(next, 2_000)}`);
+    showAdvice(output, paint(safe(text, 2_000)));
+    if (next !== null) showAdvice(output, `  next: ${safe(next, 2_000)}`);
   }
 }
 
@@ -337,7 +338,10 @@ export async function finishPublish(
     );
   }
   if (trial !== null)
-    output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`);
+    showAdvice(
+      output,
+      `trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`,
+    );
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showSentences(output, ended.answer);

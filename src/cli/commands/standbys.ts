@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { safe, short, showNotes, table } from '../output.ts';
+import { safe, short, showAdvice, showNotes, table } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
@@ -54,7 +54,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   output.result(answer);
   if (output.json) return;
   output.line(`${safe(member)} may take over: version ${answer.seq}`);
-  output.line('if this machine is lost, run there: seedling-ctl grove take-over');
+  showAdvice(output, 'if this machine is lost, run there: seedling-ctl grove take-over');
   showNotes(output, answer.notes ?? []);
 }
 

@@ -4,7 +4,7 @@ import { expiresSecondsMax } from '../../operator/index.ts';
 import { joinLine } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, short, showNotes, table } from '../output.ts';
+import { count, safe, short, showAdvice, showNotes, table } from '../output.ts';
 import { readSignerKeys } from '../signed-files.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
@@ -106,7 +106,8 @@ async function list({ request, output }: CommandContext): Promise<void> {
   const tokens = await request('/grove/token/list');
   output.result(tokens);
   if (output.json) return;
-  if (tokens.length === 0) return output.line('no tokens: `seedling-ctl grove token create` makes one');
+  if (tokens.length === 0)
+    return showAdvice(output, 'no tokens: `seedling-ctl grove token create` makes one');
   const ifGrouped = (cell: string) => (tokens.some(({ groups = [] }) => groups.length > 0) ? [cell] : []);
   const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups = [] }) => [
     id,

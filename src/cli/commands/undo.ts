@@ -42,11 +42,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
   const revert = grove
     .command('revert')
     .description('put params back to what they were at a version, in one publish (leader only)')
-    .argument(
-      '<version>',
-      'its number, or the hash of a set-aside one, as grove history shows them',
-      versionName,
-    )
+    .argument('<version>', 'its number, or the hash of a set-aside one, as `history` shows them', versionName)
     .argument('[param...]', 'only these (default: all; params that came later are unset)')
     .option('--groups', 'put back the lists of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
@@ -70,7 +66,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .description(
       'accept that the changes of a version stay undone, and that its revoked members are back (leader only)',
     )
-    .argument('<hash>', 'of the version, as grove status shows it')
+    .argument('<hash>', 'of the version, as `status` shows it')
     .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
     .action(run(dismiss));
 }

@@ -1,20 +1,23 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
 import { type GroveCommand, type NodeControl, refuse } from '../../operator/index.ts';
 import type { Invite } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { DefaultListening } from '../default-listening.ts';
 import { type AskingNode, askWithToken } from '../enrol-node.ts';
 
 type Join = Extract<GroveCommand, { type: 'join' }>;
 
 interface JoiningNode extends AskingNode {
-  /** Rejects with the reason when the node cannot listen where the invite's members are reached. */
-  reach(invite: Invite): Promise<void>;
+  /** Null when a setting says where the node listens. */
+  readonly listening: DefaultListening | null;
 }
 
 // i[impl grove.join-token]
 export function preparingJoins(control: NodeControl, node: JoiningNode): NodeControl {
   /** How to withdraw each join that is being prepared, by request id. */
   const withdrawals = new Map<string | undefined, () => void>();
+  /** Joins that overlap share one move of the listening address, so the last of them settles it. */
+  let overlapping: { count: number; succeeded: boolean; readonly groveBefore: string | null } | null = null;
 
   async function inviteFor({ invite, secret, instead }: Join): Promise<Verdict<Invite, Refusal>> {
     const status = control.status();
@@ -22,7 +25,7 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     // The supervisor refuses a member of another grove, which must not open a port or use up the token.
     if (!isNewcomer && status.grove_id !== invite.grove_id) return { ok: true, value: invite };
     try {
-      await node.reach(invite);
+      await node.listening?.reach(invite);
     } catch (error) {
       return refuse('requirements_invalid', error instanceof Error ? error.message : String(error));
     }
@@ -44,13 +47,36 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     }).finally(() => withdrawals.delete(join.requestId));
   }
 
+  function currentGrove(): string | null {
+    const status = control.status();
+    return status.is_member ? status.grove_id : null;
+  }
+
+  async function join(command: Join, actor: RequestActor): ReturnType<NodeControl['execute']> {
+    overlapping ??= { count: 0, succeeded: false, groveBefore: currentGrove() };
+    const joins = overlapping;
+    joins.count += 1;
+    try {
+      const invite = await inviteUnlessWithdrawn(command);
+      const answer = invite.ok ? await control.execute({ ...command, invite: invite.value }, actor) : invite;
+      joins.succeeded ||= answer.ok;
+      return answer;
+    } finally {
+      joins.count -= 1;
+      if (joins.count === 0) {
+        overlapping = null;
+        // A node that is in a new grove must not be cut off from it, whatever the join answered.
+        await node.listening?.settle(
+          () => joins.succeeded || ![null, joins.groveBefore].includes(currentGrove()),
+        );
+      }
+    }
+  }
+
   return {
     ...control,
     execute: (command, actor) => {
-      if (command.type === 'join')
-        return inviteUnlessWithdrawn(command).then((invite) =>
-          invite.ok ? control.execute({ ...command, invite: invite.value }, actor) : invite,
-        );
+      if (command.type === 'join') return join(command, actor);
       const withdraw = command.type === 'withdraw' ? withdrawals.get(command.requestId) : undefined;
       if (withdraw === undefined) return control.execute(command, actor);
       withdraw();
