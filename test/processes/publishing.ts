@@ -1,7 +1,7 @@
 /** Forming a grove of real nodes, and publishing to it. */
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { Rollout } from '../../src/operator/index.ts';
-import type { Daemon, Place } from './support.ts';
+import { type Daemon, deadlineMs, type Place } from './support.ts';
 
 /** Makes `leader` found a grove that the others join, and waits until a param has come to all. */
 export async function formGrove(place: Place, leader: Daemon, ...others: readonly Daemon[]): Promise<void> {
@@ -39,5 +39,7 @@ export async function appsReported(leader: Daemon, ...nodes: readonly Daemon[]):
     const { members } = (await leader.ask('grove', 'rollout')) as unknown as Rollout;
     return members.filter(({ apps }) => apps?.followed === 1).map(({ fingerprint }) => fingerprint);
   };
-  await expect.poll(following).toEqual(expect.arrayContaining(nodes.map(({ fingerprint }) => fingerprint)));
+  const all = expect.arrayContaining(nodes.map(({ fingerprint }) => fingerprint));
+  // `expect.poll` cannot run in `beforeAll`.
+  await vi.waitFor(async () => expect(await following()).toEqual(all), deadlineMs);
 }
