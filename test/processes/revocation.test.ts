@@ -1,6 +1,6 @@
 /** A removed member: how it learns of the removal, what it keeps, and that every member refuses it. */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { isLongRun } from '../long-run.ts';
 import { askUntil, createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
@@ -39,6 +39,15 @@ describe('a member that is revoked', () => {
     // Only a peer that is known to hold the number before is sent the proof.
     const { client } = await a.follow();
     await askUntil(client, '/grove/peers', (peers) => (allHold(peers, 4) ? true : null), 'the answers');
+    // Dials that crossed leave a second link for a moment, which ends with a reason of its own.
+    for (const daemon of [a, b, c]) {
+      const watch = await daemon.follow();
+      const settled = async () =>
+        expect(await watch.client.request('/server/debug', { seconds: 0 })).toMatchObject({
+          value: { counters: { links: 2 } },
+        });
+      await vi.waitFor(settled, { timeout: 40_000, interval: 200 });
+    }
   });
   afterEach(() => place.clear());
 
