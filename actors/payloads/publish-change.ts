@@ -101,7 +101,10 @@ export function publishChange(needs: PublishNeeds) {
           revokesUs: false,
           replacesSameSeq: false,
           audit,
-          notes: { ...notes.value, ...trialNotesAfter(ports, request, before?.payload ?? null, payload) },
+          notes: {
+            ...notes.value,
+            ...trialNotesAfter(ports, request, before?.payload ?? null, payload, needs.reportOf),
+          },
           message: change.kind === 'found' ? undefined : change.message,
         });
         return {

@@ -3,20 +3,25 @@ import type { PublishRequest } from '../../machines/publisher-machine.ts';
 import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   allValues,
+  detailsOf,
   differenceOf,
   digestedValues,
   type FailedValue,
   isSameFailure,
   isSealed,
+  type KnownReport,
+  listedAppsOf,
   nextTrialNotes,
   noTrialNotes,
+  type TesterReason,
   utf8Bytes,
 } from '../../src/protocol/index.ts';
-import type { Payload, Value } from '../../src/protocol/types.ts';
+import type { Payload, Trial, Value } from '../../src/protocol/types.ts';
 import { secretText } from '../apps/grove-value.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { notesIn } from '../stored-notes.ts';
 
+type ReportOf = (fingerprint: string) => KnownReport | undefined;
 type MemoryPorts = Pick<GrovePorts, 'store' | 'signer'>;
 
 /** The notes that change in the transaction of `after`. */
@@ -25,11 +30,30 @@ export function trialNotesAfter(
   { change }: PublishRequest,
   before: Payload | null,
   after: Payload,
+  reportOf: ReportOf = () => undefined,
 ): GroveNotes {
   if (change.kind === 'found' || before === null || (before.trial ?? after.trial) === undefined) return {};
   const publish = { change, before, after, digestOf: digestIn(ports, before) };
   const trials = nextTrialNotes(notesIn(ports.store).trials ?? noTrialNotes, publish);
-  return trials === null ? {} : { trials };
+  if (trials === null) return {};
+  const hasFailed = change.kind === 'trial' && change.failed !== undefined;
+  return {
+    trials: hasFailed && before.trial ? { ...trials, reasons: reasonsIn(before.trial, reportOf) } : trials,
+  };
+}
+
+const reasonsMax = 3;
+
+// i[impl fleet.output]
+function reasonsIn({ id, members }: Trial, reportOf: ReportOf): readonly TesterReason[] {
+  const reasons = members.flatMap((fingerprint) => {
+    const report = reportOf(fingerprint)?.report;
+    const app = report && detailsOf(report).trial?.trouble?.app;
+    if (report === undefined || app === undefined) return [];
+    const sealedReason = listedAppsOf(report)?.apps.find((one) => one.app === app)?.sealedReason;
+    return sealedReason === undefined ? [] : [{ trial: id, fingerprint, app, sealedReason }];
+  });
+  return reasons.slice(0, reasonsMax);
 }
 
 // g[impl trial.remembered]

@@ -14,6 +14,7 @@ import {
   sentenceCharactersMax,
   showAdvice,
   table,
+  terminalText,
 } from './output.ts';
 
 const lookEveryMs = 250;
@@ -179,10 +180,12 @@ export function showTrial(
     next,
     members,
     waves = [],
+    outputs = [],
   }: Shown<
     Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
     'state' | 'text' | 'next' | 'members' | 'label'
-  >,
+  > &
+    Pick<TrialAnswer, 'outputs'>,
 ): void {
   const { good, bad, strong } = output.style;
   const paint = ['aborted', 'paused'].includes(state)
@@ -192,6 +195,10 @@ export function showTrial(
       : strong;
   showAdvice(output, paint(safe(text, sentenceCharactersMax)));
   if (next !== null) showAdvice(output, `  next: ${safe(next, sentenceCharactersMax)}`);
+  for (const { label, app, output: printed } of outputs) {
+    output.line(`  ${safe(app)} on ${safe(label)}:`);
+    for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);
+  }
   const waveRows = waves.map((wave, index) => [
     `${index + 1}: ${wave.name}`,
     wave.state,

@@ -49,12 +49,20 @@ export interface TrialStatus extends NextSteps {
   readonly failing_otherwise?: readonly string[];
   /** After an abort: names the members that have no earlier value to go back to. `text` ends with it too. */
   readonly note?: string;
+  /** After a failure: the end of the failed commands' output, with `tell_leader`. Never for a key with the role `read`. */
+  readonly outputs?: readonly {
+    readonly fingerprint: string;
+    readonly label: string;
+    readonly app: string;
+    readonly output: string;
+  }[];
 }
 
 /** The optional methods are those that a control written for 0.2.0 lacks. Its trials have one wave, and it remembers no failures. */
 export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
   trial(id?: number): Promise<Verdict<TrialStatus | null, Refusal>>;
+  trialOutputs?(trial: TrialStatus): NonNullable<TrialStatus['outputs']>;
   /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
   firstWave?(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */

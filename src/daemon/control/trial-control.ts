@@ -5,7 +5,7 @@ import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../p
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { chooseTrialMembers } from './trial-members.ts';
-import { trialStatusOf } from './trial-view.ts';
+import { outputsOfTrial, trialStatusOf } from './trial-view.ts';
 
 export function createTrialControl(parts: ControlSources): Required<TrialControl> {
   const { system, store, clock } = parts;
@@ -14,6 +14,7 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
   let disowned: number | null = null;
   return {
     trial: (id) => trialStatusOf(parts, id),
+    trialOutputs: (trial) => outputsOfTrial(parts, trial),
     firstWave: (before, after, wanted) =>
       firstWave({ members: members(), payload: before, changed: changedPlaces(before, after) }, wanted),
     nextWave: (wave) => {

@@ -205,6 +205,19 @@ function endedIn(
   return null;
 }
 
+// i[impl fleet.output]
+/** What the commands printed whose failure aborted the trial. */
+export function outputsOfTrial(
+  { store, system }: TrialSources,
+  { id, members }: TrialStatus,
+): NonNullable<TrialStatus['outputs']> {
+  return (notesIn(store).trials?.reasons ?? []).flatMap(({ trial, fingerprint, ...listed }) => {
+    const label = members.find((member) => member.fingerprint === fingerprint)?.label;
+    const output = trial === id ? system.reporter.openReason(fingerprint, listed) : null;
+    return label === undefined || output === null ? [] : [{ fingerprint, label, app: listed.app, output }];
+  });
+}
+
 function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): TrialStatus {
   const { payload, trial, entry, isPromoted } = ended;
   const isByItself = entry.actor?.kind === 'node';

@@ -12,13 +12,15 @@ import { publishChange } from './publish.ts';
 import type { Published } from './types.ts';
 
 export async function readTrial(
-  call: Pick<Caller, 'control'>,
+  call: Pick<Caller, 'control' | 'role'>,
   { id }: { readonly id?: number | undefined } = {},
 ): Promise<Verdict<{ readonly trial: TrialStatus | null }, Refusal>> {
   const status = await call.control.trial(id);
-  return status.ok
-    ? { ok: true, value: { trial: status.value } }
-    : { ok: false, reason: namingTheLeader(call, status.reason) };
+  if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
+  const trial = status.value;
+  if (trial?.state !== 'aborted' || call.role === 'read') return { ok: true, value: { trial } };
+  const outputs = call.control.trialOutputs?.(trial) ?? [];
+  return { ok: true, value: { trial: outputs.length === 0 ? trial : { ...trial, outputs } } };
 }
 
 const outcomes = { promote: 'promoted', abort: 'aborted', resume: null, widen: null } as const;

@@ -12,6 +12,15 @@ export interface TrialNotes {
   readonly plan: KeptPlan | null;
   /** Oldest first. */
   readonly failed: readonly FailedValue[];
+  /** Why members failed in the last aborted trial. After the abort they are well again, and their reports no longer say it. */
+  readonly reasons?: readonly TesterReason[];
+}
+
+export interface TesterReason {
+  readonly trial: number;
+  readonly fingerprint: string;
+  readonly app: string;
+  readonly sealedReason: string;
 }
 
 export interface KeptPlan {

@@ -2,10 +2,14 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { trialName } from '../../../machines/index.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import type { ControlSources } from '../../../src/daemon/control/control-sources.ts';
 import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
+import { createTrialControl } from '../../../src/daemon/control/trial-control.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
+import type { NodeControl } from '../../../src/operator/index.ts';
 import { settingsOf, type TrialStatus } from '../../../src/operator/index.ts';
+import { readTrial } from '../../../src/operator/settings/trial.ts';
 import { createPureSigner } from '../../../src/protocol/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
@@ -884,4 +888,18 @@ describe('ports that were written for 0.2.0', () => {
       reason: { message: expect.stringContaining('cannot widen') },
     });
   });
+});
+
+// i[verify fleet.output]
+it('an aborted trial keeps the output that made it fail, for every role but read', async () => {
+  const before = one.hooks.manner;
+  one.hooks.manner = (run) => ({ ...before(run), output: 'no such release' });
+  await install(shop({ tell_leader: true }), [one]);
+  await tryRelease('confirm');
+  grove.advance(2 * bakeMs);
+  const control = createTrialControl(partsOf(leader) as unknown as ControlSources) as unknown as NodeControl;
+  const asked = (role: 'read' | 'publish') => until(grove, readTrial({ control, role }));
+  const outputs = [{ app: 'shop', fingerprint: one.fingerprint, output: 'no such release' }];
+  expect(await asked('publish')).toMatchObject({ value: { trial: { state: 'aborted', outputs } } });
+  expect(JSON.stringify(await asked('read'))).not.toContain('no such release');
 });

@@ -1,4 +1,5 @@
 /** The trial that runs, or that has just ended: its change, its members, its bake time, and what the operator can do. */
+import '../styles/fleet.css';
 import '../styles/trial.css';
 import { useState } from 'preact/hooks';
 import { naturalOrder } from '../../../text/index.ts';
@@ -101,6 +102,9 @@ function Trial({ trial, canAct }: { readonly trial: TrialStatus; readonly canAct
         )}
       </header>
       <p class="wrap">{trial.text}</p>
+      {trial.outputs?.map(({ fingerprint, label, app, output }) => (
+        <pre key={fingerprint} class="app-output">{`${app} on ${label}:\n${output}`}</pre>
+      ))}
       {trial.waves !== undefined && <Waves waves={trial.waves} tone={tone} />}
       {step >= 0 && <Steps trial={trial} step={step} />}
       <div class="trial-parts">
