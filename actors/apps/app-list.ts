@@ -22,7 +22,7 @@ export interface RefusedFile {
   readonly reason: string | null;
 }
 
-/** What the store does not know of the apps. */
+/** The facts about apps that come from the running node, not from the store. */
 export interface LiveApps {
   /** Of the payload in force. */
   readonly seq: number;

@@ -62,7 +62,7 @@ export type UnhealthyApp = Extract<CheckedHealth, { is: 'unhealthy' }> & { reado
 const failuresMax = 3;
 /** After a start all checks are due together. */
 const runningMax = 8;
-/** How soon an app is looked at again that could not be checked. */
+/** The delay before the next attempt, when an app's health check could not be run. */
 const postponedMs = 10_000;
 
 // g[impl report.health]
@@ -135,7 +135,7 @@ export class RoutineChecks {
     return watched;
   }
 
-  /** Begins or ends the watch, as the definition says now. Returns the interval of a watched app, whose next check is due at once. */
+  /** Starts or stops an app's routine checks, according to `confirm.every`. Returns the interval of a watched app, whose next check is due at once. */
   #reread(app: string): number | undefined {
     const { apps } = this.#parts.ports.store;
     const row = apps.app(app);

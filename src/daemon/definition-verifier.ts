@@ -14,7 +14,7 @@ export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: strin
     hasSigners: () => hasSigners,
     offer: (offer, done) =>
       ask(offer, (answer) => {
-        // The system may have no watch left for the list.
+        // Read the list of signers again: the system may have run out of file watches.
         hasSigners = listsSigners(signersPath);
         done(answerOf(offer, answer));
         return null;

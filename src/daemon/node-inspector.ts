@@ -92,7 +92,7 @@ export async function loadInspector(wanted: {
   };
 }
 
-/** The feeds of `seedling-ctl page`, which every node serves. Their code is loaded with the first one. */
+/** The feeds of `seedling-ctl page`, which every node serves. Their code is loaded when the first feed opens. */
 export function offerFeeds(parts: () => InspectedParts, inspectorHub: () => FeedHub | null) {
   let feeds: OperatorFeeds | null = null;
   let isClosed = false;

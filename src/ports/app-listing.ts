@@ -13,7 +13,7 @@ export type CheckedHealth =
 
 export interface ListingRow {
   readonly app: string;
-  /** The version whose values the app was last given; null when it got none of the grove. */
+  /** The version whose values the app was last given; null when the app got no value from the grove. */
   readonly runsSeq: number | null;
   /** The newest version from which the app has taken a value, which it may not run yet. */
   readonly takenSeq: number | null;

@@ -168,7 +168,7 @@ export interface Payload extends Succession, Levels {
   readonly retries?: readonly Retry[];
 }
 
-/** Which failures members are asked to try again. Without a field: all of them. */
+/** Which failures members are asked to try again. An empty scope means all failures. */
 export type RetryScope = {
   readonly app?: string;
   /** The name of a group or the fingerprint of a member. */

@@ -75,7 +75,7 @@ export function flatSettings({ entries, problems: found, warnings }: FlatFile): 
   };
 }
 
-/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be no name. */
+/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be invalid. */
 export function paramNameOf(written: string): string {
   if (isName(written) && /[a-z]/.test(written)) return written;
   const name = written

@@ -65,7 +65,7 @@ type AppReads =
   | 'followingCount'
   | 'followingApps';
 
-/** The answer to an offer holds only for the app as it was then. */
+/** The stored answer to an offer becomes stale when the app changes. */
 const forgetOfferSql = 'DELETE FROM app_offers WHERE app_name = ?';
 
 // g[impl apps.store]

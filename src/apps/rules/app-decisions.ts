@@ -172,7 +172,7 @@ function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
     run,
     triedParams,
     ...((run === 'change' || run === 'prepare') && waitOf(app, occasion)),
-    // The failure of the definition before says nothing about this one.
+    // A new definition does not inherit the failure of the previous definition.
     ...(bringsDefinition && { failure: null }),
   };
   if (told) return { ...taken, phase: phase.is === 'baking' ? phase : settledPhase };

@@ -90,7 +90,7 @@ function stateOf({ state, health }: ListedApp, { verdict }: JudgedMember): Fleet
   return state === 'waiting' || health === 'unchecked' ? 'waiting' : health;
 }
 
-/** For an app whose trouble the report has no room for, or that has none. */
+/** The default reason for each state, used when the report lists no trouble for the app. */
 const plainReasons: { readonly [State in FleetState]: string | null } = {
   refused: 'its definition was refused',
   failing: 'it does not take the newest values',

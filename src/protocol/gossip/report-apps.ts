@@ -32,7 +32,7 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
-  /** The first twelve digits of the digest of the signed definition that runs. Absent when that is the assigned one. */
+  /** The first twelve digits of the digest of the signed definition that runs. Absent when the assigned definition runs. */
   readonly digest?: string;
   /** Why the app fails, for `openReason`. */
   readonly sealedReason?: string;
@@ -50,7 +50,7 @@ export interface ListedApps {
   readonly addresses?: readonly string[];
 }
 
-/** What a node has to say, with the version of its report. */
+/** This node's list of apps, with the version of its report. */
 export type OwnApps = ListedApps & { readonly seq: number };
 
 /** More entries than this never fit a report. */

@@ -27,7 +27,7 @@ export interface SignedApp {
   readonly text: string;
   /** As `ssh-keygen -Y sign` writes it. */
   readonly signature: string;
-  /** SHA-256 of `text` in hex. It leaves out the signature, so signing again keeps it. */
+  /** SHA-256 of `text` in hex. The signature is not hashed, so signing again keeps the digest. */
   readonly digest: string;
   /** The fingerprint of the key in the signature, as `ssh-keygen -l` prints it: `SHA256:…`. */
   readonly signer: string;
@@ -122,7 +122,7 @@ export function readSignerKey(line: string): Verdict<SignerKey, string> {
 
 export interface AppSigners {
   readonly keys: readonly SignerKey[];
-  /** One sentence for each line that does not count. The other lines count all the same. */
+  /** One sentence for each refused line. The keys on the other lines are still used. */
   readonly problems: readonly string[];
 }
 

@@ -12,7 +12,7 @@ export interface TrialNotes {
   readonly plan: KeptPlan | null;
   /** Oldest first. */
   readonly failed: readonly FailedValue[];
-  /** Why members failed in the last aborted trial. After the abort they are well again, and their reports no longer say it. */
+  /** Why members failed in the last aborted trial. The members recover after the abort, so their reports lose the reasons. */
   readonly reasons?: readonly TesterReason[];
 }
 

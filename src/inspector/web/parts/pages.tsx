@@ -1,7 +1,7 @@
 /** Turns the pages of a long list. */
 
 interface PagesProps {
-  /** What the list has, in the plural. */
+  /** The plural noun for the list's items. */
   readonly of: string;
   readonly offset: number;
   readonly size: number;
