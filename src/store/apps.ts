@@ -111,7 +111,7 @@ export function appsTable(
   };
   const changeDurably = changeWriter(durable);
   const changeRelaxed = changeWriter(relaxed);
-  const { clear: _clear, markChanged: _markChanged, ...mappingReads } = mappings;
+  const { clear: _clear, markChanged: _markChanged, markJoined: _markJoined, ...mappingReads } = mappings;
 
   return {
     ...readApps(durable),

@@ -72,6 +72,7 @@ export function writePayload(
     tables.history.keep(commit, cell, signature);
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
     followParams(tables, commit, commit.version.seq);
+    if (current === null) tables.mappings.markJoined?.(commit.version.seq);
     followMembers(tables, commit);
     if (commit.retriedApps !== undefined) tables.markRetries?.(commit.retriedApps);
     if (commit.notes !== undefined) tables.notes?.put(commit.notes);

@@ -33,6 +33,8 @@ type MappingReads =
 export interface MappingsTable extends Pick<AppStore, MappingReads> {
   /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
   markChanged(names: readonly string[], seq: number): void;
+  /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
+  markJoined?(seq: number): void;
   /** Called when the node leaves its grove. The mappings stay, with no progress in the next grove. */
   clear(): void;
 }
@@ -71,6 +73,11 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
            SELECT 1 FROM app_params WHERE app_params.app_name = mapping.app_name
              AND app_params.name = mapping.app_param_name AND value IS NOT NULL)))`,
   );
+  const markSigned = durable.prepare(
+    `UPDATE grove_mapping_progress SET pending_seq = ? WHERE pending_seq IS NULL AND (app_name, app_param_name) IN (
+       SELECT app_name, own.name FROM app_params AS own JOIN apps ON apps.name = app_name
+       WHERE signed_value IS NOT NULL AND value IS NOT NULL)`,
+  );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
   const groveParam = durable.prepare<Param & { readonly seq: number }>(
     `SELECT name, kind, value, version_seq AS seq FROM ${followable} WHERE name = ?`,
@@ -82,6 +89,10 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
     ...changedSide(durable),
     unmap: (app, appParam) => remove.run(app, appParam) > 0,
     markMissed: () => missed.run(),
+    // g[impl signed.kept-outside]
+    markJoined: (seq) => {
+      markSigned.run(seq);
+    },
     groveId: () => {
       const columns = groveId.get();
       return columns === undefined ? null : bytesToUuid(columns.grove_id);

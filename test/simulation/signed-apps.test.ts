@@ -75,3 +75,20 @@ it('finds a member whose report leaves out a definition that waits for its sprea
   };
   expect(failedChecks(forgetful)).toContain('assigned-apps-run');
 });
+
+// g[verify signed.kept-outside]
+it('a signed app that joins again gives up a value that the grove has dropped meanwhile', () => {
+  const returning = [
+    ...at(0, trusting(0), trusting(1), { do: 'publish', name: 'motd', value: 'dropped' }),
+    ...at(1_000, assigning('old good 1')),
+    ...at(4_000, { do: 'leave', node: 1 }),
+    ...at(5_000, { do: 'settings', unset: [{ name: 'motd' }] }),
+    ...at(6_000, { do: 'join', node: 1, through: [0] }),
+  ];
+  const { world, violations } = playScenario(
+    { ...signedApps, write: () => ({ plan: returning }) },
+    { seed: 1, nodes: 2 },
+  );
+  world.close();
+  expect(violations).toEqual([]);
+});

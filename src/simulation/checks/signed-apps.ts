@@ -22,12 +22,19 @@ export function signersAllow(): Check {
   const judge = eachFirstRun((_world, node, title) =>
     allowed.has(`${node.name} ${title}`) ? null : `runs "${title}", which its signers do not allow`,
   );
+  const noteAllowed = ({ name, signers, store }: SimulatedNode) => {
+    const title = titleOf(store.apps.groveParam(signedParam)?.value ?? '');
+    if (signers.keys?.includes(keyOf(title))) allowed.add(`${name} ${title}`);
+  };
   return {
     name: 'signers-allow',
+    // The leader's own publish is no step of its node, and the key may be removed before the next one.
+    heard: (_world, node, { type }) => {
+      if (type === 'grove.payload-applied' && node.signers.keys !== null) noteAllowed(node);
+    },
     afterStep: (world, node) => {
       if (node.signers.keys === null) return null;
-      const title = titleOf(node.store.apps.groveParam(signedParam)?.value ?? '');
-      if (node.signers.keys.includes(keyOf(title))) allowed.add(`${node.name} ${title}`);
+      noteAllowed(node);
       return judge(world, node);
     },
   };
