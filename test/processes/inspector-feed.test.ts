@@ -8,7 +8,7 @@ import type {
   ReachedMark,
   TransitionTaken,
 } from '../../src/inspector/contract.ts';
-import { ask, call, type Feed, openFeed, openSocket, type Page, signIn } from '../inspector/http.ts';
+import { ask, call, type Feed, openFeed, openSocket, type Page, pageOf, signIn } from '../inspector/http.ts';
 import { startInspectedPair } from './inspected-pair.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
@@ -240,11 +240,15 @@ describe('what a page says', () => {
   });
 
   it('refuses another feed when the node has its maximum of feeds', async () => {
-    const feeds = await Promise.all(Array.from({ length: 32 }, open));
-    const last = await open();
+    // The shared node may still count a feed that an earlier test has closed.
+    const node = await place.start('full', { argv: ['--inspect', '127.0.0.1:0'] });
+    const own = pageOf(node.dataDir);
+    const headers = { ...(await signIn(own)), origin: own.origin };
+    const feeds = await Promise.all(Array.from({ length: 32 }, () => openFeed(own, headers)));
+    await Promise.all(feeds.map((feed) => feed.frame(isFrame('hello'))));
+    const last = await openFeed(own, headers);
     expect(await last.closed).toBe(4429);
-    for (const feed of feeds) feed.close();
-    await Promise.all(feeds.map(({ closed }) => closed));
+    await node.stop();
   });
 });
 
