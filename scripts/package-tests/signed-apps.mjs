@@ -26,7 +26,7 @@ export async function trySignedApps(fleet, deb) {
 
 /** @param {Fleet} fleet */
 async function tryWrongCommand(fleet) {
-  const good = fleet.laptop.read(`${home}/fleet/web.yaml`);
+  const good = fleet.laptop.read(`${home}/config/web.yaml`);
   const wrong = `${good}on_change: [sh, -c, 'touch /srv/ran; systemctl stop nginx; ngnix']\n`;
   await publish(fleet, wrong, { key: 'daily', exitCode: 4 });
   await serves(fleet, '<h2>Hi</h2>');
@@ -57,7 +57,7 @@ async function tryNewKey(fleet) {
   for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('daily')));
   await publish(fleet, list(2, 'new'), atOnce);
 
-  const web = laptop.read(`${home}/fleet/web.yaml`);
+  const web = laptop.read(`${home}/config/web.yaml`);
   assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'daily', exitCode: 4 }), /trust/);
   await serves(fleet, '<h2>Hi</h2>');
   await settles(fleet);

@@ -34,7 +34,7 @@ export async function tryTutorial(site, deb) {
   say('a leader behind NAT adds a hub');
 
   await next(laptop);
-  for (const file of ['fleet/web.yaml', 'fleet/settings.yaml']) await save(laptop, file, page.take(file));
+  for (const file of ['config/web.yaml', 'config/settings.yaml']) await save(laptop, file, page.take(file));
   await next(laptop);
   const shown = page.take('on site-1 and site-2').trim();
   const line = find(new RegExp(shown.replaceAll(/[A-Z_]{5,}/g, '.+')), await next(office));
