@@ -66,7 +66,7 @@ function carryOut(output: Output, state: TreeState, { self, system, timers }: Re
   switch (output.do) {
     case 'send-payload': {
       const { linkId, version, base } = output;
-      sendFrom<TreeToWire>(self, wireOfLink(system, linkId), { type: 'version', ...version, base });
+      sendFrom<TreeToWire>(self, wireOfLink(system, linkId), { type: 'version', base, ...version });
       return;
     }
     case 'say-hello':

@@ -91,11 +91,11 @@ function prepare(
     canonical: shelved.canonical,
     signature: shelved.signed.signature,
     members: payload.members,
-    ...own.rows,
     removedFingerprints: membersRemoved,
     receivedAt: formatTimestamp(clock.now()),
     revokesUs,
     replacesSameSeq,
+    ...own.rows,
   };
   if (audit !== undefined) commit.audit = audit;
   if (message !== undefined) commit.message = message;

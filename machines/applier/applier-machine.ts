@@ -155,6 +155,10 @@ export const applierMachine = setup({
       const [candidate = null, ...queue] = context.queue;
       return { candidate, screened: screenNext(context), queue, verdict: null };
     }),
+    takeArrival: assign(({ context, event }) => {
+      const { linkId, fingerprint, boot, message } = expectType(event, 'candidate');
+      return { candidate: { linkId, fingerprint, boot, message }, screened: screen(context, message) };
+    }),
     requeue: assign(({ context }) =>
       context.candidate === null
         ? {}
@@ -277,11 +281,7 @@ export const applierMachine = setup({
         { guard: 'wantsJump', target: 'rereading' },
       ],
       on: {
-        candidate: {
-          guard: 'arrivesWorthVerifying',
-          target: 'verifying',
-          actions: ['queueCandidate', 'takeCandidate'],
-        },
+        candidate: { guard: 'arrivesWorthVerifying', target: 'verifying', actions: 'takeArrival' },
         'parked.due': 'rereading',
         'clock.moved': 'rereading',
       },

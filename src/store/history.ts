@@ -356,7 +356,10 @@ function historyPruner(connection: Connection): Pruner {
 
   return {
     added: (bytes, receivedAt) => {
-      kept = kept === null ? count() : { ...kept, versions: kept.versions + 1, bytes: kept.bytes + bytes };
+      kept =
+        kept === null
+          ? count()
+          : { daily: kept.daily, versions: kept.versions + 1, bytes: kept.bytes + bytes };
       for (; kept.versions > historyVersionsMax; kept.versions -= 1) {
         const firstDay = formatTimestamp((parseTimestamp(receivedAt) ?? 0) - (historyDays - 1) * dayMs);
         retire(kept.daily, firstDay.slice(0, 10));

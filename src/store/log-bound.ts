@@ -48,6 +48,6 @@ export function logPruner(
       bytes += sizes[dropped % rowsMax] ?? 0;
       if (bytes > bytesMax) break;
     }
-    dropUpTo.run(dropped);
+    if (dropped > 0) dropUpTo.run(dropped);
   };
 }
