@@ -57,8 +57,8 @@ export async function tryTutorial(site, deb) {
   say('a bad release is undone on one site, and never reaches the other');
 
   await next(laptop);
-  await Promise.all([next(office), serves(fleet, '<h2>Hello</h2>', '<h1>Good morning</h1>')]);
-  assert.deepEqual(pagesOf(fleet), ['<h2>Hello</h2>', '<h2>Hello</h2>']);
+  await Promise.all([next(office), serves(fleet, '<h2>Good morning</h2>', '<h1>Good morning</h1>')]);
+  assert.deepEqual(pagesOf(fleet), ['<h2>Good morning</h2>', '<h2>Good morning</h2>']);
   page.assertAllTaken();
   say('a changed template is tried on one site and promoted');
 
