@@ -65,15 +65,18 @@ export function createOutput(options: {
   const style = createStyle(stdout.isTTY === true && !options.noColor);
   const errorStyle = createStyle(stderr.isTTY === true && !options.noColor);
   const print = (sink: TextSink, text: string) => !json && sink.write(`${text}\n`);
-  const adviceFor = ({ isTTY }: TextSink, text: string) =>
-    fitColumns(isTTY === true ? withShortCommands(text) : text, columns);
+  // A script may search piped text for a long value, such as a key.
+  const fitted = ({ isTTY }: TextSink, text: string) =>
+    fitColumns(text, columns, { cutsWords: isTTY === true });
+  const adviceFor = (sink: TextSink, text: string) =>
+    fitted(sink, sink.isTTY === true ? withShortCommands(text) : text);
   return {
     json,
     style: { ...style, columns },
     result: (value) => json && stdout.write(`${jsonText(value)}\n`),
-    line: (text = '') => print(stdout, fitColumns(text, columns)),
+    line: (text = '') => print(stdout, fitted(stdout, text)),
     advice: (text) => print(stdout, adviceFor(stdout, text)),
-    record: (text) => print(stdout, stdout.isTTY === true ? fitColumns(text, columns) : text),
+    record: (text) => print(stdout, stdout.isTTY === true ? fitted(stdout, text) : text),
     note: (text) => print(stderr, adviceFor(stderr, text)),
     error: ({ code, message, details }) => {
       const error = details === undefined ? { code, message } : { code, message, details };
@@ -91,7 +94,7 @@ export function showAdvice({ line, advice = line }: Output, text: string): void 
 }
 
 // i[impl ctl.columns]
-/** Prints an event or a line of a log. Programs read those line by line, so only a terminal gets them broken. */
+/** Prints an event, or a line of a log or a file. Programs read those line by line, so only a terminal gets them broken. */
 export function showRecord({ line, record = line }: Output, text: string): void {
   record(text);
 }
@@ -117,6 +120,11 @@ function createStyle(colours: boolean): Style {
 /** Text from the network, on one line, safe for a terminal. */
 export function safe(text: string, charactersMax = valueCharactersMax): string {
   return printable(text, charactersMax);
+}
+
+/** Like `safe`, with a readable mark for each line break, as between the items of a list. */
+export function onOneLine(value: string): string {
+  return safe(value.replaceAll('\n', ' ↵ '));
 }
 
 /** A whole value of a param for a terminal: with its lines and tabs, without anything a terminal would act on. */
@@ -217,7 +225,7 @@ export function memberTable(
 }
 
 function tableText(style: Style, heading: readonly string[], rows: readonly TableRow[]): string {
-  const safeRows = rows.map((row) => ({ ...row, cells: row.cells.map((cell) => safe(cell)) }));
+  const safeRows = rows.map((row) => ({ ...row, cells: row.cells.map(onOneLine) }));
   const [first = '', ...others] = tableLines(heading, safeRows, style.columns ?? Number.POSITIVE_INFINITY);
   return [style.dim(first), ...others].join('\n');
 }

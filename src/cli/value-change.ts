@@ -25,7 +25,7 @@ export function valueChange(
   const named = `${safe(name)}${remark}`;
   if (to === null) return [`- ${named}`];
   const isBrief = [from ?? '', to].every((value) => value.length <= shortCharactersMax);
-  if (isBrief && (from === null || !`${from}${to}`.includes('\n'))) {
+  if (isBrief && !`${from ?? ''}${to}`.includes('\n')) {
     return [from === null ? `+ ${named} = ${safe(to)}` : `~ ${named}: ${safe(from)} → ${safe(to)}`];
   }
   // That a value ends without a line end is worth a remark when that changed.

@@ -21,16 +21,19 @@ export function becomesSecret(
     value,
     isPublished,
     isList = false,
+    outerNames = [],
   }: {
     readonly name: string;
     readonly value: string;
     readonly isPublished: boolean;
     readonly isList?: boolean;
+    readonly outerNames?: readonly string[];
   },
   { secret, plain }: SecretChoices,
 ): boolean {
   if (isChosen(name, secret)) return true;
   if (isChosen(name, plain) || isPublished || value.trim() === '') return false;
+  if (outerNames.some((outer) => holdsSecret(paramNameOf(outer), value, true))) return true;
   // Ciphertext counts as a secret under any name, and is then refused as one.
   return holdsSecret(name, value, isList) || wrappingProblem(value) !== null;
 }

@@ -17,9 +17,12 @@ const limitText = `a grove has at most ${paramsMax} params`;
 
 // i[impl ctl.apply-file] i[impl settings.forms]
 /** Returns the first 20 mistakes of the file, and never throws. */
-export function parseSettingsFile(given: string): ParsedSettings {
+export function parseSettingsFile(
+  given: string,
+  { flatten = false }: { readonly flatten?: boolean | undefined } = {},
+): ParsedSettings {
   const text = withoutCodeFence(withLineFeeds(withoutByteOrderMark(given)));
-  const parsed = parseText(text);
+  const parsed = parseText(text, flatten);
   // An encrypted file has mistakes in most lines, and one cause.
   const problem = parsed.problems.length === 0 ? null : wrappingProblem(text);
   return problem === null
@@ -27,10 +30,10 @@ export function parseSettingsFile(given: string): ParsedSettings {
     : { file: parsed.file, problems: [{ line: 1, field: 'file', problem }], warnings: [] };
 }
 
-function parseText(text: string): ParsedSettings {
+function parseText(text: string, flatten: boolean): ParsedSettings {
   if (isEnvFile(text)) return flatSettings(readEnvFile(text));
   const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
-  const { file, problems, warnings } = readYaml(yaml);
+  const { file, problems, warnings } = readYaml(yaml, flatten);
   const lines = text.split('\n');
   const discreet = (found: FileProblem) =>
     looksSecret(lines.slice(0, found.line)) ? unquoted(found) : found;
@@ -41,9 +44,9 @@ function parseText(text: string): ParsedSettings {
   };
 }
 
-function readYaml(yaml: YamlFile): ParsedSettings {
+function readYaml(yaml: YamlFile, flatten: boolean): ParsedSettings {
   const { root } = yaml;
-  if (isMap(root) && !hasLevels(root)) return flatSettings(readFlatMap(yaml, root));
+  if (isMap(root) && !hasLevels(root)) return flatSettings(readFlatMap(yaml, root, flatten));
   if (yaml.problems.length === 0 && !isMap(root))
     yaml.report(
       0,

@@ -215,7 +215,7 @@ class Planner {
     }
     const value = 'value' in param ? param.value : '';
     const isPublished = kind !== undefined && this.#holds({ name, kind, value: plainValue(kind, value) }, on);
-    if (!becomesSecret({ name, value, isPublished, isList: param.list !== undefined }, this.#options))
+    if (!becomesSecret({ ...param, value, isPublished, isList: param.list !== undefined }, this.#options))
       return param;
     this.#sealed.push(name);
     if ([...this.#values.values()].some((other) => other.name === name && other.on !== on)) {

@@ -3,10 +3,11 @@ import { isAlias, isMap, isSeq, type YAMLMap } from 'yaml';
 import { isName, nameRule, paramsMax, printable } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
+import { type Field, flattened } from './flatten.ts';
 import { readList } from './read-list.ts';
 import type { ParsedSettings, WantedParam } from './types.ts';
 
-export interface FlatEntry extends Pick<WantedParam, 'list'> {
+export interface FlatEntry extends Pick<WantedParam, 'list' | 'outerNames'> {
   /** As it is written. */
   readonly name: string;
   readonly value: string;
@@ -25,29 +26,40 @@ const variable = /\{\{[^{}]{1,200}\}\}|%\{[^{}]{1,200}\}/;
 
 // i[impl settings.flat-map]
 /** Numbers and booleans are the text that was written: `010`, `no` and `1.10` stay so. */
-export function readFlatMap(yaml: YamlFile, root: YAMLMap): FlatFile {
-  const entries = root.items.flatMap(({ key, value: node }): FlatEntry[] => {
-    const name = textOf(key) ?? '?';
-    const [field, line] = [printable(name, shownCharactersMax), yaml.lineAt(offset(key))];
-    if (isSeq(node)) return readList(yaml, node, field).map((read) => ({ name, line, ...read }));
+export function readFlatMap(yaml: YamlFile, root: YAMLMap, flatten = false): FlatFile {
+  const top = root.items.map(
+    ({ key, value }): Field => ({ name: textOf(key) ?? '?', at: offset(key), node: value }),
+  );
+  const leftOut: FileProblem[] = [];
+  const entries = (flatten ? flattened(top) : top).flatMap(({ at, node, ...names }): FlatEntry[] => {
+    const [field, line] = [printable(names.name, shownCharactersMax), yaml.lineAt(at)];
+    if (flatten && isEmpty(node)) {
+      leftOut.push({ line, field, problem: 'has no value, and is left out' });
+      return [];
+    }
+    if (isSeq(node))
+      return readList(yaml, node, field, !flatten).map((read) => ({ ...names, line, ...read }));
     const value = isEmpty(node) ? null : textOf(node);
-    return value === null ? yaml.report(offset(key), field, whyNoValue(name, node)) : [{ name, value, line }];
+    return value === null
+      ? yaml.report(at, field, whyNoValue(names.name, node))
+      : [{ ...names, value, line }];
   });
   const problem =
     'has {{…}} or %{…}, which is kept as it is written: if that is a variable of Ansible or Hiera, write its value out';
   const unexpanded = entries
     .filter(({ value }) => variable.test(value))
     .map(({ name, line }) => ({ line, field: printable(name, shownCharactersMax), problem }));
-  return { entries, problems: yaml.problems, warnings: [...yaml.warnings, ...unexpanded] };
+  return { entries, problems: yaml.problems, warnings: [...yaml.warnings, ...leftOut, ...unexpanded] };
 }
 
 function whyNoValue(name: string, node: unknown): string {
   if (isAlias(node)) return 'must be written out: aliases are not read';
-  if (!isMap(node)) return 'has no value: write "" for an empty text, or delete the line';
+  if (!isMap(node))
+    return 'has no value: write "" for an empty text, or delete the line. --flatten leaves such names out';
   const hint = didYouMean(name, ['set', 'groups', 'members']);
   if (hint !== null) return `is a nested map, and no field of a settings file: ${hint}`;
   const joined = paramNameOf(`${name}-${textOf(node.items[0]?.key) ?? 'name'}`);
-  return `is a nested map, and a param holds text: give each value a name at the top, such as ${joined}. Only set, unset, groups and members have fields below them`;
+  return `is a nested map, and a param is text: add --flatten, which gives each value a name such as ${joined}. Only set, unset, groups and members have fields below them`;
 }
 
 // i[impl settings.names]

@@ -1,18 +1,21 @@
 /** A list of plain values in YAML or JSON, as one value with an item on each line. */
-import type { YAMLSeq } from 'yaml';
+import { isCollection, type YAMLSeq } from 'yaml';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
 
 // i[impl settings.lists]
-/** Reports to `yaml` the first item that one line cannot hold, and then returns nothing. No message quotes an item. */
+/** Reports to `yaml` the first item that is not one line of text, and then returns nothing. No message quotes an item. */
 export function readList(
   yaml: YamlFile,
   list: YAMLSeq,
   field: string,
+  offersFlatten = false,
 ): { readonly value: string; readonly list: { readonly lastLine: number } }[] {
   const lines: string[] = [];
   for (const item of list.items) {
     const refuse = (problem: string) => yaml.report(offset(item), field, `is a list with ${problem}`);
     if (isEmpty(item)) return refuse('an item that has no value: delete the item');
+    if (offersFlatten && isCollection(item))
+      return refuse('a map or a list in it: add --flatten, which gives each value a numbered name');
     // A block such as `- >` ends in a line break.
     const line = textOf(item)?.replace(/\n$/, '');
     if (line === undefined)

@@ -9,6 +9,8 @@ export type WantedParam = {
   readonly name: string;
   /** In a flat file: the name as it is written there, when that differs. */
   readonly writtenName?: string;
+  /** In a flattened file: the names around the value, such as `passwords`, which may mark it as a secret. */
+  readonly outerNames?: readonly string[];
   /** Null: the kind it has now, or the one that fits the value. */
   readonly kind: ParamKind | null;
   /** The value was written as a list. */

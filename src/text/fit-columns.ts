@@ -24,11 +24,17 @@ interface Word {
 }
 
 // i[impl ctl.columns]
-/** Lines that fit stay as they are. */
-export function fitColumns(text: string, columns = Number.POSITIVE_INFINITY): string {
+/** Lines that fit stay as they are. `cutsWords`: a word that is longer than a line is cut into pieces. */
+export function fitColumns(
+  text: string,
+  columns = Number.POSITIVE_INFINITY,
+  { cutsWords = true } = {},
+): string {
   return text
     .split('\n')
-    .flatMap((line) => (columnsOf(line) <= columns || commandLine.test(line) ? line : broken(line, columns)))
+    .flatMap((line) =>
+      columnsOf(line) <= columns || commandLine.test(line) ? line : broken(line, columns, cutsWords),
+    )
     .join('\n');
 }
 
@@ -37,11 +43,11 @@ export function columnsOf(text: string): number {
   return [...text.replace(colour, '')].length + (text.match(wide)?.length ?? 0);
 }
 
-function broken(text: string, columns: number): readonly string[] {
+function broken(text: string, columns: number, cutsWords: boolean): readonly string[] {
   const indent = hangingIndent(text, columns);
   const lines: string[] = [];
   let line = '';
-  for (const clause of clausesOf(text, columns)) {
+  for (const clause of clausesOf(text, columns, cutsWords)) {
     const whole = columnsOf(clause.map((word) => word.blanks + word.text).join(''));
     // A short beginning such as `error:` does not stay alone on its line.
     const staysWhole = indent + whole - 1 <= columns && columnsOf(line) > indent + columns / 8;
@@ -65,11 +71,12 @@ function hangingIndent(line: string, columns: number): number {
   return name === undefined ? start.length - start.trimStart().length + 2 : columnsOf(name);
 }
 
-function clausesOf(line: string, columns: number): readonly (readonly Word[])[] {
+function clausesOf(line: string, columns: number, cutsWords: boolean): readonly (readonly Word[])[] {
   const clauses: Word[][] = [[]];
   for (const { 1: blanks = '', 2: text = '', index } of line.matchAll(blanksAndWord)) {
     const room = columns - (index === 0 ? Math.min(blanks.length, columns / 2) : 2);
-    const pieces = columnsOf(text) <= room || copiedWhole.test(text) ? [text] : piecesOf(text, room);
+    const pieces =
+      !cutsWords || columnsOf(text) <= room || copiedWhole.test(text) ? [text] : piecesOf(text, room);
     clauses.at(-1)?.push(...pieces.map((piece) => ({ blanks, text: piece })));
     if (/[.,:;?]$/.test(text)) clauses.push([]);
   }

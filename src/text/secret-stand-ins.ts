@@ -15,6 +15,11 @@ const standIn = (pattern: RegExp, what: string, remedy: string): StandIn => ({ p
 /** These forms replace any value, or a whole file. */
 const wrappings: readonly StandIn[] = [
   standIn(/\bENC\[AES256_GCM,/, 'still encrypted by SOPS', 'run `sops --decrypt` first'),
+  standIn(
+    /!vault \|-?\s{1,200}\$ANSIBLE_VAULT;\d/,
+    'still encrypted by Ansible Vault',
+    'run `ansible-vault decrypt` on the text below each `!vault`, or delete those entries and use `set --kind password`',
+  ),
   standIn(/\$ANSIBLE_VAULT;\d/, 'still encrypted by Ansible Vault', 'run `ansible-vault decrypt` first'),
   standIn(
     /^(?:-----BEGIN AGE ENCRYPTED FILE-----|age-encryption\.org\/v1)/,

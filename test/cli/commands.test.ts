@@ -362,7 +362,7 @@ describe('grove apply', () => {
     const path = file(
       'set:\n  greeting: hello\n  banner: { kind: multiline, value: "one\\ntwo" }\nunset: [old-name, never-there]\n',
     );
-    const difference = '~ greeting: kia ora → hello\n+ banner = one\\u{a}two\n- old-name (was x)\n';
+    const difference = '~ greeting: kia ora → hello\n+ banner:\n    +one\n    +two\n- old-name (was x)\n';
     expect(await text('grove', 'apply', path, '--dry-run')).toBe(difference);
     expect(await json('grove', 'apply', path, '--dry-run')).toMatchObject({
       set: [

@@ -41,11 +41,11 @@ async function onTerminal(line: string): Promise<string> {
   return ended.stdout + ended.stderr;
 }
 
-/** Tokens, invites and paths may be longer than a line. */
+/** Tokens, invites, paths and the long word of `longValue` may be longer than a line. */
 function tooWide(text: string): readonly string[] {
   return text
     .split('\n')
-    .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *\/\S+$/.test(line));
+    .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *(?:\/\S+|x+…?)$/.test(line));
 }
 
 async function expectToFit(line: string, ...more: readonly string[]): Promise<string> {
@@ -104,6 +104,23 @@ describe('on 80 columns', () => {
     expect(stdout).not.toMatch(/^ /m);
     const isFingerprint = (line: string) => /^ *\S*[0-9a-f]{64}\S*$/.test(line);
     expect(tooWide(await onTerminal('events')).filter((line) => !isFingerprint(line))).toEqual([]);
+  });
+
+  // i[verify ctl.columns]
+  it('a long word stays whole in a pipe, and is cut on a terminal', async () => {
+    const key = 'k'.repeat(100);
+    const file = join(node.directory, 'long.env');
+    writeFileSync(file, `DIGEST=${key}`);
+    expect((await run('apply --dry-run', file)).stdout).toContain(key);
+    expect(tooWide(await onTerminal(`apply --dry-run ${file}`))).toEqual([]);
+  });
+
+  // i[verify signing.line]
+  it('a piped token is not repeated on stderr, and a terminal gets the line to paste', async () => {
+    const { stdout, stderr } = await run('token create');
+    expect(stdout).toMatch(/^grovetoken1:\S+\n$/);
+    expect(stderr).not.toContain('grovetoken1:');
+    expect(await onTerminal('token create')).toContain('sudo seedling-ctl join grovetoken1:');
   });
 
   it('the help of every command fits', async () => {

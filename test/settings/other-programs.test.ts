@@ -34,6 +34,38 @@ it('the samples give the values that their own readers give, and their export ch
   expect(valuesOn(leader)['classes']).toBe('one\ntwo');
 });
 
+// i[verify settings.flatten]
+it('--flatten names nested values by their paths, seals nested passwords and leaves nulls out', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const file = [
+    'lookup_options: {"^site::.*": {merge: deep}}',
+    'site::time: {zone: UTC, servers: [a, b], proxy: null, extra: {}}',
+    'users: [{name: ana}, {name: ben}]',
+    'passwords: {ana: hunter1}',
+    'env: [{name: DB_PASSWORD, value: hunter2}]',
+  ].join('\n');
+  expect(await apply(leader, file)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('add --flatten'),
+  });
+  const { stdout, stderr } = await apply(leader, file, '--flatten');
+  expect(valuesOn(leader)).toEqual({
+    'site-time-zone': 'UTC',
+    'site-time-servers': 'a\nb',
+    'users-0-name': 'ana',
+    'users-1-name': 'ben',
+    'passwords-ana': null,
+    'env-0-name': 'DB_PASSWORD',
+    'env-0-value': null,
+  });
+  expect(stderr).toContain(':2: site::time.proxy has no value, and is left out');
+  expect(stdout + stderr).not.toContain('hunter');
+  expect(await leader.run('params')).toContain('a ↵ b');
+  expect((await apply(leader, 'db: {host: a}\ndb_host: b', '--flatten')).stderr).toContain(
+    'both become db-host',
+  );
+});
+
 // i[verify settings.flat-level]
 it('--on sets, seals and prunes on its level only', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];

@@ -3,7 +3,7 @@ import { listedValue } from '../../protocol/index.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answer-types.ts';
 import { levelText, showChanges } from '../change-lines.ts';
-import { type Output, safe } from '../output.ts';
+import { type Output, onOneLine, safe } from '../output.ts';
 import { valueChange } from '../value-change.ts';
 
 export type AppliedChange = ShownChange<ChangeAnswer> & { readonly kind?: string | undefined };
@@ -90,7 +90,7 @@ function showValue({ line, style }: Output, change: AppliedChange, oldKind: stri
         ? ', a secret'
         : hidden
           ? ` (${notShown})`
-          : ` (was ${safe(listedValue({ kind: oldKind ?? '', value: from }))})`;
+          : ` (was ${onOneLine(listedValue({ kind: oldKind ?? '', value: from }))})`;
     line(style.bad(`- ${named}${was}`));
   } else if (to === null) line(`~ ${named}: a secret is set`);
   else {

@@ -42,6 +42,7 @@ interface ApplyOptions extends PublishOptions, SecretChoices {
   readonly dryRun?: true;
   readonly exitCode?: true;
   readonly prune?: true;
+  readonly flatten?: true;
   readonly on?: string;
 }
 
@@ -67,6 +68,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .description('publish the groups, values and secrets of a file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
+    .option('--flatten', 'for an Ansible or Hiera file: make a param of each nested value, and skip nulls')
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
     .option('--secret <name>', 'in a .env or flat file: make this name a secret; once for each', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
@@ -100,7 +102,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const parsed = await withSignedFiles(
     context.io,
     path,
-    parseFile(inputName(path), await readInput(context.io, path)),
+    parseFile(inputName(path), await readInput(context.io, path), options),
   );
   const params = await publishParams(context, options);
   const optionsNow = countingDown(options);
@@ -173,8 +175,8 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   }
 }
 
-function parseFile(name: string, text: string): ParsedSettings {
-  const parsed = parseSettingsFile(text);
+function parseFile(name: string, text: string, { flatten }: ApplyOptions): ParsedSettings {
+  const parsed = parseSettingsFile(text, { flatten });
   if (parsed.problems.length === 0) return parsed;
   // A value that a comment swallowed is missing: the warning says why.
   throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], name));

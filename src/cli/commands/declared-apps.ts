@@ -188,8 +188,8 @@ function showFiles(output: Output, files: readonly ShownFile[]): void {
     );
     for (const line of diff === null || diff === '' ? [] : diff.split('\n')) {
       const shown = `  ${safe(line, 512)}`;
-      if (line.startsWith('+')) output.line(output.style.good(shown));
-      else output.line(line.startsWith('-') ? output.style.bad(shown) : shown);
+      if (line.startsWith('+')) showRecord(output, output.style.good(shown));
+      else showRecord(output, line.startsWith('-') ? output.style.bad(shown) : shown);
     }
   }
 }

@@ -400,6 +400,7 @@ export const contract = {
     params: () =>
       z.strictObject({
         text: z.string(),
+        flatten: z.boolean().optional(),
         prune: z.boolean().default(false),
         on: nameSchema.optional(),
         secret: z.array(nameSchema).max(paramsMax).optional(),

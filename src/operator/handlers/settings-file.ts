@@ -32,8 +32,9 @@ export const settingsFileMethods = [
       value: { seq: version.value.seq, text, ...(filled.length > 0 && { filled_by_tokens: filled }) },
     };
   }),
-  implement('/grove/apply-file', async (call, { text, prune, secret, plain, on, expect_seq, ...options }) => {
-    const parsed = parseSettingsFile(text);
+  implement('/grove/apply-file', async (call, params) => {
+    const { text, flatten, prune, secret, plain, on, expect_seq, ...options } = params;
+    const parsed = parseSettingsFile(text, { flatten });
     if (parsed.problems.length > 0)
       return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
     const misnamed = choicesProblem(parsed.file, { secret, plain, on });

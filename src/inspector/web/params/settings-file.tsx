@@ -33,7 +33,7 @@ type Preview = ResultOf<'/grove/apply-file'>;
 
 /** The text is in no draft: files from elsewhere hold passwords. */
 export function ApplyFileDialog() {
-  const [file, setFile] = useState({ text: '', prune: false });
+  const [file, setFile] = useState({ text: '', prune: false, flatten: false });
   const [options, setOptions] = useState(plainPublish);
   const [previewed, setPreviewed] = useState<{ readonly of: typeof file; readonly preview: Preview } | null>(
     null,
@@ -66,6 +66,11 @@ export function ApplyFileDialog() {
           text="Prune: unset what the file lacks, except secrets"
           value={file.prune}
           change={(prune) => setFile({ ...file, prune })}
+        />
+        <Tick
+          text="Flatten: make a param of each nested value"
+          value={file.flatten}
+          change={(flatten) => setFile({ ...file, flatten })}
         />
         {preview !== null && <PreviewOf preview={preview} />}
         {isReady && <PublishFields options={options} change={setOptions} />}
