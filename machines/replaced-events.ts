@@ -12,7 +12,7 @@ export const replacedNews = [
 ] as const;
 export type ReplacedNews = Extract<GroveEvent, { readonly type: (typeof replacedNews)[number] }>;
 
-/** Whether the actor has to hear of this event for operators. */
+/** Whether this operator event must also go to the `replaced` actor. */
 export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
   return replacedNews.some((type) => type === event.type);
 }

@@ -62,7 +62,7 @@ export interface AppSurvey {
   preview(definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>>;
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
-  /** The values that the app runs with, where it should have others. Null for none, and for a secret. */
+  /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
   runsWith?(row: AppRow): AppValues;
   /** The required params that are set to the empty text. */
   emptyRequired?(row: AppRow): readonly string[];

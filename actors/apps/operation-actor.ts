@@ -100,7 +100,7 @@ export function prepareOperationActor({
         // g[impl change.link-before]
         cancelProbe = probes.findTarget(self, inherited, (found) => {
           if (found.ok) begin(found.value);
-          // What a repair replaces may be the very thing that has cut the node off.
+          // A repair needs no working link: the edited file may be the reason why the node is cut off.
           else if (isRepair) begin(null);
           else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
         });

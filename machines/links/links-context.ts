@@ -115,7 +115,7 @@ export function initialLinksContext(input: LinksInput): LinksContext {
   };
 }
 
-/** One step of several, each of which sees the changes of those before it. */
+/** Combines steps into one. Each step gets the context that the earlier steps left. */
 export function chain<Event>(...steps: readonly ((context: LinkFacts, event: Event) => LinkStep)[]) {
   return (context: LinkFacts, event: Event): LinkStep =>
     steps.reduce((before, step) => {

@@ -94,7 +94,7 @@ function readTemplate(template: string, definitionPath: string, params: readonly
   const text = readTextFile(real, templateFileBytesMax);
   if (/PRIVATE KEY-----\n[\w+/]/.test(text))
     throw new Error(
-      `${named} holds a private key, and every member can read a definition: use a secret param`,
+      `${named} contains a private key, and every member can read a definition: use a secret param`,
     );
   const problem = templateProblem(text, params);
   if (problem !== null) throw new Error(`${named}, line ${problem.line}: ${problem.message}`);

@@ -137,7 +137,7 @@ function createProgram(io: CtlIo): Command {
     .option('--fingerprint <hex>', 'with --host: its fingerprint [SEEDLING_FINGERPRINT]')
     .option('--accept-new', 'with --host: trust a new node without comparing its fingerprint')
     .option('--json', "print the node's answer as JSON, and errors as JSON on stderr")
-    .version(packageVersion(), '--version', 'print the version and end')
+    .version(packageVersion(), '--version', 'print the release of Grove and end')
     .helpOption('-h, --help', 'what a command does, with an example')
     .addHelpText(
       'after',

@@ -58,7 +58,7 @@ async function readStdin(stdin: CtlIo['stdin'], remedy: string): Promise<string>
   return decoded.text;
 }
 
-/** Reads one line at a terminal. Anything but a yes is a no. */
+/** Reads one line at a terminal. Every answer other than yes declines. */
 export async function readsYes(io: CtlIo): Promise<boolean> {
   let text = '';
   for await (const chunk of io.stdin) {

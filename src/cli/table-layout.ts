@@ -43,7 +43,7 @@ export function tableLines(
   return [aligned(heading), ...rows.flatMap(linesOf).filter((line) => line !== '')];
 }
 
-/** A column that all of its cells have left has the width 0. */
+/** A column has the width 0 when all its cells are printed below their rows. */
 function columnWidths(
   heading: readonly string[],
   rows: readonly TableRow[],

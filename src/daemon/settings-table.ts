@@ -28,7 +28,7 @@ export interface Setting {
   /** How a text is read before the schema judges it. A `switch` may be `true` or `false`, and a `path` may begin with `~`. */
   readonly form: 'text' | 'path' | 'list' | 'number' | 'switch';
   readonly schema: z.ZodType;
-  /** The value of the field when no source has the setting. Without one, the field is absent then, and also for `false`. */
+  /** The value of the field when no source has the setting. Without a default, a setting that is missing or `false` gives no field. */
   readonly default?: Json;
   /** The value to show for a setting that is not set and has no `default`. */
   readonly whenAbsent?: Json;
@@ -161,7 +161,7 @@ export const settingsTable = {
   },
   join: {
     flag: '--join <token>',
-    help: 'become a member with what `token create` printed, or with the path of a file that holds it',
+    help: 'become a member with what `token create` printed, or with the path of a file that contains it',
     form: 'path',
     schema: z.string().superRefine((text, context) => {
       const token = isPath(text) ? null : decodeEnrolmentToken(text);

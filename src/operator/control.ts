@@ -180,7 +180,7 @@ export interface MemberStanding extends NextSteps {
   readonly heard_at: string | null;
   /** Explains why the member is not up to date. Null for an up-to-date member or an unknown reason. */
   readonly reason: string | null;
-  /** Problem codes, see `ProblemCode`. A newer version of the program may send others. */
+  /** Problem codes, see `ProblemCode`. A newer release may send others. */
   readonly problems: readonly string[];
   /** The state of its apps that follow the grove; null without a report. */
   readonly apps: ReportedApps | null;
@@ -190,12 +190,12 @@ export interface MemberStanding extends NextSteps {
   readonly lost_after?: number | null;
   /** That version if it is the likely cause of the loss, and else null. */
   readonly cause_seq?: number | null;
-  /** Why apps of the member do not follow, each with a sentence. */
+  /** Why apps of the member are not up to date, each with a sentence. */
   readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
   /** The version and the features of its program; null for an older program and without a report. */
   readonly program?: string | null;
   readonly features?: readonly string[] | null;
-  /** Its program is version 0.1.0 or earlier. */
+  /** Its program is Grove 0.1.0 or earlier. */
   readonly is_older?: boolean;
   /** The longest time that one of its apps may wait and be on probation after a change. */
   readonly takes_seconds?: number;
@@ -211,7 +211,7 @@ export interface MemberStanding extends NextSteps {
 /** One sentence about the state of the grove, to be shown unchanged. */
 export interface RolloutSentence extends NextSteps {
   readonly text: string;
-  /** The first sentence of a text that has two. */
+  /** The first sentence, when the text consists of two sentences. */
   readonly heading?: string;
   /** `good`: all is well; `working`: wait a moment; `bad`: somebody has to look. */
   readonly mood: 'good' | 'working' | 'bad';
@@ -227,7 +227,7 @@ export interface Rollout {
   /** The newest version this node knows of; null outside a grove. */
   readonly seq: number | null;
   readonly published_at: string | null;
-  /** Every member that was heard at the publish follows the version, and one at least if any has joined. */
+  /** Every member that was heard at the publish runs the version, and one at least if any has joined. */
   readonly is_through: boolean;
   /** False on a member that is not the leader: the leader knows more. */
   readonly is_complete: boolean;
@@ -275,12 +275,12 @@ export interface HistoryEntry {
   readonly is_first_stored?: true;
 }
 
-/** A version that a member held, and those of its changes that are not in force. */
+/** A version that a member had, and those of its changes that are not in force. */
 export interface UndoneVersion {
   readonly seq: number;
   readonly hash: string;
   readonly noticed_at: string;
-  /** The peer that told of it; null when this node held it. */
+  /** The peer that reported the version; null when this node had it. */
   readonly heard_from: NamedMember | null;
   /** False: a member's word, without the signed payload. The lists are empty then. */
   readonly is_verified: boolean;

@@ -517,7 +517,7 @@ type ChangeOfKind =
 
 /** A change of the present or next leader. */
 export type SuccessionChange =
-  /** Adds or removes a standby. `recoveryKey`, here and below: a grove without one gets it in the same payload. */
+  /** Adds or removes a standby. `recoveryKey`, here and below: the same payload adds this key if the grove has no recovery key. */
   | { readonly kind: 'standby'; readonly add: boolean; readonly fp: string; readonly recoveryKey?: string }
   /** Nobody is to follow the leader: an empty list says so. */
   | { readonly kind: 'no-standby' }

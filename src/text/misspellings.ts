@@ -1,4 +1,4 @@
-/** How near a typed word is to the one that was meant. */
+/** Finds the known names that are nearest to a misspelt name. */
 
 const suggestionsMax = 3;
 /** In a shorter name, two slips leave too little to recognise. */

@@ -41,7 +41,7 @@ const wrappings: readonly StandIn[] = [
   standIn(/^(?:[./]{0,99}git)?\/annex\/objects\//, 'a pointer of git-annex', 'run `git annex get` first'),
 ];
 
-/** These forms are ordinary text in a plain value. A password that only contains such signs is none of them. */
+/** These forms are ordinary text in a plain value. A password that merely contains `$` or braces does not match. */
 const references: readonly StandIn[] = [
   standIn(/^op:\/\/[^/]+\/./, 'a reference to 1Password', 'run `op inject` first'),
   standIn(/^ref\+[a-z0-9]+:\/\//, 'a reference of vals', 'run `vals eval` first'),

@@ -59,7 +59,7 @@ describe('the machines view', () => {
     await page.locator('.event.of-timer').first().waitFor();
     await page.getByRole('button', { name: 'Last publish' }).click();
     await page.locator('.event.picked:first-child', { hasText: 'request to supervisor' }).waitFor();
-    await page.getByRole('button', { name: 'Follow', exact: true }).click();
+    await page.getByRole('button', { name: 'Resume', exact: true }).click();
 
     await keyboard(page).press(page.locator('[data-actor="supervisor"]'));
     await page.locator('.ways dt', { hasText: 'leaving' }).waitFor();
@@ -133,7 +133,7 @@ describe('the machines view', () => {
     await page.getByLabel('Moment').press('ArrowLeft');
     await expect.poll(() => detail.textContent()).not.toBe(before);
 
-    await page.getByRole('button', { name: 'Follow', exact: true }).click();
+    await page.getByRole('button', { name: 'Resume', exact: true }).click();
     await expect.poll(() => page.locator('.event').count()).toBe(shown + 1);
     expect(await exported(page, 'Mermaid')).toMatch(
       /^sequenceDiagram\n {2}participant a\d as [\s\S]*->>a\d: version\n/,

@@ -56,7 +56,7 @@ describe('apps sign', () => {
   it.each([
     ['shop.conf.yaml', '../key', 'outside the directory'],
     ['shop.conf.yaml', 'link', 'outside the directory'],
-    ['shop.conf.yaml', 'copy', 'holds a private key'],
+    ['shop.conf.yaml', 'copy', 'contains a private key'],
     ['user: root', '', 'has no `user`'],
     ['confirm: false', 'confirm:', 'add `confirm`'],
     ['user: root', 'user: root\ninstall: [id]', 'use `prepare`'],

@@ -141,7 +141,7 @@ describe('undo', () => {
     expect(await leader.attempt('undo', seq)).toMatchObject({ exitCode: 1 });
   });
 
-  it('does not take a value for gone when its group was renamed', async () => {
+  it('still finds a value after its group was renamed', async () => {
     const leader = await twoGroups();
     await leader.run('grove', 'group', 'rename', 'south', 'lower');
     expect(await leader.attempt('undo', '5')).toMatchObject({

@@ -12,7 +12,7 @@ import {
 } from './secret-nodes.ts';
 
 // g[verify removal.token] g[verify enrolment.labels]
-it('a token gives out no label that a member had, and ends with a member that came by it unless it is kept', async () => {
+it('a token reuses no label of a former member, and revoking a member withdraws its token unless the token is kept', async () => {
   const [office] = (await groveOf()) as [OperatedNode];
   const { token, id } = await office.json(
     'grove',

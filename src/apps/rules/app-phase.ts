@@ -46,7 +46,7 @@ export interface AppHold {
   readonly until: string | null;
 }
 
-/** What decisions about an app are made from. */
+/** The input of every decision about an app. */
 export interface AppFacts {
   /** The wanted definition, which may differ from the last good one. */
   readonly definition: AppDefinition;

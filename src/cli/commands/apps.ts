@@ -264,7 +264,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   ]);
   output.line(table(output.style, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows));
   const telling = app.operations.filter((run) => typeof run.output === 'string' || run.checks !== undefined);
-  // After an undo, the run before it says what was wrong.
+  // After an undo, the output of the previous run shows the cause.
   for (const operation of new Set([telling.find(({ reason }) => reason !== 'undo'), telling[0]])) {
     if (operation === undefined) continue;
     output.line();

@@ -45,7 +45,7 @@ async function bundle(
   output.result({ file: path, bytes: bytes.length });
   output.line(`${safe(path, 512)}: ${bytes.length} bytes, ${count(files, 'file')}`);
   output.note(
-    'It names members, addresses and events, and holds no values of params: look at it before you share it.',
+    'It names members, addresses and events, and contains no values of params: look at it before you share it.',
   );
 }
 

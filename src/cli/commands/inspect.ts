@@ -10,7 +10,9 @@ import { safe } from '../output.ts';
 export function addInspectCommand(program: Command, run: Run): void {
   program
     .command('inspect')
-    .description("the address of the node's page, to open in a browser on this machine; it holds the token")
+    .description(
+      "the address of the node's page, to open in a browser on this machine; it contains the token",
+    )
     .addHelpText('after', example('seedling-ctl inspect', 'xdg-open "$(seedling-ctl inspect)"'))
     .action(run(inspect));
 }

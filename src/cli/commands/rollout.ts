@@ -46,7 +46,7 @@ export function addWaitOptions(command: Command): Command {
   return command
     .option(
       '--wait',
-      'wait until the members that it concerns follow, or a trial has passed; exit code 4 when not',
+      'wait until the members that it concerns are up to date, or a trial has passed; exit code 4 when not',
     )
     .addOption(
       new Option(

@@ -65,7 +65,7 @@ async function removeStandby(context: CommandContext, member: string, options: C
   if (output.json) return;
   output.line(`${safe(member)} cannot take over any more: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
-  await tellUnheard(context, 'if it took over among them meanwhile, what it published there is undone');
+  await tellUnheard(context, 'if it took over among them meanwhile, what it published there is lost');
 }
 
 async function noStandby({ request, output }: CommandContext, options: ChangeOptions): Promise<void> {

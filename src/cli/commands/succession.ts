@@ -29,8 +29,8 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     .description('lead the grove from this node, because its leader is lost')
     .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
     .option('--from <version>', `with the recovery key: ${fromHelp}`, versionName)
-    .option('--force', 'take over although some members run an older Grove, which cannot follow')
-    .option('--although-removed', 'take over although this node was revoked; undoes all changes since')
+    .option('--force', 'take over although some members run an older Grove, which cannot accept a new leader')
+    .option('--although-removed', 'take over although this node was revoked; all changes since are lost')
     .option('--yes', 'do not ask')
     .addHelpText(
       'after',
@@ -102,7 +102,7 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
       : `${name} leads and is not linked with this node; it last was ${safe(leader?.last_seen_at ?? 'never')}`,
   );
   output.line(
-    `${count(linked, 'other member')} linked with this node will follow at once, the others when they hear of it`,
+    `${count(linked, 'other member')} linked with this node will accept it as leader at once, the others when they hear of it`,
   );
   output.line('lead the grove from this node? Type yes:');
   for await (const chunk of io.stdin) return /^\s*y(es)?\s*$/i.test(String(chunk));

@@ -58,13 +58,13 @@ export function addUndoCommands(grove: Command, run: Run): void {
   addPublishOptions(revert).action(run(revertParams));
   grove
     .command('undone')
-    .description('changes that members held, and that were lost in a takeover or a restore (leader only)')
+    .description('changes that members had, and that were lost in a takeover or a restore (leader only)')
     .addHelpText('after', example('seedling-ctl undone'))
     .action(run(listUndone));
   grove
     .command('dismiss')
     .description(
-      'accept that the changes of a version stay undone, and that its revoked members are back (leader only)',
+      'accept that the changes of a version stay lost, and that its revoked members are back (leader only)',
     )
     .argument('<hash>', 'of the version, as `status` shows it')
     .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
@@ -136,11 +136,11 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
   const versions = await request('/grove/undone');
   output.result(versions);
   if (output.json) return;
-  if (versions.length === 0) output.line('no change is known to be undone');
+  if (versions.length === 0) output.line('no change is known to be lost');
   for (const version of versions) {
     const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } = version;
     output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
-    if (!is_verified) output.line('  a member says that it held this version, and has not shown it');
+    if (!is_verified) output.line('  a member says that it had this version, and has not shown it');
     for (const { label } of members_back) output.line(`  revoked, and a member again: ${safe(label)}`);
     for (const { label } of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
     for (const { label } of version.standbys_back) output.line(`  removed as a standby: ${safe(label)}`);

@@ -9,7 +9,7 @@ export function addVersionCommand(program: Command, run: Run): void {
   program
     .command('version')
     .description(
-      "the version of this program; with a running node also the node's, and that of the grove's settings",
+      "the release of this program; with a running node also the node's release, and the version of the grove's settings",
     )
     .addHelpText('after', example('seedling-ctl version'))
     .action(run(version));

@@ -1,4 +1,4 @@
-/** Counts the apps in the members' reports. A grove may have ten thousand of them, so the work is done in turns. */
+/** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
 import { verdictsOf } from '../../../actors/index.ts';
 import type {
   FleetApp,

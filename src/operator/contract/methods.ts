@@ -530,7 +530,7 @@ export const contract = {
       }),
     result: result<FoundedAgain, keyof BaseVersion | 'left_out' | 'dropped_trial' | 'secrets_to_set'>(),
   },
-  /** Versions that members held and that the grove went on without. */
+  /** Versions that members had and that the grove went on without. */
   '/grove/undone': { role: 'read', params: none, result: result<readonly UndoneVersion[]>() },
   /** Accepts that the changes of such a version stay undone. */
   '/grove/undone/dismiss': {

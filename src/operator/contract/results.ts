@@ -131,7 +131,7 @@ export interface Revoked extends MembersChanged, AfterRemoval {
   /** Why the removed key can still take the grove. */
   readonly can_still_lead?: LeadingKey['why'];
   readonly is_destroyed?: boolean;
-  /** Members whose program is version 0.1.0 or earlier. */
+  /** Members whose program is Grove 0.1.0 or earlier. */
   readonly older_members?: readonly NamedMember[];
 }
 

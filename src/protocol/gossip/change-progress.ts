@@ -57,7 +57,7 @@ export interface ChangeProgress {
 interface Share {
   /** The params that the member is judged by, without those that a later version has changed for it. */
   readonly names: readonly string[];
-  /** The values that the change gave it or took from it. */
+  /** The values that the change set or unset for this member. */
   readonly changed: readonly Place[];
 }
 
@@ -221,7 +221,7 @@ function narrowingTo(names: ReadonlySet<string>): (payload: Payload) => Payload 
   });
 }
 
-/** Later versions have taken the value from all of its members, or from all that follow it. */
+/** Later versions have replaced the value on all its receivers, or on all receivers that follow the param. */
 function isOvertaken({ name, receivers, former }: ChangedValue): boolean {
   const isFollower = (cohort: Cohort) => follows(cohort, [name]) === true;
   return receivers.length === 0 || (former.some(isFollower) && !receivers.some(isFollower));

@@ -9,7 +9,7 @@ export type Concern = {
   readonly following: number;
   /** Members without an app that follows the param. */
   readonly not_following: number;
-  /** Members that have not reported, run version 0.1.0, or follow more params than a report holds. */
+  /** Members that have not reported, run Grove 0.1.0, or follow more params than fit into a report. */
   readonly unknown: number;
   /** The counts as a sentence. */
   readonly text: string;

@@ -25,9 +25,9 @@ export type MemberState =
   | 'up-to-date'
   /** The member is receiving the newest version, or its apps are taking over the new values. */
   | 'applying'
-  /** Holds the newest version, and something that has to follow from it fails. */
+  /** Has the newest version, and fails to apply it. */
   | 'failing'
-  /** Answers, and holds another version. */
+  /** Answers, and has another version. */
   | 'behind'
   /** Has not answered since the newest version was published. */
   | 'silent'

@@ -9,7 +9,7 @@ import type { Payload } from '../types.ts';
 export interface RecoveryKeyOrigin {
   /** Fingerprints. Several when this node missed the payload that first named the key. */
   readonly leaders: readonly string[];
-  /** The leader among them that began the chain of terms, and so did not take the grove from another one. */
+  /** The possible maker that led the chain's first term, and so replaced no other leader. */
   readonly first: string | null;
 }
 
@@ -24,7 +24,7 @@ export interface RemovedLeader {
 }
 
 // g[impl removal.recovery-key-origin]
-/** `next` is this node's first payload with the recovery key; `held` is the one before, if there was one. */
+/** `next` is this node's first payload with the recovery key; `held` is the node's previous payload, if any. */
 export function recoveryKeyOrigin(held: Payload | null, next: Payload): RecoveryKeyOrigin {
   const chain = chainOf(next);
   const from = held === null ? 0 : Math.max(0, sharedTerms(held, next) - 1);

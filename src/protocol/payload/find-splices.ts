@@ -51,7 +51,7 @@ function pairEntries(bytes: Bytes, pair: Pair): readonly Pair[] {
   const keyed = (side: keyof Bytes) =>
     entriesOf(bytes[side], pair[side]).map((range) => ({ range, key: keyOf(bytes[side], range) }));
   const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
-  /** By key, how many more of the remaining entries have it in the base than in the next payload. */
+  /** For each key: its remaining entries in the base, minus its remaining entries in the next payload. */
   const surplus = new Map<string, number>();
   const count = (key: string, step: number) => surplus.set(key, (surplus.get(key) ?? 0) + step);
   for (const { key } of before) count(key, 1);

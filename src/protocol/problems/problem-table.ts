@@ -25,11 +25,11 @@ export interface ProblemEntry {
   /** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
   readonly gravity: 'grave' | 'warning' | 'advice';
   readonly title: string;
-  /** What the node that has the problem says. */
+  /** The message on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;
-  /** The state of a member that reports the code. `behind`: it takes no version. `failing`: it does not follow the one it holds. */
+  /** The state of a member that reports the code. `behind`: it takes no version. `failing`: it fails to apply its version. */
   readonly memberIs?: 'behind' | 'failing';
-  /** What is said of a member whose report has only the code. */
+  /** The leader's text for a member that reports only the problem's code. */
   readonly ofMember?: (member: Machine) => MemberReason;
   /** What is said of a member whose report names the app. */
   readonly ofApp?: (app: ReportedApp, member: Machine) => MemberReason;

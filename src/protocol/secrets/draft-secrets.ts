@@ -139,7 +139,7 @@ class SecretDraft {
       return { ok: true, value: true };
     }
     const readers = this.#withLeaders(named);
-    // A new leader lacks the public keys of members that are off. Those that were readers get their keys when they are heard.
+    // A new leader lacks the public keys of members that are off. Earlier readers among them get the secret once the leader hears from them.
     const earlier = new Set(before === undefined ? [] : readersOf(this.#current, before));
     const unknown = named.filter((fp) => this.#sealer.keyOf(fp) === null && !earlier.has(fp));
     if (unknown.length > 0) return keysUnknown(unknown.map((fp) => labelOf(this.#next.members, fp)));

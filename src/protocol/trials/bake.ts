@@ -34,7 +34,7 @@ interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
   readonly silentSinceMs: number | null;
   /** The member has been well with the tried values. */
   readonly hasRun: boolean;
-  /** One restart before the member is well may be how its app takes the values, and is no setback. */
+  /** An app may restart the node to apply values. So one restart before the member is healthy is no setback. */
   readonly mayRestart: boolean;
 }
 

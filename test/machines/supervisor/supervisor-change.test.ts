@@ -75,7 +75,7 @@ describe('a change of groves', () => {
     });
   });
 
-  it('lets no other request in between the two groves', () => {
+  it('refuses other requests while the node changes groves', () => {
     const answers = [refusedWith('f', 'operation_in_progress', expect.any(String))];
     expect(change(join, departed, found)).toMatchObject({ value: 'changingGroves', answers });
   });

@@ -33,7 +33,7 @@ export function SequenceTools({ model, count, at, filter, moveTo, showNewestVers
           else moveTo(count - 1);
         }}
       >
-        <Icon name={isPaused ? 'play' : 'pause'} /> {isPaused ? 'Follow' : 'Pause'}
+        <Icon name={isPaused ? 'play' : 'pause'} /> {isPaused ? 'Resume' : 'Pause'}
       </button>
       <button type="button" disabled={model.newestVersionIndex() < 0} onClick={showNewestVersion}>
         Last publish

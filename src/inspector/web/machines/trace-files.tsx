@@ -17,7 +17,7 @@ export const isDropping = signal(false);
 
 export async function openTraceFile(file: File): Promise<void> {
   if (file.size > traceBytesMax) {
-    notify(`${file.name} is larger than this page can hold (${traceBytesMax / 1_048_576} MiB).`, 'bad');
+    notify(`${file.name} is larger than this page can load (${traceBytesMax / 1_048_576} MiB).`, 'bad');
     return;
   }
   let text: string;

@@ -53,7 +53,7 @@ export function SuccessionDialogs() {
   }
 }
 
-/** Members whose program cannot follow another leader stay behind, and the operator has to say that this is meant. */
+/** Members whose program cannot accept another leader stay behind, and the operator has to say that this is meant. */
 function LeaderChangeDialog<Name extends MethodName>({ children, ...props }: ChangeDialogProps<Name>) {
   const [leavesBehind, setLeavesBehind] = useState(false);
   const outdated = (linksQuery.value.value ?? []).filter(
@@ -70,7 +70,7 @@ function LeaderChangeDialog<Name extends MethodName>({ children, ...props }: Cha
       {outdated.length > 0 && (
         <>
           <p class="warning">
-            The program on {outdated.map(({ label }) => label).join(', ')} cannot follow another leader:
+            The program on {outdated.map(({ label }) => label).join(', ')} cannot accept another leader:
             upgrade it first.
           </p>
           <Tick text="Go on, and leave them behind" value={leavesBehind} change={setLeavesBehind} />
@@ -95,7 +95,7 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
       >
         <p>
           {label} stays a member, and cannot take over any more. If it took over meanwhile, among members that
-          are not linked with this node, what it published there is undone.
+          are not linked with this node, what it published there is lost.
         </p>
       </LeaderChangeDialog>
     );
@@ -175,8 +175,8 @@ function TakeBackDialog() {
     >
       <p>
         A minute after the hand-over, this node can lead and publish again. If the other member has begun to
-        lead meanwhile, without a link to this node, it follows this node when it is back, and what only it
-        had published is set aside.
+        lead meanwhile, without a link to this node, it obeys this node when it is back, and what only it had
+        published is set aside.
       </p>
     </LeaderChangeDialog>
   );
@@ -209,13 +209,13 @@ function TakeOverDialog() {
       said={(seq) => `This node leads the grove, as of version ${seq}. Choose a standby for it next.`}
     >
       <p>
-        This node first hears what the members that it reaches hold, for 30 seconds at most, and then leads
-        the grove. Members that are linked follow at once, the others when they hear of it. When {leader}{' '}
-        comes back, it follows too, and what only it had published is set aside.
+        This node first asks the reachable members for their versions, for 30 seconds at most, and then leads
+        the grove. Members that are linked accept that at once, the others when they hear of it. When {leader}{' '}
+        comes back, it obeys this node too, and what only it had published is set aside.
       </p>
       {(known.state === 'revoked' || known.state === 'suspected-revoked') && (
         <>
-          <p class="warning">This node was revoked. A takeover undoes that, and every change since.</p>
+          <p class="warning">This node was revoked. A takeover discards that, and every change since.</p>
           <Tick
             text="Take over although this node was revoked"
             value={althoughRemoved}

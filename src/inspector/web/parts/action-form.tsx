@@ -158,8 +158,8 @@ function Patience({ method, hurry }: PatienceProps) {
   }
   return (
     <p ref={bringIntoSight} class="note" role="status">
-      The leader was started a moment ago, or a member holds a newer version: it waits for its members, for
-      half a minute at most, so that no version is signed twice.{' '}
+      The leader was started a moment ago, or a member has a newer version: it waits for its members, for half
+      a minute at most, so that no version is signed twice.{' '}
       <button type="button" class="link" onClick={hurry}>
         Publish without waiting
       </button>
