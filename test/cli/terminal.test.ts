@@ -45,7 +45,7 @@ async function onTerminal(line: string): Promise<string> {
 function tooWide(text: string): readonly string[] {
   return text
     .split('\n')
-    .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *(?:\/\S+|x+…?)$/.test(line));
+    .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *(?:\/\S+|x+…?\)?)$/.test(line));
 }
 
 async function expectToFit(line: string, ...more: readonly string[]): Promise<string> {
