@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { unwellServices } from '../../src/simulation/scenarios/services.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
 import { groupsAndTrials } from '../../src/simulation/scenarios/trials.ts';
 
@@ -68,6 +69,12 @@ it('a leader that stops right after a publish ends no wait for it', () => {
 
 it('a wait in a grove that was founded again does not count on a linked node of the old grove', () => {
   const { world, violations } = playScenario(everythingBriefly, { seed: 232 });
+  world.close();
+  expect(violations).toEqual([]);
+});
+
+it('a site whose service dies while its hub restarts is heard again, and holds up the next wait', () => {
+  const { world, violations } = playScenario(unwellServices, { seed: 80 });
   world.close();
   expect(violations).toEqual([]);
 });

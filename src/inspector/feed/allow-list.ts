@@ -200,7 +200,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     links: each(
       fields({
         ...plain('linkId', 'fingerprint', 'readsReports', 'leaderCount', 'rank'),
-        ...plain('batches', 'unconfirmed', 'isSilent'),
+        ...plain('batches', 'unconfirmed', 'isSilent', 'askedCount'),
       }),
     ),
     handed: each(fields({ ...plain('linkId', 'batch', 'age'), counts: each('plain') })),

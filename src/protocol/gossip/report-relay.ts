@@ -92,6 +92,8 @@ export interface RelayLink {
    * newer report of the leader.
    */
   readonly isSilent: boolean;
+  /** The count in the last question that this node sent over this link. */
+  readonly askedCount?: number;
 }
 
 /** Reports that were handed to a neighbour, which has not handed them on yet. */
@@ -137,9 +139,7 @@ export interface RelayState {
   readonly ways: ByFingerprint<string>;
   /** Whether the timer runs that retries unconfirmed reports, and reports without a route to the leader. */
   readonly isWatching: boolean;
-  /**
-   * Count of the leader's report that was the newest when this node, or a neighbour, last asked the leader for another.
-   */
+  /** Count of the leader's report that was the newest when a neighbour last asked the leader for another. */
   readonly askedCount: number;
   /** Authors whose reports are not saved yet. */
   readonly unsaved: readonly string[];
@@ -540,6 +540,7 @@ class Turn {
     if (loss !== undefined) this.#endLoss(fingerprint);
     if (fingerprint === this.state.standing?.leaderFingerprint) this.#tellLossesAgain();
     if (readsReports) this.#tellLeaderOver(link);
+    if (this.state.askedCount === this.#leaderCount) this.#ask([link]);
     if (this.state.outbox.length > 0) this.#handOnSoon();
   }
 
@@ -746,11 +747,18 @@ class Turn {
   /**
    * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working links, and
    * sets the ranks anew.
+   *
+   * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each link carries it
+   * once, including links that open later. Otherwise the reports would wait for minutes, and their running authors be called off.
    */
-  #ask(): void {
-    const { standing, askedCount } = this.state;
-    const count = standing === null ? -1 : this.#countOf(standing.leaderFingerprint);
-    if (count > askedCount) this.#passQuestion(null, count);
+  #ask(over: readonly RelayLink[]): void {
+    const asks = this.#leaderCount;
+    if (asks === undefined) return;
+    const unasked = new Set(over.filter((link) => link.readsReports && link.askedCount !== asks));
+    for (const { linkId } of unasked) this.#send(linkId, { entries: [], asks });
+    this.state.links = this.state.links.map((link) =>
+      unasked.has(link) ? { ...link, askedCount: asks } : link,
+    );
   }
 
   #hearQuestion(linkId: string, count: number, now: number): void {
@@ -759,18 +767,19 @@ class Turn {
     const newest = known.get(standing.leaderFingerprint);
     if (!this.#leads) {
       // Each node passes on one question for each report of the leader.
-      if (count === newest?.report.count && count > askedCount) this.#passQuestion(linkId, count);
+      if (count !== newest?.report.count || count === askedCount) return;
+      this.state.askedCount = count;
+      this.#ask(this.state.links.filter((link) => link.linkId !== linkId));
     } else if (count === told?.count && telling !== 'asked') {
       this.state.telling = 'asked';
       this.#wait('telling', Math.max(0, (newest?.heardMs ?? 0) + relayTimes.answerRest - now));
     }
   }
 
-  #passQuestion(except: string | null, asks: number): void {
-    const others = this.state.links.filter(({ linkId, readsReports }) => readsReports && linkId !== except);
-    if (others.length === 0) return;
-    this.state.askedCount = asks;
-    for (const { linkId } of others) this.#send(linkId, { entries: [], asks });
+  /** The count of the leader's newest report. */
+  get #leaderCount(): number | undefined {
+    const { standing, known } = this.state;
+    return standing === null ? undefined : known.get(standing.leaderFingerprint)?.report.count;
   }
 
   #countOf(fingerprint: string): number {
@@ -928,7 +937,8 @@ class Turn {
     for (const linkId of silent) this.#change(linkId, { isSilent: true });
     this.#handAgain(due);
     if (this.state.handed.some(({ age }) => age !== 'late')) this.#keepWatch();
-    if ((isStuck || due.length > 0) && (this.#up() ?? this.#stepBack()) === undefined) this.#ask();
+    if ((isStuck || due.length > 0) && (this.#up() ?? this.#stepBack()) === undefined)
+      this.#ask(this.state.links);
   }
 
   #handAgain(batches: readonly HandedBatch[]): void {

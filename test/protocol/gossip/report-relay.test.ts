@@ -400,6 +400,30 @@ describe('a neighbour that does not confirm what it was handed', () => {
   });
 
   // g[verify report.way-lost]
+  it('is asked again over its next link, unless that link shows a way to the leader', () => {
+    const site = run(member, greeted('a', one), leaderFrom('a', 1), reportsFrom('b', far));
+    const asked = run(site.state, handOn, wait, wait);
+    expect(numbers(asked.outputs).at(-1)).toEqual({ to: 'a', asks: 10 });
+    const { state } = run(asked.state, { type: 'link.gone', linkId: 'a', loss: null });
+    const questionsAfter = (...events: readonly RelayEvent[]) =>
+      numbers(run(state, greeted('c', one), ...events).outputs).filter(({ asks }) => asks !== undefined);
+    expect(questionsAfter(handOn, wait, handOn, wait)).toEqual([{ to: 'c', asks: 10 }]);
+    expect(questionsAfter(leaderFrom('c', 1), handOn, wait)).toEqual([]);
+  });
+
+  // g[verify report.way-lost]
+  it('causes a question that a hub passes to each new link, until the leader has answered', () => {
+    const hub = run(member, greeted('a', one), leaderFrom('a', 2), numbersFrom('a', { asks: 10 }));
+    const { outputs } = run(
+      hub.state,
+      greeted('b', leader.fingerprint),
+      leaderFrom('b', 0, 11),
+      greeted('c', far),
+    );
+    expect(numbers(outputs).filter(({ asks }) => asks !== undefined)).toEqual([{ to: 'b', asks: 10 }]);
+  });
+
+  // g[verify report.way-lost]
   it('is no reason to ask when it is gone and another neighbour has the leader’s report', () => {
     const handed = run(near.state, reportsFrom('b', far), handOn);
     const gone = run(handed.state, { type: 'link.gone', linkId: 'a', loss: null }, wait);
