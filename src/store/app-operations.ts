@@ -13,7 +13,7 @@ import type { RequestActor } from '../protocol/types.ts';
 import { resumedSql, safetyWriter, stoppedSql, toldWriter } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
-import { boundedLimit, operationsPerAppMax } from './limits.ts';
+import { boundedLimit, limitSql, operationsPerAppMax } from './limits.ts';
 
 interface OperationColumns {
   readonly id: number;
@@ -56,7 +56,7 @@ export function operationsTable({
 }: Connections): Pick<AppStore, OperationMethods> {
   const one = connection.prepare<OperationColumns>('SELECT * FROM app_operations WHERE id = ?');
   const newest = connection.prepare<OperationColumns>(
-    'SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC LIMIT ?',
+    `SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC ${limitSql}`,
   );
   const running = connection.prepare<OperationColumns>(
     "SELECT * FROM app_operations WHERE state = 'running' ORDER BY id",

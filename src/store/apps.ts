@@ -338,7 +338,7 @@ function toColumns(row: NewAppRow) {
 
 function toApp(columns: AppColumns, path: string): AppRow {
   const phase = parseJson<AppPhase>(columns.phase_json, path);
-  const hold = parseJson<AppHold | null>(columns.hold_json ?? 'null', path);
+  const hold = columns.hold_json === null ? null : parseJson<AppHold>(columns.hold_json, path);
   return {
     definition: parseJson<AppDefinition>(columns.definition_json, path),
     installed: columns.installed === 1,
@@ -356,7 +356,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     ...(columns.is_retry_due === 1 && { isRetryDue: true }),
     phase,
     hold,
-    lastGood: parseJson<LastGoodCopy | null>(columns.last_good_json ?? 'null', path),
+    lastGood: columns.last_good_json === null ? null : parseJson<LastGoodCopy>(columns.last_good_json, path),
     triedParams: parseJson<readonly string[]>(columns.tried_params_json, path),
     prepared: columns.prepared,
     held: phase.is === 'stopped' ? phase.why : null,

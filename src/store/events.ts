@@ -5,7 +5,7 @@ import type { Json, RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
-import { boundedLimit, eventsBytesMax, eventsMax } from './limits.ts';
+import { boundedLimit, eventsBytesMax, eventsMax, limitSql } from './limits.ts';
 import { logPruner } from './log-bound.ts';
 
 interface EventColumns {
@@ -22,7 +22,7 @@ export function eventsTable(
   damage: DamageReport,
 ): Pick<GroveStore, 'appendEvents' | 'eventsSince' | 'eventBounds' | 'publishers'> {
   const select = connection.prepare<EventColumns>(
-    'SELECT id, type, timestamp, actor_json, data_json FROM node_events WHERE id > ? ORDER BY id LIMIT ?',
+    `SELECT id, type, timestamp, actor_json, data_json FROM node_events WHERE id > ? ORDER BY id ${limitSql}`,
   );
   const bounds = connection.prepare<{ readonly oldest: string | null; readonly newest: string | null }>(
     'SELECT (SELECT min(id) FROM node_events) AS oldest, (SELECT max(id) FROM node_events) AS newest',

@@ -13,7 +13,7 @@ import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { bytesToHex, damagedRow, hexToBytes, type PayloadCells, parsePayload } from './encoding.ts';
-import { boundedLimit, historyBytesMax, historyVersionsMax, setAsideMax } from './limits.ts';
+import { boundedLimit, historyBytesMax, historyVersionsMax, limitSql, setAsideMax } from './limits.ts';
 
 interface VersionColumns {
   readonly seq: number;
@@ -66,7 +66,7 @@ export function historyTable(
   const { damage } = reading;
   const columns = 'seq, payload, signature, received_at';
   const select = connection.prepare<VersionColumns>(
-    `SELECT ${columns} FROM grove_versions WHERE seq < ? ORDER BY seq DESC LIMIT ?`,
+    `SELECT ${columns} FROM grove_versions WHERE seq < ? ORDER BY seq DESC ${limitSql}`,
   );
   const selectOne = connection.prepare<VersionColumns>(`SELECT ${columns} FROM grove_versions WHERE seq = ?`);
   const insert = connection.prepare(`INSERT OR IGNORE INTO grove_versions (${columns}) VALUES (?, ?, ?, ?)`);
@@ -165,7 +165,7 @@ export function historyTable(
 function headsReader(connection: Connection, damage: DamageReport): GroveStore['historyHeads'] {
   const select = connection.prepare<VersionHead>(
     `SELECT seq, lower(hex(signature)) AS signature, received_at AS receivedAt FROM grove_versions
-     WHERE seq < ? ORDER BY seq DESC LIMIT ?`,
+     WHERE seq < ? ORDER BY seq DESC ${limitSql}`,
   );
   return ({ limit, beforeSeq }) =>
     damage

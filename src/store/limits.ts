@@ -48,3 +48,6 @@ export const lockAttemptTimeoutMs = 50;
 export function boundedLimit(limit: number, most: number): number {
   return Math.max(0, Math.min(Math.trunc(limit), most));
 }
+
+/** A limit that is a parameter. With a bare `LIMIT ?`, SQLite compiles the statement anew for every run. */
+export const limitSql = 'LIMIT CAST(? AS INTEGER)';

@@ -91,10 +91,7 @@ export function standingsOf(
   const scene = sceneOf(parts);
   if (scene === null) return [];
   const asked = scene.verdicts.members.filter(({ fp }) => fingerprints.has(fp));
-  const revoked = revokedMembers(
-    scene,
-    recentRemovals(scene).filter(({ fingerprint }) => fingerprints.has(fingerprint)),
-  );
+  const revoked = revokedMembers(scene, recentRemovals(scene, fingerprints));
   return [...inWords(scene, asked, doubtOf(scene) !== null), ...revoked];
 }
 
@@ -281,11 +278,12 @@ function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): M
 }
 
 /** Members removed within the last day, so that the operator sees that they are out. */
-function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene) {
+function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene, among?: ReadonlySet<string>) {
   return store
     .formerMembers()
     .toSorted((left, right) => right.removedAtSeq - left.removedAtSeq)
     .slice(0, revokedShownMax)
+    .filter(({ fingerprint }) => among?.has(fingerprint) ?? true)
     .map((former) => ({ ...former, removedMs: receivedMsOf(store, former.removedAtSeq) ?? 0 }))
     .filter(
       ({ removedAtSeq, removedMs }) =>
