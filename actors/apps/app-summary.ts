@@ -72,11 +72,15 @@ export function reportedApps(
     .differingApps()
     .flatMap((app): AppTrouble[] => (failing.has(app) ? [] : [{ app, code: 'file-differs' }]));
   const uninstalled = new Set(followers.flatMap(({ app, installed }) => (installed ? [] : [app])));
+  const mayLackValue = apps.listing?.needingOwnValues([...untold]) ?? untold;
   const unready: AppTrouble[] = [];
+  const changing: string[] = [];
   for (const app of [...new Set([...uninstalled, ...untold])].sort()) {
     if (failing.has(app)) continue;
     if (uninstalled.has(app)) unready.push({ app, code: 'not-installed' });
-    else if (!awaited.includes(app) && lacksOwnValue(apps, app)) unready.push({ app, code: 'value-missing' });
+    else if (mayLackValue.has(app) && !awaited.includes(app) && lacksOwnValue(apps, app))
+      unready.push({ app, code: 'value-missing' });
+    else changing.push(app);
   }
   for (const { app, isOnProbation } of safety)
     if (isOnProbation && !failing.has(app)) unready.push({ app, code: 'on-probation' });
@@ -86,6 +90,10 @@ export function reportedApps(
   const checked = [...(apps.checkedParams?.() ?? []), ...checkedAssignments(apps, assigned)];
   const required = apps.requiredParams?.() ?? [];
   const troubles = [...failures, ...differing, ...unready];
+  const waitsMs = Math.max(
+    takesMsOf(apps, assigned),
+    ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs),
+  );
   return {
     apps: { followed, waiting: waiting.size, failing: failing.size },
     problems: unique([
@@ -99,12 +107,7 @@ export function reportedApps(
     ...(required.length > 0 && { required }),
     ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
     ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
-    takesSeconds: Math.ceil(
-      Math.max(
-        takesMsOf(apps, assigned),
-        ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs),
-      ) / 1_000,
-    ),
+    takesSeconds: Math.ceil((waitsMs + (apps.listing?.slowStepsMs(changing) ?? 0)) / 1_000),
   };
 }
 
@@ -164,12 +167,13 @@ function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTroub
 
 // g[impl report.undone]
 export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
-  const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
-  const running = apps.running();
   // A failure says nothing about the signed definition that is about to replace the failed one.
   const failed = apps
     .failingApps()
     .filter(({ app, step }) => step === 'undo' || !isAwaited(apps.assignments?.of(app)));
+  if (failed.length === 0) return [];
+  const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
+  const running = apps.running();
   return failed.map(({ app, held, installed, attempts, step, exitCode }): AppTrouble => {
     const how = { app, ...(step === null ? {} : { step }), ...(exitCode === null ? {} : { exit: exitCode }) };
     const undone = undoneOf.get(app) ?? null;

@@ -26,5 +26,12 @@ export interface AppListing {
   rows(first: readonly string[], limit: number): readonly ListingRow[];
   /** The apps whose wanted or last good definition has `confirm.every`. */
   watched(): readonly { readonly app: string; readonly health: CheckedHealth | null }[];
+  /** Those of these apps that have a required param which follows no grove param. */
+  needingOwnValues(among: readonly string[]): ReadonlySet<string>;
+  /**
+   * The longest time that one of these apps allows for the steps of a change. Only time-outs above the default count: they
+   * say that a step is slow, and `--wait` has a minute of its own for the other steps.
+   */
+  slowStepsMs(among: readonly string[]): number;
   noteHealth(app: string, health: CheckedHealth | null): void;
 }

@@ -317,3 +317,16 @@ it('the time that a member asks for covers apps that are on probation one after 
   grove.advance(70_000);
   expect(seen(leader, member)?.state).toBe('up-to-date');
 });
+
+// g[verify report.details]
+it('the time that a member asks for covers commands with long time-outs, until the change has failed', async () => {
+  const slow = { command: ['/bin/slow'], timeout_ms: 300_000, working_directory: null };
+  const [leader, member] = await withShop(2, { check: slow, on_change: slow });
+  expect(seen(leader, member)).toMatchObject({ state: 'up-to-date', takes_seconds: 0 });
+  member.hooks.manner = () => ({ ms: 100_000, exitCode: 1 });
+  await leader.set('greeting', 'kia ora');
+  grove.advance(5_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'applying', takes_seconds: 600 });
+  grove.advance(100_000);
+  expect(seen(leader, member)).toMatchObject({ state: 'failing', takes_seconds: 0 });
+});
