@@ -28,6 +28,16 @@ const repetitions = isLongRun
       'test/browser/journey.test.ts',
     ];
 
+/** For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no processor free for that. */
+const engineFlags = [
+  youngFlag,
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--no-parallel-scavenge',
+  '--no-flush-bytecode',
+  '--max-inlined-bytecode-size-cumulative=200',
+];
+
 /** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */
 const [together, alone] = [0, 1];
 
@@ -65,7 +75,8 @@ export default defineConfig({
           name: 'fast',
           include: ['test/**/*.test.ts'],
           exclude: [...longTests, processTests, browserTests],
-          execArgv: [youngFlag],
+          execArgv: engineFlags,
+          setupFiles: ['test/fixed-seed.ts'],
           sequence: { groupOrder: together },
         },
       },
@@ -74,8 +85,7 @@ export default defineConfig({
         test: {
           name: 'fast-long',
           include: longTests,
-          // A fifth of the time of those that simulate groves.
-          execArgv: [youngFlag],
+          execArgv: engineFlags,
           sequence: { groupOrder: together },
         },
       },

@@ -1,7 +1,7 @@
 /** The project's own rules, held against its files. Each check is also shown a defect, because one that cannot fail proves nothing. */
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { checkCircles } from './tidy/circles.ts';
 import {
   checkDependencies,
@@ -23,11 +23,13 @@ import {
   checkRegistryHosts,
 } from './tidy/repository.ts';
 import { checkImports } from './tidy/rooms.ts';
-import { readTree, treeOf } from './tidy/tree.ts';
+import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
 import { checkWords } from './tidy/words.ts';
 import { checkXState } from './tidy/xstate.ts';
 
 const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
+
+afterAll(forgetParsed);
 
 describe('the project', () => {
   it('is read whole', () => {

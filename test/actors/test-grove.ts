@@ -25,6 +25,7 @@ import { type FlushFile, type NodeStore, openStore } from '../../src/store/index
 import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';
+import { withDatabase } from '../support/migrated-database.ts';
 import { quickDirectory } from '../support/quick-directory.ts';
 
 export const operator: RequestActor = { kind: 'ctl', id: 'f0', display: 'ada' };
@@ -169,7 +170,7 @@ export class TestNode {
     this.store = openStore({
       ...(options.directory === undefined
         ? { directory: ':memory:', image: emptyDatabase() }
-        : { directory: options.directory }),
+        : { directory: withDatabase(options.directory) }),
       flushFile,
       clock: this.clock,
       ...(databaseBytesMax === undefined ? {} : { databaseBytesMax }),

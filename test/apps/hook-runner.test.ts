@@ -15,7 +15,7 @@ import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { Clock, HookEnd, HookRun, HookRunner } from '../../src/ports/index.ts';
 import { type Heard, hookRun, listen } from '../contract/hook-runner-contract.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
-import { fasterClock, temporaryDirectory } from './fixture.ts';
+import { temporaryDirectory } from './fixture.ts';
 
 const isLinux = process.platform === 'linux';
 
@@ -59,11 +59,27 @@ function stepped(manual: ManualClock): Clock {
   };
 }
 
-/** Polls for a few seconds, for changes that no event reports. */
+/** A runner whose timers wait until its command has made the file `ready`, however slowly that command starts. */
+function patientRunner(): { readonly runner: HookRunner; readonly ready: string } {
+  const ready = join(temporaryDirectory(), 'ready');
+  const runner = openRunner({
+    ...systemClock,
+    setTimeout: (callback, delayMs) => {
+      const timer = setInterval(() => {
+        if (!existsSync(ready)) return;
+        clearInterval(timer);
+        callback();
+      }, delayMs);
+      return timer;
+    },
+    clearTimeout: (timer) => clearInterval(timer as NodeJS.Timeout),
+  });
+  return { runner, ready };
+}
+
+/** For changes that no event reports. */
 async function until(isTrue: () => boolean): Promise<void> {
-  for (let look = 0; look < 1_000 && !isTrue(); look += 1)
-    await new Promise((resolve) => systemClock.setTimeout(resolve, 5));
-  expect(isTrue()).toBe(true);
+  await expect.poll(isTrue, { interval: 5 }).toBe(true);
 }
 
 const untilDead = (pid: number): Promise<void> => until(() => !isAlive(pid));
@@ -206,16 +222,18 @@ describe('a command that cannot start', () => {
 describe('a command without an end', () => {
   // i[verify app.time-limit]
   it('is killed when it ignores SIGTERM, with all of its group', async () => {
-    const script = "trap '' TERM; sleep 600 & echo $!; while :; do sleep 1; done";
-    const end = await endOf(openRunner(fasterClock(20)), shell(script, { timeoutMs: 10_000 }));
+    const { runner, ready } = patientRunner();
+    const script = `trap '' TERM; sleep 600 & echo $!; : > ${ready}; while :; do sleep 1; done`;
+    const end = await endOf(runner, shell(script, { timeoutMs: 50 }));
     expect(end).toMatchObject({ exitCode: null, signal: 'SIGKILL', timedOut: true });
     await untilDead(Number(end.output));
   });
 
   // i[verify app.time-limit]
   it('has failed when it exits with 0 after its time limit', async () => {
-    const script = "trap 'exit 0' TERM; sleep 600 & wait";
-    expect(await endOf(openRunner(), shell(script, { timeoutMs: 300 }))).toMatchObject({
+    const { runner, ready } = patientRunner();
+    const script = `trap 'exit 0' TERM; sleep 600 & : > ${ready}; wait`;
+    expect(await endOf(runner, shell(script, { timeoutMs: 50 }))).toMatchObject({
       exitCode: 0,
       timedOut: true,
     });
@@ -257,11 +275,13 @@ describe('a command that nothing ends', () => {
 });
 
 describe.runIf(isLinux)('a command that forks away', () => {
-  const away = 'setsid sleep 600 & echo $!;';
+  /** One process in a new session. It stops itself, because a process that is just starting `sleep` shows no environment. */
+  const away = (ready: string) => `setsid sh -c ': > ${ready}; kill -STOP $$'`;
 
   // i[verify app.left-behind]
   it('ends although the process it left holds its output open; that process lives on and is reported', async () => {
-    const end = await endOf(openRunner(), shell(`${away} exit 0`));
+    const { runner, ready } = patientRunner();
+    const end = await endOf(runner, shell(`${away(ready)} & echo $!; exit 0`));
     const pid = Number(end.output);
     try {
       expect(end).toMatchObject({ exitCode: 0, timedOut: false, leftBehind: true });
@@ -281,10 +301,8 @@ describe.runIf(isLinux)('a command that forks away', () => {
 
   // i[verify app.left-behind]
   it('leaves a daemon alone that closed all output', async () => {
-    const end = await endOf(
-      openRunner(),
-      shell('setsid sleep 600 >/dev/null 2>&1 </dev/null & echo $!; exit 0'),
-    );
+    const { runner, ready } = patientRunner();
+    const end = await endOf(runner, shell(`${away(ready)} >/dev/null 2>&1 </dev/null & echo $!; exit 0`));
     const pid = Number(end.output);
     try {
       expect(end).toMatchObject({ exitCode: 0, leftBehind: false });
@@ -296,7 +314,9 @@ describe.runIf(isLinux)('a command that forks away', () => {
 
   // i[verify app.time-limit]
   it('ends after the time limit even if a background process keeps the output open', async () => {
-    const end = await endOf(openRunner(), shell(`${away} sleep 600`, { timeoutMs: 300 }));
+    const { runner, ready } = patientRunner();
+    const script = `setsid sh -c 'echo $$; : > ${ready}; kill -STOP $$' & sleep 600`;
+    const end = await endOf(runner, shell(script, { timeoutMs: 50 }));
     expect(end).toMatchObject({ timedOut: true, leftBehind: true });
     await untilDead(Number(end.output));
   });
@@ -304,7 +324,8 @@ describe.runIf(isLinux)('a command that forks away', () => {
   // i[verify app.leftover]
   it('is found after the node that started it has gone, wherever it went', async () => {
     const ready = join(temporaryDirectory(), 'ready');
-    const script = `setsid sh -c 'touch ${ready}; exec sleep 600' & sleep 600`;
+    // Three shells, each the child of the one before, so all exist once the last has made the file.
+    const script = `(${away(ready)} & wait) & wait`;
     const { over } = listen(openRunner(), shell(script, { id: 'interrupted' }));
     await until(() => existsSync(ready));
     const killed = new Promise((resolve) => openRunner().stopLeftover('interrupted', resolve));
@@ -380,8 +401,7 @@ describe('many runs', () => {
     expect(resources()).toBeLessThanOrEqual(before.resources);
     // The kernel may still be ending the last child process.
     if (isLinux) await expect.poll(ownChildren).toEqual([]);
-    // Hundreds of processes: on a busy machine they take their time.
-  }, 180_000);
+  });
 });
 
 /** Zombies included. */

@@ -159,7 +159,7 @@ it('an undo ends the wait at once', async () => {
   // Setting the value again is a retry, which the member undoes too.
   const { seq } = node.own;
   const waiting = run('set greeting bad --timeout 3600');
-  await expect.poll(() => node.own.seq, { timeout: 20_000 }).toBe(seq + 1);
+  await expect.poll(() => node.own.seq).toBe(seq + 1);
   settle();
   expect((await waiting).exitCode).toBe(4);
 });

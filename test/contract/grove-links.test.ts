@@ -16,6 +16,6 @@ for (const [name, carrier] of [
   transportContract(name, async () => ({
     one: await host(),
     other: await host(),
-    until: (isSo) => expect.poll(isSo, { timeout: 20_000, interval: 5 }).toBe(true),
+    until: (isSo) => expect.poll(isSo, { interval: 5 }).toBe(true),
   }));
 }

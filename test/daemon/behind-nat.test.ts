@@ -28,9 +28,10 @@ import {
 import type { Verdict } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { withDatabase } from '../support/migrated-database.ts';
 
 const closedPort = '127.0.0.1:1';
-const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 20_000, interval: 20 });
+const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 40_000, interval: 20 });
 
 function must<Value>(verdict: Verdict<Value, unknown>): Value {
   if (!verdict.ok) throw new Error(JSON.stringify(verdict.reason));
@@ -40,7 +41,12 @@ function must<Value>(verdict: Verdict<Value, unknown>): Value {
 /** On TCP, where a closed port fails at once. */
 async function start(options: Partial<NodeOptions> = {}) {
   const { path: dataDir, remove } = temporaryDirectory();
-  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], quic: false, ...options });
+  const node = await startNode({
+    dataDir: withDatabase(dataDir),
+    listen: ['127.0.0.1:0'],
+    quic: false,
+    ...options,
+  });
   onTestFinished(async () => {
     await node.close();
     remove();

@@ -31,7 +31,7 @@ it('events --follow misses no event of a restart, although it had printed none',
   await node.close();
   node = await start();
   await run('grove', 'param', 'set', 'greeting', 'one', '--force');
-  await expect.poll(() => printed, { timeout: 30_000 }).toContain('"seq":2');
+  await expect.poll(() => printed).toContain('"seq":2');
   expect(printed).not.toContain('"seq":1');
   interrupt.abort();
   expect((await reader).exitCode).toBe(0);

@@ -19,7 +19,7 @@ it('a new app whose first value equals its default writes its file for that valu
   });
   await ctl(['--data-dir', leader.dataDir, 'apps', 'apply', '-'], { stdin });
   await expect
-    .poll(() => leader.json('apps', 'show', 'web'), { timeout: 30_000 })
+    .poll(() => leader.json('apps', 'show', 'web'))
     .toMatchObject({ operations: [{ state: 'succeeded', changes: [{ name: 'port' }] }] });
   expect(readFileSync(target, 'utf8')).toBe('port 80');
 });

@@ -4,8 +4,6 @@ import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Four = [OperatedNode, OperatedNode, OperatedNode, OperatedNode];
 
-const patiently = { timeout: 30_000 };
-
 async function seqOf(node: OperatedNode): Promise<number> {
   return (await node.json('grove', 'status')).current_seq;
 }
@@ -13,19 +11,19 @@ async function seqOf(node: OperatedNode): Promise<number> {
 /** The version of the leader, once the members hold it. */
 async function spread(leader: OperatedNode, ...members: readonly OperatedNode[]): Promise<string> {
   const seq = await seqOf(leader);
-  for (const member of members) await expect.poll(() => seqOf(member), patiently).toBeGreaterThanOrEqual(seq);
+  for (const member of members) await expect.poll(() => seqOf(member)).toBeGreaterThanOrEqual(seq);
   return String(seq);
 }
 
 /** A named reader is refused until the leader has its first report. */
 async function setSecret(leader: OperatedNode, name: string, value: string, ...options: readonly string[]) {
   const words = ['grove', 'param', 'set', name, value, '--kind', 'password', ...options];
-  await expect.poll(async () => (await leader.attempt(...words)).exitCode, patiently).toBe(0);
+  await expect.poll(async () => (await leader.attempt(...words)).exitCode).toBe(0);
 }
 
 async function handOver(leader: OperatedNode, next: OperatedNode): Promise<void> {
   await leader.run('grove', 'hand-over', next.fingerprint);
-  await expect.poll(() => next.control.status(), patiently).toMatchObject({ role: 'leader' });
+  await expect.poll(() => next.control.status()).toMatchObject({ role: 'leader' });
 }
 
 /** After the trusted version, office hands over to clinic-2, and clinic-2 to a machine that it invites. */

@@ -1,5 +1,5 @@
 /** Real nodes, one of which accepts fewer inbound links than its grove has members. */
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
 import { inboundLinksMaxFor } from '../../src/protocol/index.ts';
 import { type OperatedNode, operatedNode } from './secret-nodes.ts';
@@ -41,6 +41,6 @@ it('a full hub says so, here and on the leader', async () => {
       .status()
       .problems.flatMap(({ code, message }) => (code === 'hub-full' ? [message] : []))
       .join();
-  await vi.waitFor(() => expect(full(leader)).toMatch(/hub has as many inbound links/), 15_000);
+  await expect.poll(() => full(leader)).toMatch(/hub has as many inbound links/);
   expect(full(hub)).toMatch(/^this node has as many inbound links/);
-}, 30_000);
+});

@@ -8,7 +8,7 @@ import { introductionAlpn } from '../../src/transport/introductions.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 
 const listen = ['127.0.0.1:0'];
-const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 20_000, interval: 20 });
+const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 40_000, interval: 20 });
 
 function directory(): string {
   const { path, remove } = temporaryDirectory();

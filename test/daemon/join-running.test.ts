@@ -16,7 +16,7 @@ async function leaderWithToken(uses = 1) {
   return { leader, token: token as string };
 }
 
-describe('join with a token', { timeout: 60_000 }, () => {
+describe('join with a token', () => {
   // i[verify grove.join-token]
   it('joins a running node, may be repeated, and leaves a refused node running', async () => {
     const { leader, token } = await leaderWithToken();
@@ -40,7 +40,7 @@ describe('join with a token', { timeout: 60_000 }, () => {
   });
 });
 
-describe('a node without the setting listen', { timeout: 60_000 }, () => {
+describe('a node without the setting listen', () => {
   function inviteAt(address: string) {
     const invite = inviteFromParts(address, 'a'.repeat(64), 'a'.repeat(64));
     assert(invite.ok, 'the invite is valid');

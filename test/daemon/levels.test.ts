@@ -3,7 +3,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { isLongRun } from '../long-run.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
+
+/** Six nodes give each of the three groups two members. */
+const nodesCount = isLongRun ? 12 : 6;
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
 
@@ -69,14 +73,12 @@ async function exposed(node: OperatedNode): Promise<readonly string[]> {
 }
 
 // g[verify secret.shared-later]
-it('each of twelve nodes has its own values after a rename, a replacement, a change of groups and a takeover', {
-  timeout: 240_000,
-}, async () => {
+it('each node has its own values after a rename, a replacement, a change of groups and a takeover', async () => {
   let [leader] = (await groveOf()) as [OperatedNode];
   await leader.run('grove', 'group', 'add', 'north', 'office');
   const nodes = new Map([['office', leader]]);
   const wanted = new Map([['office', 'north north-key']]);
-  for (let number = 1; number < 12; number += 1) {
+  for (let number = 1; number < nodesCount; number += 1) {
     const group = ['north', 'south', 'east'][number % 3] ?? '';
     nodes.set(`clinic-${number}`, await admit(leader, `clinic-${number}`, '--group', group));
     wanted.set(`clinic-${number}`, group === 'east' ? 'grove east-key' : `${group} ${group}-key`);
@@ -139,7 +141,11 @@ it('each of twelve nodes has its own values after a rename, a replacement, a cha
   }, {});
   await step(
     () => leader.run('grove', 'param', 'set', 'ntp-server', 'later'),
-    Object.fromEntries([2, 5, 8, 11].map((number) => [`clinic-${number}`, 'later east-key'])),
+    Object.fromEntries(
+      [2, 5, 8, 11]
+        .filter((number) => number < nodesCount)
+        .map((number) => [`clinic-${number}`, 'later east-key']),
+    ),
   );
   // The new leader passes on a secret of a group that it is not in, and knows who could read which.
   await step(
@@ -202,9 +208,7 @@ it('the founder of a grove has its apps follow the version that it goes on from'
   await expect.poll(() => textOf(next)).toBe('trusted own');
 });
 
-it('a restore, a hand-over and a grove that is founded again keep groups, own values and their secrets', {
-  timeout: 120_000,
-}, async () => {
+it('a restore, a hand-over and a grove that is founded again keep groups, own values and their secrets', async () => {
   const [lost, first, second] = await groveWithLevels();
   const { path, remove } = temporaryDirectory();
   onTestFinished(remove);

@@ -244,7 +244,6 @@ it.each(seeds)(
     }
     expect(typed.filter((line) => !line.endsWith('(refused)')).length).toBeGreaterThan(typed.length / 3);
   },
-  180_000,
 );
 
 async function groveWithFiles() {

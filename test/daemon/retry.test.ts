@@ -27,7 +27,7 @@ async function undoneOnSite() {
   return { leader, site, failed, tries, mend: () => rmSync(pathOf('down')) };
 }
 
-describe('a value that a member has undone', { timeout: 90_000 }, () => {
+describe('a value that a member has undone', () => {
   // i[verify settings.retry] g[verify retry.wait] i[verify settings.concerns]
   it('is tried again by retry, whose wait ends with the result of that try', async () => {
     const { leader, failed, tries, mend } = await undoneOnSite();
@@ -67,10 +67,10 @@ it('a retry reads a refused definition again, and leaves the edit of an applied 
   write('web', 'on_chnage');
   const node = await operatedNode({ appsDir });
   await node.run('init', '--label', 'office');
-  await expect.poll(() => codesOf(node), { timeout: 20_000 }).toContain('definition-refused');
+  await expect.poll(() => codesOf(node)).toContain('definition-refused');
   write('clock', 'half_edited');
   write('web', 'on_change');
   await node.run('retry');
-  await expect.poll(() => node.control.apps.list().length, { timeout: 20_000 }).toBe(2);
-  await expect.poll(() => codesOf(node), { timeout: 20_000 }).not.toContain('definition-refused');
+  await expect.poll(() => node.control.apps.list().length).toBe(2);
+  await expect.poll(() => codesOf(node)).not.toContain('definition-refused');
 });

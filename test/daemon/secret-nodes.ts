@@ -3,12 +3,13 @@ import { expect, onTestFinished, vi } from 'vitest';
 import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import { type Payload, secretsByKey } from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { withDatabase } from '../support/migrated-database.ts';
 
 export type OperatedNode = Awaited<ReturnType<typeof operatedNode>>;
 
 export async function operatedNode(options: Partial<NodeOptions> = {}) {
   const { path, remove } = temporaryDirectory();
-  const { dataDir = path } = options;
+  const { dataDir = withDatabase(path) } = options;
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], ...options });
   onTestFinished(async () => {
     await node.close();

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { temporaryDirectory } from '../apps/fixture.ts';
-import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
+import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
 
@@ -90,7 +90,7 @@ it('found-again --keep-leader lists the lost leader, and gives it no key', async
   const [leader, next] = (await groveOf('clinic-1')) as Three;
   await setToken(leader, 'one');
   const readers = async () => (await next.json('grove', 'params'))[0]?.readers;
-  await expect.poll(readers, { timeout: 30_000 }).toContain(next.fingerprint);
+  await expect.poll(readers).toContain(next.fingerprint);
   const founded = await next.json('grove', 'found-again', '--keep-leader', '--force');
   expect(founded).toMatchObject({ members_count: 2, left_out: [], secrets_to_set: [] });
   expect(await readers()).toEqual([next.fingerprint]);
@@ -102,7 +102,7 @@ it('found-again advises a new value for each secret that the lost leader could r
   await leader.run('grove', 'param', 'set', 'greeting', 'hello');
   await setToken(leader, 'one');
   const secrets = async () => JSON.stringify(await next.json('grove', 'params'));
-  await expect.poll(secrets, { timeout: 30_000 }).toContain(next.fingerprint);
+  await expect.poll(secrets).toContain(next.fingerprint);
   const printed = await next.run('grove', 'found-again', '--force');
   expect(printed).toMatch(
     /the lost leader could read .*\n {2}seedling-ctl grove param set db-token --kind password/,
@@ -114,8 +114,8 @@ it('found-again advises a new value for each secret that the lost leader could r
 it('found-again names the trial that it ends, and shows a secret that it could not carry as unreadable', async () => {
   const [leader, next] = (await groveOf('clinic-1')) as Three;
   await leader.run('grove', 'param', 'set', 'own-key', 'one', '--kind', 'password', '--on', 'office');
-  const { seq } = await leader.json('grove', 'param', 'set', 'release', '2', '--try-on', 'clinic-1');
-  await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
+  await leader.run('grove', 'param', 'set', 'release', '2', '--try-on', 'clinic-1');
+  await expectToFollow(leader, next);
   expect(await next.run('grove', 'found-again', '--force', '--keep-leader')).toMatch(
     /the trial has ended, .*: release\n/,
   );

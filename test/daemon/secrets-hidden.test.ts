@@ -17,8 +17,8 @@ const signs = fc.string({
   minLength: 1,
   maxLength: 3,
 });
-const password = fc.tuple(signs, signs).map(([first, second]) => `Kereru${first}Totara${second}Rimu`);
-const words = /Kereru|Totara|Rimu/;
+const password = fc.tuple(signs, signs).map(([first, second]) => `Kereru${first}Totara${second}Rimutaka`);
+const words = /Kereru|Totara|Rimutaka/;
 const tags = ['{{word}}', '{{{word}}}', ...helperNames.map((helper) => `{{word | ${helper}}}`)];
 const runs = { seed: Number(process.env.SECRET_SEED ?? 1), numRuns: Number(process.env.SECRET_RUNS ?? 6) };
 
@@ -34,7 +34,7 @@ it('no answer, event, log line or stored byte has a password in any form that a 
 
   const property = fc.asyncProperty(password, password, fc.boolean(), async (first, last, isCrlf) => {
     count += 1;
-    const [app, second] = [`shop-${count}`, `${last}Rimu`];
+    const [app, second] = [`shop-${count}`, `${last}Rimutaka`];
     const [target, file] = [join(work, `${app}.conf`), join(work, 'app.json')];
     const fitting = tags.filter((tag) => [first, second].every((word) => renderTemplate(tag, { word }).ok));
     const lines = fitting.map((tag, index) => `key${index}=${tag}\n`).join('');
@@ -95,7 +95,7 @@ it('hides a password that was replaced or dropped, when a command prints its own
 
   await apply('key={{word | json}}\n', [{ name: 'word', kind: 'password', required: true }]);
   let lines = 0;
-  for (const [index, word] of ['Kereru"1', 'Totara"2', 'Rimu"3'].entries()) {
+  for (const [index, word] of ['Kereru"1', 'Totara"2', 'Rimutaka"3'].entries()) {
     await node.run('apps', 'param', 'set', 'shop', 'word', word);
     lines += index + 1;
     await printedLines(lines);
@@ -130,7 +130,7 @@ it('the copy of a file hides a password that was set after the backup, or that s
   await set('Kereru');
   await set('Totara');
   await first.run('backup', backup);
-  await set('Rimu');
+  await set('Rimutaka');
   await first.close();
 
   const dataDir = join(work, 'restored');

@@ -20,8 +20,7 @@ it('a binary file is refused as a value, and through base64 is written, put back
     confirm: { command: ['true'], for: '0', within: '1h' },
   });
   const node = await operatedNode({ helper: place.start() });
-  const patiently = { timeout: 30_000, interval: 100 };
-  const shown = () => expect.poll(() => node.json('apps', 'show', 'logo'), patiently);
+  const shown = () => expect.poll(() => node.json('apps', 'show', 'logo'));
   await shown().toMatchObject({ app: 'logo' });
   const set = ['apps', 'param', 'set', 'logo', 'data'];
   expect((await node.attempt(...set, '--file', source)).stderr).toMatch(/64 KiB.*from-base64/);
@@ -32,5 +31,5 @@ it('a binary file is refused as a value, and through base64 is written, put back
   expect(readFileSync(target)).toEqual(bytes);
   expect(await node.run('apps', 'diff', 'logo')).not.toContain('\ufffd');
   writeFileSync(target, bytes.with(0, 0x88));
-  await expect.poll(() => readFileSync(target), patiently).toEqual(bytes);
+  await expect.poll(() => readFileSync(target)).toEqual(bytes);
 });

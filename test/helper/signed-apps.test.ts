@@ -11,6 +11,7 @@ import { temporaryDirectory } from '../apps/fixture.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
 import { isLongRun } from '../long-run.ts';
+import { withDatabase } from '../support/migrated-database.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
 let place: ReturnType<typeof helperPlace>;
@@ -126,7 +127,7 @@ describe('the helper', () => {
   });
 });
 
-async function start({ hasHelper = true, dataDir = temporaryDirectory(), isNew = true } = {}) {
+async function start({ hasHelper = true, dataDir = withDatabase(temporaryDirectory()), isNew = true } = {}) {
   const helper = hasHelper ? place.start() : '';
   const node = await startNode({
     dataDir,

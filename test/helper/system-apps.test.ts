@@ -84,7 +84,7 @@ describe.skipIf(!isRoot)('root', () => {
 
   // i[verify ctl.system-diff]
   it('sees the lines that differ and would change, without secrets', async () => {
-    await start();
+    const { control } = await start();
     const file = writeSource('size {{size}}\n');
     expect((await local('apps', 'apply', file, '--dry-run')).stdout).toContain('+size 1');
     expect(readdirSync(place.apps)).toEqual([]);
@@ -92,6 +92,8 @@ describe.skipIf(!isRoot)('root', () => {
     await local('apps', 'apply', file);
     await local('apps', 'param', 'set', 'web', 'key', 'hunter2');
     await expect.poll(written).toBe('size 1\n');
+    // The run for the password would overwrite the edit below.
+    await expect.poll(() => control.apps.list()[0]?.state).toBe('idle');
     writeFileSync(target(), 'by hand hunter2\n');
     expect((await local('apps', 'diff', 'web')).stdout).toMatch(/-by hand.*\n.*\+size 1/);
     const { stdout } = await local('apps', 'apply', writeSource('key {{key}}\n'), '--dry-run');

@@ -28,7 +28,7 @@ beforeAll(async () => {
   for (const { machine, title, about, delays } of machines) {
     drawn.push({ machine, chart: await layOut(describeMachine(machine, { title, about, delays }), elk) });
   }
-}, 60_000);
+});
 
 describe('the chart of each machine', () => {
   // w[verify view.charts]

@@ -49,9 +49,9 @@ export class ManualClock {
     const end = this.#now + ms;
     let fired = 0;
     for (; fired < stepsMax; fired += 1) {
-      const [next, ...rest] = this.#timers;
+      const [next] = this.#timers;
       if (next === undefined || next.due > end) break;
-      this.#timers = rest;
+      this.#timers.shift();
       this.#now = next.due;
       next.callback();
     }

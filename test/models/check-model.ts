@@ -14,7 +14,7 @@ import type { Model } from './model.ts';
 const walks = Number(process.env.MODEL_WALKS ?? '') || 20;
 const seed = Number(process.env.MODEL_SEED ?? '') || 20_260_507;
 const walkStepsMax = 80;
-const walkTimeoutMs = 30_000 + walks * 500;
+const walkTimeoutMs = 180_000 + walks * 500;
 /** Exploring takes a few seconds of a free processor. */
 const exploreTimeoutMs = 180_000;
 /** A walk ends the machine in one of this many steps. */

@@ -13,6 +13,7 @@ import {
 import { decodeEnrolmentToken } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
+import { withDatabase } from '../support/migrated-database.ts';
 import { quickDirectory } from '../support/quick-directory.ts';
 
 type Params = { readonly [key: string]: Json };
@@ -25,7 +26,7 @@ let client: ClosableOperatorClient;
 let fingerprints: Map<string, string>;
 
 beforeEach(async () => {
-  dataDir = quickDirectory('grove-settings-');
+  dataDir = withDatabase(quickDirectory('grove-settings-'));
   node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   client = await connect(readLocalOperatorKey(dataDir));
   fingerprints = new Map([['office', node.fingerprint]]);

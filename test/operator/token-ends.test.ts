@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { TokenEnds } from '../../src/operator/enrolment/token-ends.ts';
 import { formatTimestamp } from '../../src/protocol/index.ts';
+import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 
@@ -9,7 +10,7 @@ const hourMs = 3_600_000;
 const madeMs = Date.UTC(2026, 4, 7, 12);
 let store: NodeStore;
 beforeEach(() => {
-  store = openStore({ directory: ':memory:' });
+  store = openStore({ directory: ':memory:', image: emptyDatabase() });
 });
 afterEach(() => store.close());
 

@@ -131,7 +131,6 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
     });
     for (const part of [/^groups:/m, /^members:/m, /members: \[\]/]) expect(exported.join('')).toMatch(part);
   },
-  120_000,
 );
 
 type Grove = typeof grove extends fc.Arbitrary<infer Shape> ? Shape : never;

@@ -52,7 +52,6 @@ describe('a node killed while it commits', () => {
       }
       directory.remove();
     },
-    60_000,
   );
 });
 

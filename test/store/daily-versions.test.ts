@@ -1,13 +1,14 @@
 /** What history keeps beyond its newest 200 versions. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatTimestamp } from '../../src/protocol/index.ts';
+import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { fingerprint, payloadCommit } from './payload-fixture.ts';
 
 let store: NodeStore;
 let seq: number;
 beforeEach(() => {
-  store = openStore({ directory: ':memory:' });
+  store = openStore({ directory: ':memory:', image: emptyDatabase() });
   seq = 0;
 });
 afterEach(() => store.close());

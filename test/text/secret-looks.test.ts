@@ -50,9 +50,9 @@ describe('a param', () => {
     'made of many %j is judged at once',
     (part) => {
       const value = part.repeat(60_000 / part.length);
-      const started = performance.now();
+      const before = process.cpuUsage();
       expect(secretIn('notes', value)).toBeNull();
-      expect(performance.now() - started).toBeLessThan(2_000);
+      expect(process.cpuUsage(before).user / 1_000).toBeLessThan(2_000);
     },
   );
 });

@@ -42,6 +42,8 @@ export class PreparedGrove {
       const { invite } = await leader.ask('grove', 'invite', joining.fingerprint, name);
       await joining.ask('grove', 'join', String(invite));
     }
+    // A report that came after the secrets would have the leader publish their keys in the middle of a test.
+    for (const name of ['reader', 'member', ...played]) await this.#reported(name);
     await leader.ask('grove', 'recovery-key', 'create', this.recoveryKey);
     for (const name of ['standby', 'dropped']) await leader.ask('grove', 'standby', 'add', name);
     await this.setSecret('everybody', secretValues.everybody);
@@ -53,13 +55,17 @@ export class PreparedGrove {
 
   /** Waits for the member's report first, because a trial treats a member that never reported as following every param. */
   async stop(name: string): Promise<void> {
-    const { node, fingerprint } = this.named(name);
+    await this.#reported(name);
+    await this.named(name).node.close();
+  }
+
+  async #reported(name: string): Promise<void> {
+    const { fingerprint } = this.named(name);
     const seen = () =>
       this.named('leader')
         .node.control.rollout()
         .members.find((member) => member.fingerprint === fingerprint);
     await vi.waitFor(() => expect(seen()?.apps?.waiting).toBe(0), patience);
-    await node.close();
   }
 
   async start(name: string, more: Partial<NodeOptions> = {}): Promise<RealNode> {
@@ -94,9 +100,9 @@ export class PreparedGrove {
 
   async setSecret(name: string, value: string, ...flags: readonly string[]): Promise<void> {
     const set = ['grove', 'param', 'set', name, '--kind', 'password', '--file', '-', ...flags];
-    const run = () => ctl(['--data-dir', this.named('leader').dataDir, ...set], { stdin: value });
-    // Refused until the reports of the readers have brought their public keys.
-    await vi.waitFor(async () => expect(await run()).toMatchObject({ exitCode: 0 }), patience);
+    expect(await ctl(['--data-dir', this.named('leader').dataDir, ...set], { stdin: value })).toMatchObject({
+      exitCode: 0,
+    });
   }
 
   /** Waits until these nodes hold the payload of `from`. */

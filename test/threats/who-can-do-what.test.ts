@@ -26,7 +26,7 @@ beforeAll(async () => {
   await grove.prepare();
   [leader, member] = [grove.named('leader'), grove.named('member')];
   early = leader.held();
-}, 120_000);
+});
 afterAll(() => grove.close());
 
 type Fields = { readonly [field: string]: Json };

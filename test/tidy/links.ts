@@ -21,8 +21,9 @@ function judge(tree: Tree, path: string, target: string): string | null {
   const [file = '', anchor] = target.split('#');
   const destination = file === '' ? path : posix.join(posix.dirname(path), file);
   const text = tree.get(destination);
-  const isFolder = [...tree.keys()].some((known) => known.startsWith(`${destination.replace(/\/$/, '')}/`));
-  if (text === undefined && !isFolder) {
+  const isFolder = () =>
+    [...tree.keys()].some((known) => known.startsWith(`${destination.replace(/\/$/, '')}/`));
+  if (text === undefined && !isFolder()) {
     return `links to ${destination}, which does not exist`;
   }
   const isKnown = anchor === undefined || headings(text ?? '').includes(anchor);
@@ -41,5 +42,7 @@ function headings(text: string): readonly string[] {
 
 /** The same length, so that positions still fit. */
 function withoutCode(text: string): string {
-  return text.replace(/```[\s\S]*?```/g, (block) => block.replace(/[^\n]/g, ' '));
+  return text.replace(/```[\s\S]*?```/g, (block) =>
+    block.replace(/[^\n]+/g, (line) => ' '.repeat(line.length)),
+  );
 }

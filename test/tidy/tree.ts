@@ -106,6 +106,11 @@ export function lineAt(text: string, offset: number): number {
 /** By text: several checks read the same files. */
 const parsed = new Map<string, SyntaxNode>();
 
+/** The syntax trees of the project would slow every garbage collection in the later test files of this worker. */
+export function forgetParsed(): void {
+  parsed.clear();
+}
+
 function isBuilt(path: string): boolean {
   return path === 'dist' || path.startsWith('dist.');
 }

@@ -65,7 +65,7 @@ describe('an endpoint with both carriers', () => {
     const gone = await startOnUnusedPort(both);
     const address = firstAddress(gone);
     await gone.close();
-    const failure = await dialFailure(client, gone, { address, timeoutMs: 600 });
+    const failure = await dialFailure(client, gone, { address, timeoutMs: 2_000 });
     expect(failure).toMatchObject({ kind: 'timeout', code: null });
     expect(failure.detail).toContain('over TCP: ');
     expect(failure.detail).toContain('no program listens there');

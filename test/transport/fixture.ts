@@ -1,5 +1,5 @@
 /** Real endpoints on loopback, closed after each test, and the few waits the transport's tests need. */
-import { afterEach, beforeEach, describe } from 'vitest';
+import { afterEach, beforeEach, describe, onTestFinished } from 'vitest';
 import type { DialFailure, LinkClosed } from '../../src/ports/transport.ts';
 import {
   type CarrierName,
@@ -14,14 +14,10 @@ import {
 } from '../../src/transport/index.ts';
 
 export const alpn = 'test/1';
-const cleanups: (() => unknown)[] = [];
 
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-});
-
+/** An `afterEach` in this module would serve only the first test file of a worker, because a worker loads the module once. */
 export function afterThisTest(cleanup: () => unknown): void {
-  cleanups.push(cleanup);
+  onTestFinished(async () => void (await cleanup()));
 }
 
 /** What the endpoints of a test use. */

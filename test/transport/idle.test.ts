@@ -16,7 +16,8 @@ import {
 } from './fixture.ts';
 import { startRelayOfCarrier } from './relay.ts';
 
-const limits = { idleTimeoutMs: 300, keepAliveMs: 100 };
+/** The QUIC library reads the real clock. A connection with these limits outlives a process that stands still for a second. */
+const limits = { idleTimeoutMs: 1_500, keepAliveMs: 500 };
 
 async function relayedPair(serverLimits = limits, clientLimits = limits) {
   const server = await startEndpoint({ limits: serverLimits });

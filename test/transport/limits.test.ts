@@ -72,7 +72,7 @@ describe('handshakes in progress', () => {
 
   // t[verify limits.retry]
   it('beyond a threshold make every address prove itself', async () => {
-    const server = await startEndpoint({ limits: { retryThreshold: 2, handshakeTimeoutMs: 100 } });
+    const server = await startEndpoint({ limits: { retryThreshold: 2, handshakeTimeoutMs: 3_000 } });
     serve(server);
     for (let count = 0; count < 2; count += 1) {
       await (await rawDial(firstAddress(server), rawConfig({ credentials }), { deaf: true })).received.next();

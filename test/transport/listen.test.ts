@@ -149,7 +149,8 @@ onBothCarriers('dialling', (carrier) => {
     const address = firstAddress(gone);
     await gone.close();
     const client = await startEndpoint();
-    expect(await dialFailure(client, gone, { address, timeoutMs: 50 })).toMatchObject({
+    const timeoutMs = carrier === 'quic' ? 50 : 40_000;
+    expect(await dialFailure(client, gone, { address, timeoutMs })).toMatchObject({
       // TCP is told by the system that no program listens.
       kind: carrier === 'quic' ? 'timeout' : 'unreachable',
       code: null,

@@ -114,7 +114,7 @@ describe('a dial with a proxy', () => {
   it('names a proxy that takes the connection and does not answer', async () => {
     const { port } = await startProxy(null);
     const { client, server } = await behind(`http://127.0.0.1:${port}`);
-    const { detail } = await dialFailure(client, server, { timeoutMs: 300 });
+    const { detail } = await dialFailure(client, server, { timeoutMs: 1_500 });
     expect(detail).toContain(`the proxy 127.0.0.1:${port} did not answer in time`);
   });
 

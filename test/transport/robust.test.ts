@@ -88,7 +88,7 @@ describe('whatever arrives', () => {
 
   // t[verify robust.moved-peer]
   it('from another port than its connection is not listened to', async () => {
-    const limits = { idleTimeoutMs: 300, keepAliveMs: 150 };
+    const limits = { idleTimeoutMs: 1_500, keepAliveMs: 750 };
     const server = await startEndpoint({ limits });
     const { connections } = serve(server);
     const client = await startEndpoint({ limits });

@@ -12,6 +12,7 @@ import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../../src/ports/index.ts';
 import { closeCodes, digestPayload, parseMessage } from '../../../src/protocol/index.ts';
+import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
 import { openStore } from '../../../src/store/index.ts';
 import { createGroveLinks } from '../../../src/transport/index.ts';
 import { exampleHello, examplePayload, noon, leader as signer, versionOf } from '../../protocol/fixtures.ts';
@@ -48,7 +49,7 @@ function emptyParts() {
 /** What the wire needs of a node, and a supervisor-like parent that notes what it says. */
 async function startWire() {
   const { ours, accepted } = await linkedPair();
-  const store = openStore({ directory: ':memory:' });
+  const store = openStore({ directory: ':memory:', image: emptyDatabase() });
   afterThisTest(() => store.close());
   const links = createLinkTable();
   links.put(ours);

@@ -9,6 +9,7 @@ import type { EventDelivery, GroveStore } from '../../../src/ports/index.ts';
 import { type NodeStore, openStore } from '../../../src/store/index.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
+import { withDatabase } from '../../support/migrated-database.ts';
 
 let directory: string;
 let store: NodeStore;
@@ -24,7 +25,7 @@ beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'grove-events-'));
   clock = new ManualClock();
   [wallMs, full, unreadable, writes, warnings] = [Date.UTC(2026, 4, 7), false, false, 0, []];
-  store = openStore({ directory });
+  store = openStore({ directory: withDatabase(directory) });
   log = openLog();
 });
 afterEach(() => {

@@ -2,13 +2,14 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { readHistory } from '../../../src/daemon/control/read-history.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
+import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../../src/store/index.ts';
 import { signerOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { payloadCommit, text } from '../../store/payload-fixture.ts';
 
 let store: NodeStore;
 beforeEach(() => {
-  store = openStore({ directory: ':memory:' });
+  store = openStore({ directory: ':memory:', image: emptyDatabase() });
   for (let seq = 1; seq <= 30; seq += 1) commit(seq);
 });
 afterEach(() => store.close());
@@ -91,7 +92,7 @@ describe('the history', () => {
     store.commitPayload(payloadCommit(99));
     const [entry] = await readHistory(parts, { limit: 1 });
     expect(entry).toMatchObject({ seq: 99, changes: [{ change: 'param-unset' }] });
-    const other = openStore({ directory: ':memory:' });
+    const other = openStore({ directory: ':memory:', image: emptyDatabase() });
     other.commitPayload(payloadCommit(99));
     expect(await readHistory({ ...parts, store: other }, { limit: 1 })).toMatchObject([
       { seq: 99, changes: [], is_first_stored: true },
