@@ -26,7 +26,7 @@ function play(name: string, inspector: WorldInspector | null) {
   return played;
 }
 
-it.each(variations('everything', 'leader-dies'))(
+it.each(variations('everything-briefly', 'everything', 'leader-dies'))(
   'the scenario %s has the same trace with and without an inspector',
   (name) => {
     expect(play(name, { of: () => () => {} }).hash).toBe(play(name, null).hash);

@@ -33,6 +33,8 @@ const onlyInLongRun = [
   ...['one-hub', 'leader-is-hub', 'two-hubs', 'hub-dies', 'hub-restarts', 'metered-members'],
   // `test/actors/payloads/publish.test.ts` has a node that is away for days.
   'leader-away-for-a-week',
+  // `removed-stays-out.test.ts` plays it.
+  'patient-thief',
 ];
 const library = scenarios.filter(({ name }) => isLongRun || !onlyInLongRun.includes(name));
 
@@ -61,8 +63,8 @@ describe('a grove comes through', () => {
 });
 
 describe('a scenario', () => {
-  // `one-way.test.ts` plays `everything` twice as well.
-  it.each(variations('partition-flapping', 'everything', 'crash-apps-at-every-step'))(
+  // `shared-work.test.ts` plays `everything` twice as well.
+  it.each(variations('partition-island', 'partition-flapping', 'everything', 'crash-apps-at-every-step'))(
     'is the same run for the same seed (%s)',
     (name) => {
       const [one, again, other] = [played(name, 7, 5), played(name, 7, 5), played(name, 8, 5)];

@@ -12,16 +12,21 @@ const latencyMs = 40;
 const seeds = Array.from({ length: Number(process.env.TREE_SEEDS ?? '') || 1 }, (_, index) => index + 1);
 
 // g[verify gossip.swap] g[verify gossip.graft]
-it.each(seeds)('a tree whose links keep breaking does not grow deeper with each (seed %i)', (seed) => {
-  const plan = standardPlan({ ...noFaults, seed, nodes, publishes: 20, breakLinks: 0.05 });
-  const played = play({ seed, nodes, warmUp: 1, conditions: { latencyMs }, plan });
-  const { summary, publishes, violations } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
-  played.world.close();
-  expect(violations).toEqual([]);
-  const slowest = Math.max(...publishes.map(({ all_ms }) => all_ms ?? Number.POSITIVE_INFINITY)) / latencyMs;
-  expect(slowest).toBeLessThanOrEqual(summary.latencies_allowed);
-  expect(summary.copies_per_node).toBeLessThanOrEqual(1.3);
-});
+// The tests of the pure broadcast tree prove when a node swaps or grafts a link.
+it.runIf(isLongRun).each(seeds)(
+  'a tree whose links keep breaking does not grow deeper with each (seed %i)',
+  (seed) => {
+    const plan = standardPlan({ ...noFaults, seed, nodes, publishes: 20, breakLinks: 0.05 });
+    const played = play({ seed, nodes, warmUp: 1, conditions: { latencyMs }, plan });
+    const { summary, publishes, violations } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });
+    played.world.close();
+    expect(violations).toEqual([]);
+    const slowest =
+      Math.max(...publishes.map(({ all_ms }) => all_ms ?? Number.POSITIVE_INFINITY)) / latencyMs;
+    expect(slowest).toBeLessThanOrEqual(summary.latencies_allowed);
+    expect(summary.copies_per_node).toBeLessThanOrEqual(1.3);
+  },
+);
 
 // g[verify gossip.burst]
 // With seed 3 a member asks a peer that crashed just after its announcement, and waits `treeTimes.answer` for it.
