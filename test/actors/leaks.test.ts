@@ -83,7 +83,7 @@ describe('many links', () => {
     for (let count = 0; count < 10; count += 1) cycle();
     grove.advance(600_000);
     const steady = nodes.map(held);
-    for (let count = 0; count < linksCount; count += 1) cycle();
+    for (let count = 0; count < 200; count += 1) cycle();
     grove.advance(600_000);
     expect(nodes.map(held)).toEqual(steady);
     expect(grove.manual.pending).toBeLessThanOrEqual(timersAtRestMax);
