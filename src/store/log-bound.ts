@@ -1,6 +1,7 @@
 /** Keeps a table that only grows at its end, such as the event log, within a number of rows and of bytes. */
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
+import { limitSql } from './limits.ts';
 
 export interface BoundedLog {
   /** Its primary key is `sequence`, without gaps. */
@@ -23,7 +24,7 @@ export function logPruner(
 ): (appended: number) => void {
   const size = columns.map((column) => `coalesce(octet_length(${column}), 0)`).join(' + ');
   const newestRows = connection.prepare<{ readonly sequence: number; readonly bytes: number }>(
-    `SELECT sequence, ${size} AS bytes FROM ${table} ORDER BY sequence DESC LIMIT ?`,
+    `SELECT sequence, ${size} AS bytes FROM ${table} ORDER BY sequence DESC ${limitSql}`,
   );
   const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
   /** Bytes by sequence, as a ring. A running total would be wrong after a rollback; here the next row overwrites the lost one. */
