@@ -48,7 +48,7 @@ type RegistryNeeds = Needs<
 >;
 
 /** Apps that are woken in one turn of the event loop, so that a payload for a thousand apps keeps no link waiting. */
-const wokenAtOnceMax = 8;
+const wokenAtOnceMax = 4;
 
 export function registryActor(parts: RegistryNeeds) {
   let newest: unknown = null;
