@@ -21,6 +21,23 @@ export function heapFlags(nodeVersion: string): readonly string[] {
  */
 export const helperThreadFlag = '--v8-pool-size=1';
 
+/**
+ * Modules of Node that every node uses. Node ships their compiled code, which V8 refuses once a flag has changed. Loading them
+ * before that saves a tenth of the processor time of a start.
+ */
+const builtInModules = [
+  'child_process',
+  'crypto',
+  'dgram',
+  'net',
+  'os',
+  'perf_hooks',
+  'stream',
+  'tls',
+  'worker_threads',
+];
+
 export function keepHeapSmall(): void {
+  for (const name of builtInModules) process.getBuiltinModule(name);
   for (const flag of heapFlags(process.versions.node)) setFlagsFromString(flag);
 }
