@@ -1,8 +1,10 @@
 /** Apps on the page: creating one, mapping it to the grove, changing it by hand, and its operations. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { appsReported } from '../processes/publishing.ts';
+import { confirmWithin } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
@@ -48,7 +50,12 @@ describe('apps on the page', () => {
     const follows = { params: [{ name: 'release' }], follow: { release: 'release' } };
     writeFileSync(
       file,
-      JSON.stringify({ app: 'shop', ...follows, on_change: ['true'], confirm: { command, within: '2s' } }),
+      JSON.stringify({
+        app: 'shop',
+        ...follows,
+        on_change: ['true'],
+        confirm: { command, within: confirmWithin },
+      }),
     );
     await node.ask('apps', 'apply', file);
     await appsReported(node, node);
@@ -126,7 +133,7 @@ describe('apps on the page', () => {
     await groveParam.selectOption('smtp-password');
     await page.getByRole('button', { name: 'Follow', exact: true }).click();
     await page.locator('#mappings .chip', { hasText: 'follows' }).waitFor();
-    expect(readFileSync(target, 'utf8')).toBe('token correct-horse\n');
+    await expect.poll(() => readFileSync(target, 'utf8')).toBe('token correct-horse\n');
     expect(await page.content()).not.toContain('correct-horse');
   });
 
@@ -204,7 +211,9 @@ describe('apps on the page', () => {
     await page.locator('.apps h3', { hasText: 'site' }).waitFor();
 
     await page.getByRole('button', { name: 'Set token of site' }).click();
-    expect(await page.getByLabel('Value', { exact: true }).getAttribute('class')).toContain('masked');
+    await expect
+      .poll(() => page.getByLabel('Value', { exact: true }).getAttribute('class'))
+      .toContain('masked');
     await page.getByLabel('Value', { exact: true }).fill('correct-horse');
     await page.getByRole('button', { name: 'Set', exact: true }).click();
     await page.locator('.app-params em', { hasText: 'secret, never shown' }).waitFor();

@@ -18,11 +18,11 @@ describe('the convergence view', () => {
         await row.locator(`[data-label="${label}"]`, { hasText: /^\d+ ms$|^[\d.]+ s$/ }).waitFor();
       }
       // The leader has the version at the moment of the publish.
-      expect(await row.locator('[data-label="clinic-1"]').textContent()).toBe('0 ms');
+      await expect.poll(() => row.locator('[data-label="clinic-1"]').textContent()).toBe('0 ms');
     }
-    expect(await page.locator('.plot').getAttribute('aria-label')).toMatch(
-      /^Plot of \d publishes\. Newest: number 5/,
-    );
+    await expect
+      .poll(() => page.locator('.plot').getAttribute('aria-label'))
+      .toMatch(/^Plot of \d publishes\. Newest: number 5/);
     await expect.poll(() => page.locator('.plot canvas').count()).toBe(1);
   });
 });

@@ -24,10 +24,10 @@ describe('changing several params at once', () => {
     await page.getByLabel('Value 2').fill('22:00 to 05:00');
     const publish = page.getByRole('button', { name: 'Publish' });
     await publish.click();
-    expect(await isAskedFor(page, 'Value 1')).toBe(true);
+    await expect.poll(() => isAskedFor(page, 'Value 1')).toBe(true);
     await page.getByLabel('Value 1').fill('10.20.0.53');
     await publish.click();
-    expect(await isAskedFor(page, 'Name 2')).toBe(true);
+    await expect.poll(() => isAskedFor(page, 'Name 2')).toBe(true);
     expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2 });
     await page.getByLabel('Name 2').fill('sync-window');
     await publish.click();
@@ -53,7 +53,7 @@ describe('the editor for values', () => {
     await paste(page, lines);
     await page.getByLabel('Kind').selectOption('email');
     await page.getByLabel('Kind').selectOption('text');
-    expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
+    await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.locator('[data-param="servers"]').waitFor();
     expect(await valuesOf(leader)).toMatchObject({ servers: lines });
@@ -73,14 +73,18 @@ describe('the editor for values', () => {
     await state.getByText('New').waitFor();
     await page.getByLabel('Name', { exact: true }).fill('servers');
     const value = page.getByLabel('Value', { exact: true });
-    expect(await value.inputValue()).toBe(lines);
+    await expect.poll(() => value.inputValue()).toBe(lines);
     await value.fill(lines.replace('20.0.2', '20.0.9'));
     await state.getByText('Changes the existing value').waitFor();
-    expect(await page.locator('.difference-line.out').allTextContents()).toEqual(['-server 10.20.0.2\n']);
-    expect(await page.locator('.difference-line.in').allTextContents()).toEqual(['+server 10.20.0.9\n']);
+    await expect
+      .poll(() => page.locator('.difference-line.out').allTextContents())
+      .toEqual(['-server 10.20.0.2\n']);
+    await expect
+      .poll(() => page.locator('.difference-line.in').allTextContents())
+      .toEqual(['+server 10.20.0.9\n']);
     await value.fill('');
     await page.getByRole('button', { name: 'Publish' }).click();
-    expect(await isAskedFor(page, 'Value')).toBe(true);
+    await expect.poll(() => isAskedFor(page, 'Value')).toBe(true);
     await page.getByLabel('An empty value is meant').check();
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.locator('[data-param="servers"] em', { hasText: 'empty' }).waitFor();
@@ -99,7 +103,7 @@ describe('the editor for values', () => {
     await value.press('Home');
     await page.keyboard.insertText('\ufeffki');
     await page.keyboard.insertText('a');
-    expect(await value.inputValue()).toBe('kia ora');
+    await expect.poll(() => value.inputValue()).toBe('kia ora');
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.locator('[data-param="pasted-text"]').waitFor();
     expect(await leader.ask('grove', 'param', 'get', 'pasted-text')).toMatchObject({ value: 'kia ora' });
@@ -138,7 +142,7 @@ describe('a dialog', () => {
       await page.locator('dialog textarea:focus').waitFor();
       await end();
       await page.getByRole('dialog').waitFor({ state: 'detached' });
-      expect(await opener.evaluate((button) => button === document.activeElement)).toBe(true);
+      await expect.poll(() => opener.evaluate((button) => button === document.activeElement)).toBe(true);
     }
   });
 
@@ -152,9 +156,9 @@ describe('a dialog', () => {
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Set a param…' }).click();
-    expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
+    await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Begin anew' }).click();
-    expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe('');
+    await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe('');
   });
 
   // w[verify view.typed]
@@ -172,7 +176,7 @@ describe('a dialog', () => {
     await page.getByLabel('Token').fill(new URL(pageAddress(leader)).searchParams.get('token') ?? '');
     await leader.ask('grove', 'param', 'set', 'resolvers', 'from elsewhere');
     await page.getByRole('button', { name: 'Open' }).click();
-    expect(await page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
+    await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.getByRole('alert').getByText('resolvers is “from elsewhere” now').waitFor();
     await page.getByRole('button', { name: 'Publish' }).click();
@@ -276,7 +280,7 @@ describe('a secret', () => {
     await expect.poll(written).toBe(key);
 
     await page.getByRole('button', { name: 'Change site-key' }).click();
-    expect(await value.inputValue()).toBe('');
+    await expect.poll(() => value.inputValue()).toBe('');
     await value.fill('second');
     await page.getByRole('button', { name: 'Publish' }).click();
     await expect.poll(written).toBe('second');

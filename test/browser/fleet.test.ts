@@ -30,7 +30,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   const line = page.locator('[data-app-line="shop on nelson"]');
   await page.locator('[data-fleet-app="shop"]').getByText('1 undone').waitFor();
   await line.getByText('<b>no backend</b>').waitFor();
-  expect(await line.textContent()).toContain('release=1.5');
+  await expect.poll(() => line.textContent()).toContain('release=1.5');
   await line.getByRole('link', { name: 'nelson' }).click();
   await page.locator('[data-member="nelson"]').getByText('Host name').waitFor();
 

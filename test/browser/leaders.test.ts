@@ -1,12 +1,14 @@
 /** Who leads the grove, changed on the page: standbys, a lost leader, the recovery key, and the ways out without any of them. */
+
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
 import { isLongRun } from '../long-run.ts';
 import type { Daemon } from '../processes/support.ts';
+import { unusedPort } from '../unused-port.ts';
 import { goTo } from './browser.ts';
-import { growGrove, startInspected } from './nodes.ts';
+import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 const statusOf = async (daemon: Daemon) =>
@@ -190,8 +192,7 @@ describe('the page of a grove whose leader changes', () => {
     await page.getByLabel('Address', { exact: true }).fill('127.0.0.1');
     await press(page, 'Add the address');
     await page.getByRole('alert').waitFor();
-    const spare = await startInspected(place, 'spare');
-    const [address] = spare.listening;
+    const address = `127.0.0.1:${await unusedPort()}`;
     await page.getByLabel('Address', { exact: true }).fill(address);
     await press(page, 'Add the address');
     await page.getByRole('dialog').waitFor({ state: 'detached' });

@@ -1,14 +1,17 @@
 /** The page of a node under full load. The test prints its frame rate, and asserts no speed. */
+
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { FeedFrame, GroveStatus } from '../../src/inspector/contract.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { isLongRun } from '../long-run.ts';
 import { hostileEndpoint, openLink } from '../processes/hostile-peer.ts';
 import type { Daemon } from '../processes/support.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
-const measuredMs = 4_000;
+/** Only a long run of this file alone gives a frame rate that can be compared. */
+const measuredMs = isLongRun ? 4_000 : 500;
 const talkEveryMs = 20;
 const linesAtOnce = 40;
 const recordsMin = 4_000;

@@ -1,7 +1,9 @@
 /** The overview, the header and the strip: the grove's state with fresh, stale and missing data. */
+
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { FeedFrame } from '../../src/inspector/contract.ts';
+import { appsReported } from '../processes/publishing.ts';
 import { goTo } from './browser.ts';
 import { keyboard } from './hands.ts';
 import { growGrove, startInspected } from './nodes.ts';
@@ -50,7 +52,7 @@ describe('the overview', () => {
     browser,
   }) => {
     const [leader, member] = await growGrove(place, ['office', 'shop']);
-    await leader.ask('grove', 'param', 'set', 'release', 'good');
+    await leader.ask('grove', 'param', 'set', 'release', 'good', '--wait');
     await member.ask(
       'apps',
       'create',
@@ -61,6 +63,7 @@ describe('the overview', () => {
       "/bin/sh -c 'test $PARAM_RELEASE = good'",
     );
     await member.ask('grove', 'map', 'till', 'release', 'release');
+    await appsReported(leader, member);
     const page = await browser.open(leader);
     await leader.ask('grove', 'param', 'set', 'release', 'bad');
     await page.locator('.standing li', { hasText: 'shop: till failed' }).waitFor();
@@ -114,7 +117,7 @@ describe('a page without fresh data', () => {
         .getByRole('alert')
         .filter({ hasText: /clinic-1 does not answer. This is the state at \d\d:\d\d:\d\d, \d+ s ago/ });
       await silence.waitFor();
-      expect(await greenThings(page)).toEqual([]);
+      await expect.poll(() => greenThings(page)).toEqual([]);
       await expect.poll(() => page.title()).toContain('no answer');
       if (signal === 'SIGSTOP') node.process.kill('SIGCONT');
       else await place.start('clinic-1', { argv: ['--inspect', new URL(page.url()).host] });
@@ -131,7 +134,7 @@ describe('a page without fresh data', () => {
     const release = await holdAnswers(page, ['/page/members', '/page/standing']);
     await page.reload();
     await page.getByText('Loading the members…').waitFor();
-    expect(await page.locator('.top .chip').textContent()).toBe('loading');
+    await expect.poll(() => page.locator('.top .chip').textContent()).toBe('loading');
     expect(await page.getByText('No member matches').count()).toBe(0);
     release();
     await page.locator('[data-member="clinic-2"]').waitFor();

@@ -11,7 +11,7 @@ export interface PageTest {
   readonly browser: Browser;
   /** A grove of clinic-1 and clinic-2, for all tests of a file that change no more than parameters of their own. */
   readonly clinics: { readonly leader: Daemon; readonly member: Daemon };
-  /** One Chromium process per test file, because starting it is slow. */
+  /** One Chromium process per worker, because starting it is slow. */
   readonly chromium: Chromium;
 }
 
@@ -23,7 +23,7 @@ export const pageTest = it.extend<PageTest>({
       await use(chromium);
       await chromium.close();
     },
-    { scope: 'file' },
+    { scope: 'worker' },
   ],
   clinics: [
     // biome-ignore lint/correctness/noEmptyPattern: vitest reads what a fixture needs from the pattern

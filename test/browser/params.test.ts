@@ -47,7 +47,7 @@ describe('the params', () => {
       .poll(() => wordsOf(theirs.locator('[data-param="ntp-server"] [data-level]')))
       .toEqual(['192.0.2.9 group north']);
     await button(theirs, `Show all ${long.length} characters of notice`).click();
-    expect(await theirs.locator('[data-param="notice"] .value').textContent()).toBe(long);
+    await expect.poll(() => theirs.locator('[data-param="notice"] .value').textContent()).toBe(long);
 
     await button(page, 'Unset ntp-server for the group north').click();
     await button(page, 'Unset ntp-server').click();
@@ -61,7 +61,7 @@ describe('the params', () => {
     browser,
   }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
-    await leader.ask('grove', 'param', 'set', 'release', '1.5');
+    await leader.ask('grove', 'param', 'set', 'release', '1.5', '--wait');
     for (const node of [member, leader]) {
       await node.ask('apps', 'create', 'till', '--param', 'release', '--on-change', '/bin/true');
       await node.ask('grove', 'map', 'till', 'release', 'release');
@@ -82,7 +82,7 @@ describe('the params', () => {
     expect(await seriousFindings(page)).toEqual([]);
 
     const waves = () => wordsOf(page.locator('.trial-waves li'));
-    expect(await waves()).toEqual(['Wave 1 first members 1 in all', 'Wave 2 100% not begun']);
+    await expect.poll(waves).toEqual(['Wave 1 first members 1 in all', 'Wave 2 100% not begun']);
     await button(page, 'Widen…').click();
     await button(page, 'Widen').click();
     await expect.poll(waves).toContain('Wave 2 100% 2 in all');
@@ -160,11 +160,11 @@ it('the history has all stored versions, and reverts to the values that a versio
   await page.getByRole('link', { name: 'History', exact: true }).click();
   const third = page.locator('[data-version="3"]');
   await page.getByLabel('Find', { exact: true }).fill('`new`');
-  expect(await third.locator('.version-message').textContent()).toBe(`“${message}”`);
+  await expect.poll(() => third.locator('.version-message').textContent()).toBe(`“${message}”`);
   await page.getByLabel('Find', { exact: true }).fill('');
   await button(page, 'Show older versions').click();
   await page.locator('[data-version="1"]').waitFor();
-  expect(await third.locator('.by').textContent()).toBe(`by ${userInfo().username}`);
+  await expect.poll(() => third.locator('.by').textContent()).toBe(`by ${userInfo().username}`);
   const [was, becomes] = await Promise.all(
     ['שלום', 'مرحبا'].map((text) => third.getByText(text).boundingBox()),
   );

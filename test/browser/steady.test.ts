@@ -1,8 +1,10 @@
 /** While versions are published the visible part of the page must not move, by the browser's own measurement of layout shifts. */
+
 import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
+import { levelWith } from '../processes/publishing.ts';
 import { type Shift, shiftsSince, watchShifts } from './layout-shift.ts';
-import { growGrove, levelWith } from './nodes.ts';
+import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 /** A fifth of what https://web.dev/articles/cls calls good, and of everything together, not of the worst five seconds. */

@@ -36,14 +36,15 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-actor="endpoint"]').waitFor();
   });
 
-  // w[verify view.trace]
-  it('opens the trace a simulation writes: lines between nodes, and the states of their actors', async ({
+  // w[verify view.trace] w[verify view.trace-steps]
+  it('opens a dropped trace with the lines between nodes and the states of actors, and flashes transitions as one scrubs', async ({
     place,
     browser,
   }) => {
     const page = await browser.open(await startInspected(place, 'a'), { view: 'machines' });
     await page.locator('[data-actor="supervisor"]').waitFor();
-    await page.setInputFiles('input[type=file]', simulatedTrace(place));
+    await drop(page, simulatedTrace(place));
+    await page.locator('.source-name', { hasText: 'run.jsonl' }).waitFor();
     await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of \d nodes\.$/ }).waitFor();
     await page.getByRole('link', { name: 'Events' }).click();
     await page.getByLabel('Event type contains').fill('version');
@@ -53,25 +54,15 @@ describe('a trace of a simulation', () => {
     await page.getByLabel('Event type contains').fill('');
     await page.locator('[data-actor^="peer."]').first().click();
     await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
-  });
 
-  // w[verify view.trace] w[verify view.trace-steps]
-  it('is opened by dropping it, and its transitions are marked and flash as one scrubs', async ({
-    place,
-    browser,
-  }) => {
-    const page = await browser.open(await startInspected(place, 'a'), { view: 'machines' });
-    await page.locator('[data-actor="supervisor"]').waitFor();
-    await drop(page, simulatedTrace(place));
-    await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of \d nodes\.$/ }).waitFor();
-    await page.locator('.source-name', { hasText: 'run.jsonl' }).waitFor();
-    await page.locator('[data-actor^="peer."]').first().click();
-    await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
     await page.getByLabel('Event type contains').fill('hello');
     await recordMarks(page);
+    // A flash could end before the test looks for it, so animations stand still.
+    const session = await page.context().newCDPSession(page);
+    await session.send('Animation.setPlaybackRate', { playbackRate: 0 });
     await page.getByRole('button', { name: 'Pause', exact: true }).click();
     await page.locator('[data-chart="peer"] path.last').first().waitFor({ state: 'attached' });
-    expect(await page.evaluate(() => document.getAnimations().length)).toBeGreaterThan(0);
+    await expect.poll(() => page.evaluate(() => document.getAnimations().length)).toBeGreaterThan(0);
     const marks = await page.evaluate(() => window.marks.map(({ what }) => what));
     expect(marks).toContainEqual(expect.stringMatching(/^transition hello/));
   });

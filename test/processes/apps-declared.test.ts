@@ -82,6 +82,7 @@ it('one file and one command: the app is there, follows, and its file stays as i
   expect(preview).toMatchObject({ created: false, changed: ['on_drift'], runs: [] });
   await daemon.ask('apps', 'param', 'set', 'web', 'token', 'pohutukawa');
   await daemon.ask('apps', 'apply', definition);
+  await settled(watch, 'web');
   writeFileSync(target, 'by hand\n');
   const { stdout } = await daemon.ctl('apps', 'diff', 'web');
   expect(stdout).toContain(`${target} has another content\n  -by hand\n  +# two\n  +server 192.0.2.1\n`);
@@ -188,12 +189,14 @@ it.runIf(canMount)(
         'a try without room',
       );
       expect(read(target)).toBe('kia ora');
-      expect(await member.daemon.ask('grove', 'mappings')).toMatchObject([
-        {
-          state: 'failed',
-          last_error: expect.stringContaining(`${target} cannot be written: the disk is full`),
-        },
-      ]);
+      await expect
+        .poll(() => member.daemon.ask('grove', 'mappings'))
+        .toMatchObject([
+          {
+            state: 'failed',
+            last_error: expect.stringContaining(`${target} cannot be written: the disk is full`),
+          },
+        ]);
       etc.empty();
       await member.daemon.ask('apps', 'retry', 'motd');
       await holds(member.watch, target, long);
@@ -362,12 +365,12 @@ it('leaving the grove and joining again keeps what an app follows; a failed comm
   );
   await member.daemon.ask('apps', 'apply', definition);
   await member.watch.event((event) => event.type === 'OperationFinished', 'the end of a command');
-  expect((await member.daemon.ctl('apps', 'show', 'sign')).stdout).toMatch(
-    /\n {2}cannot hang the sign: first\n/,
-  );
-  expect((await member.daemon.ctl('apps', 'logs', 'sign')).stdout).toMatch(
-    /^\S+Z on_change failed: on_change exited with 1\n {2}cannot hang the sign: first\n/,
-  );
+  await expect
+    .poll(async () => (await member.daemon.ctl('apps', 'show', 'sign')).stdout)
+    .toMatch(/\n {2}cannot hang the sign: first\n/);
+  await expect
+    .poll(async () => (await member.daemon.ctl('apps', 'logs', 'sign')).stdout)
+    .toMatch(/^\S+Z on_change failed: on_change exited with 1\n {2}cannot hang the sign: first\n/);
   expect(await member.daemon.ask('apps', 'logs', 'sign')).toContainEqual({
     started_at: expect.any(String),
     kind: 'on_change',
@@ -405,6 +408,9 @@ it('a directory of definitions is applied at the start, and a half-written one l
   const again = await place.start('a', { argv: ['--apps-dir', apps] });
   const watch = await place.follow(again);
   await holds(watch, target, 'kia ora\n');
+  await expect
+    .poll(async () => JSON.stringify(await request(watch, '/grove/status')))
+    .toContain('definition-refused');
   const { problems } = (await request(watch, '/grove/status')) as {
     problems: { code: string; message: string }[];
   };
@@ -484,11 +490,11 @@ it('a node of the released version goes on with its apps, its secrets, and two t
   }
   const daemon = await place.start('a');
   const watch = await place.follow(daemon);
-  const mappings = await watch.until(async () => {
+  const states = async () => {
     const rows = (await request(watch, '/grove/mappings')) as unknown as readonly Mapping[];
-    return rows.some(({ app, state }) => app === 'site' && state !== 'in-sync') ? null : rows;
-  }, 'the mappings');
-  expect(mappings.map(({ app, state }) => [app, state])).toEqual([
+    return rows.map(({ app, state }) => [app, state]);
+  };
+  await expect.poll(states).toEqual([
     ['broken', 'failed'],
     ['sign', 'in-sync'],
     ['site', 'in-sync'],

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createApp, type Member, Notes, request, settled, show, startGrove } from './apps-support.ts';
-import { createPlace, type Place } from './support.ts';
+import { createPlace, deadlineMs, type Place } from './support.ts';
 
 let place: Place;
 let node: Member;
@@ -76,16 +76,16 @@ describe('a command that does not behave', () => {
     const call = { name: 'call', kind: 'text', value: 'first', force: true };
     await request(node.watch, '/grove/params/set', call);
   });
-  const shell = (script: string) => ({ command: ['/bin/sh', '-c', script], timeout_ms: 400 });
+  const shell = (script: string, timeout_ms = 400) => ({ command: ['/bin/sh', '-c', script], timeout_ms });
 
   // g[verify actuation.isolated] g[verify actuation.problems] i[verify app.time-limit] i[verify app.output]
   it.each([
     ['hangs', shell('trap "" TERM; sleep 60'), /took longer than 0.4 s/],
     ['prints without end', shell('yes'), /took longer than 0.4 s/],
     ['forks away and hangs', shell('sleep 60 & sleep 60 & exec sleep 60'), /took longer than 0.4 s/],
-    ['ends badly', shell('echo because >&2; exit 7'), /exited with 7/],
-    ['kills itself', shell('kill -9 $$'), /SIGKILL/],
-    ['cannot start', { command: ['/nonexistent/program'], timeout_ms: 400 }, /cannot start/],
+    ['ends badly', shell('echo because >&2; exit 7', deadlineMs), /exited with 7/],
+    ['kills itself', shell('kill -9 $$', deadlineMs), /SIGKILL/],
+    ['cannot start', { command: ['/nonexistent/program'], timeout_ms: deadlineMs }, /cannot start/],
   ])(
     'is bounded and reported, and the node and another app go on: it %s',
     async (title, command, problem) => {

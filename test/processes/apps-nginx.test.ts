@@ -2,6 +2,7 @@
  * The worked example of docs/apps.md with a real nginx: a publish on the leader changes its configuration, nginx reads it
  * again, and answers differently. Paths, the port and nginx's prefix are the test's own; the rest is the page's text.
  */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
@@ -9,14 +10,16 @@ import { get as getSecurely } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import { setInterval } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unusedPort } from '../unused-port.ts';
 import { type AppAnswer, type Member, publish, request, settled, show, startGrove } from './apps-support.ts';
-import { copyDaemon } from './readable-daemon.ts';
+import { asAnotherUser } from './readable-daemon.ts';
 import { createPlace, type Place, within } from './support.ts';
 
 const nginxProgram = '/usr/sbin/nginx';
+const requestEveryMs = 50;
 const siteName = 'clinic.example.org';
 const hostile = '127.0.0.1:1; } server { listen 127.0.0.1:1; return 200 "taken over"; } #';
 
@@ -86,8 +89,8 @@ it.runIf(process.getuid?.() === 0)(
     const file = join(place.path, 'nginx.yaml');
     writeFileSync(file, documentedExample(nginx, await startUpstream('default')));
     const identity = [`--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
-    const through = ['setpriv', ...identity, `--inh-caps=${rights}`, `--ambient-caps=${rights}`, '--'];
-    const daemon = await place.start('a', { through, program: copyDaemon(place.directory('grove')) });
+    const options = [...identity, `--inh-caps=${rights}`, `--ambient-caps=${rights}`];
+    const daemon = await place.start('a', asAnotherUser(place.directory('grove'), options));
     const watch = await place.follow(daemon);
     expect(statSync(`/proc/${daemon.process.pid}`).uid).toBe(user);
     await daemon.ask('grove', 'init', '--label', 'a');
@@ -128,7 +131,8 @@ it('a certificate and its key are renewed as one version, and reverted, without 
   let newest = '';
   let isOver = false;
   const asking = (async () => {
-    while (!isOver) {
+    for await (const _turn of setInterval(requestEveryMs)) {
+      if (isOver) return;
       newest = await askSecurely(nginx.port, ca).catch(String);
       answers.add(newest);
     }
@@ -280,22 +284,8 @@ async function startNginx(): Promise<Nginx> {
 }
 
 async function answersLike(port: number, wanted: object, said: () => string): Promise<void> {
-  let over = false;
-  let last: unknown = null;
-  async function ask(): Promise<void> {
-    while (!over) {
-      try {
-        last = await askOnce(port);
-      } catch (error) {
-        // nginx does not listen yet, or a reload closed the connection.
-        last = error instanceof Error ? error.message : error;
-      }
-      if (JSON.stringify(last) === JSON.stringify(wanted)) return;
-    }
-  }
-  await within(ask(), `nginx answering ${JSON.stringify(wanted)}`, () => [last, said()]).finally(() => {
-    over = true;
-  });
+  // A request fails while nginx does not listen yet, and when a reload closes its connection.
+  await expect.poll(() => askOnce(port).catch((error) => `${error}\n${said()}`)).toEqual(wanted);
 }
 
 /**
@@ -316,7 +306,6 @@ async function startUpstream(word: string): Promise<string> {
   return `127.0.0.1:${portOf(server)}`;
 }
 
-/** One that nobody had a moment ago: nginx cannot be asked to choose. */
 async function listening(answer: Parameters<typeof createServer>[1]): Promise<Server> {
   const server = createServer(answer);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { variations } from '../long-run.ts';
 import { releasedCommandLine, unpackReleased } from '../released/program.ts';
 import { Notes, publish, request, settled, show, startGrove } from './apps-support.ts';
-import { createPlace, type Place, type Watch } from './support.ts';
+import { confirmWithin, createPlace, type Place, type Watch } from './support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -33,7 +33,7 @@ it('both ends of a link confirm a change by new connections, and undo one whose 
   const targets = members.map((_member, index) => join(place.path, `${index}.conf`));
   for (const [index, { daemon, watch }] of members.entries()) {
     const target = targets[index] ?? '';
-    const confirm = { command: ['grep', '-q', 'good', target], link: true, within: '4s' };
+    const confirm = { command: ['grep', '-q', 'good', target], link: true, within: confirmWithin };
     const render = [{ target, template: '{{upstream}}' }];
     const definition = {
       app: 'web',

@@ -24,6 +24,8 @@ export async function startGrove(place: Place, ...names: readonly string[]): Pro
     const invited = await leader.daemon.ask('grove', 'invite', fingerprint, names[index + 1] ?? '');
     await daemon.ask('grove', 'join', (invited as { invite: string }).invite);
   }
+  // The leader takes the members' keys for secrets from their reports.
+  if (others.length > 0) await leader.daemon.ask('rollout', '--wait', '--all');
   return members;
 }
 

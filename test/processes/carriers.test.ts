@@ -32,8 +32,8 @@ describe('a grove of nodes with different carriers', () => {
       await place.start('full'),
       await place.start('bare', { program: join(installed, 'daemon/seedlingd.js') }),
     ];
-    const told = bare.log().filter(({ msg }) => msg.includes('QUIC'));
-    expect(told).toMatchObject([
+    const told = () => bare.log().filter(({ msg }) => msg.includes('QUIC'));
+    await expect.poll(told).toMatchObject([
       {
         level: 30,
         msg: 'no QUIC on this machine: links use TLS over TCP',
@@ -63,9 +63,9 @@ describe('a grove of nodes with different carriers', () => {
   )('spreads payloads from a leader on %s to a member on %s, through one that has both', async (...used) => {
     const [, , leaderOption, memberOption] = used;
     const [leader, both, member] = [
-      await place.start('leader', { argv: [leaderOption], listen: [`127.0.0.1:${await unusedPort()}`] }),
+      await place.start('leader', { argv: [leaderOption] }),
       await place.start('both'),
-      await place.start('member', { argv: [memberOption], listen: [`127.0.0.1:${await unusedPort()}`] }),
+      await place.start('member', { argv: [memberOption] }),
     ];
     await formGrove(place, leader, both);
     const invited = (await leader.ask('grove', 'invite', member.fingerprint, 'member')) as {

@@ -40,9 +40,7 @@ describe.skipIf(process.platform !== 'linux')('a home where no directory can be 
 });
 
 // i[verify ctl.closed-pipe]
-it('a closed pipe leaves the exit code of a wait as it is, and ends a stream of events', {
-  timeout: 60_000,
-}, async () => {
+it('a closed pipe leaves the exit code of a wait as it is, and ends a stream of events', async () => {
   const node = await startNode();
   onTestFinished(() => node.stop());
   const at = ['--data-dir', node.directory];

@@ -1,8 +1,11 @@
 /** The daemon as a process: its ready line, its files, its log, and how it stops. */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { variations } from '../long-run.ts';
+import { allLinked } from './publishing.ts';
 import { createPlace, type Daemon, daemonProgram, type Place, startChild } from './support.ts';
 
 let place: Place;
@@ -87,14 +90,14 @@ describe('a daemon that receives a stop signal', () => {
         'the link to the node that is back',
       );
     }
-  }, 120_000);
+  });
 
   // i[verify daemon.stop]
   it('stops during its start with exit code 0', async () => {
     await (await place.start('a')).stop();
     const child = startChild(daemonProgram, ['--data-dir', place.directory('a'), '--listen', '127.0.0.1:0']);
     // The store's lock is taken in the middle of the start.
-    await lockTaken(join(place.directory('a'), 'lock.pid'), child.exited);
+    await lockTaken(join(place.directory('a'), 'lock.pid'));
     child.process.kill('SIGTERM');
     expect(await child.exited).toEqual({ code: 0, signal: null });
     expect(existsSync(join(place.directory('a'), 'oi.address'))).toBe(false);
@@ -102,7 +105,7 @@ describe('a daemon that receives a stop signal', () => {
   });
 
   // i[verify daemon.stop]
-  it.each(['SIGTERM', 'SIGINT', 'SIGHUP'])(
+  it.each(variations('SIGTERM', 'SIGINT', 'SIGHUP'))(
     'by %s while it still loads, exits with 0 and wrote nothing',
     async (signal) => {
       const preload = new URL('programs/stop-while-loading.mjs', import.meta.url).href;
@@ -175,14 +178,11 @@ async function pair(): Promise<readonly [Daemon, Daemon]> {
   await a.ask('grove', 'init', '--label', 'a');
   const { invite } = (await a.ask('grove', 'invite', b.fingerprint, 'b')) as { invite: string };
   await b.ask('grove', 'join', invite);
+  await allLinked(a, b);
   return [a, b];
 }
 
-/** Another process creates the file without any signal, so this looks for it in every turn of the event loop. */
-async function lockTaken(path: string, exited: Promise<unknown>): Promise<void> {
-  let over = false;
-  void exited.then(() => {
-    over = true;
-  });
-  while (!existsSync(path) && !over) await new Promise((resolve) => setImmediate(resolve));
+/** Another process creates the file without any signal, so this looks for it every few milliseconds. */
+async function lockTaken(path: string): Promise<void> {
+  await expect.poll(() => existsSync(path), { interval: 3 }).toBe(true);
 }

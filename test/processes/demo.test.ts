@@ -1,4 +1,5 @@
 /** `npm start` as a newcomer and as a script meet it: real processes, real signals. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import { parseArguments } from '../../src/demo/arguments.ts';
 import {
   connectOperator,
@@ -66,7 +68,7 @@ function startDemo(
     cwd: root,
     // A process group of its own, as in a terminal.
     detached: true,
-    env: { ...process.env, ...environment, TMPDIR: temporary },
+    env: { ...process.env, NODE_OPTIONS: helperThreadFlag, ...environment, TMPDIR: temporary },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let stdout = '';
@@ -197,8 +199,9 @@ describe('the demo, run by a person', () => {
     ] as const) {
       const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
       expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
+      // The later commands ask members.
+      await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
     }
-    await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
     const { origin, host, searchParams } = new URL(/http:\S+/.exec(told)?.[0] ?? '');
     const page = { origin, host, token: searchParams.get('token') ?? '' };
     expect((await ask(page, '/', { headers: await signIn(page) })).status).toBe(200);

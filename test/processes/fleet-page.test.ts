@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { appsReported } from './publishing.ts';
-import { type CtlRun, createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
+import { type CtlRun, confirmWithin, createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
 
 const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.url), 'utf8');
 const blocks = [...page.matchAll(/^```\w+\n([\s\S]*?)^```$/gm)].map(([, block = '']) =>
-  block.replaceAll('--bake 10m', '--bake 1s').replace('within: 2m', 'within: 2s'),
+  block.replaceAll('--bake 10m', '--bake 1s').replace('within: 2m', `within: ${confirmWithin}`),
 );
 const [levels = '', app = '', promoted = '', byHand = '', makeKey = '', job = ''] = blocks;
 
@@ -195,7 +195,7 @@ describe('in the grove of that page', () => {
     expect(await paused).toEqual([4, 'trial_paused']);
     await leader.ask('grove', 'trial', 'abort');
 
-    const argv = ['--data-dir', leader.dataDir, ...begin.with(4, 'clinic-2'), '--timeout', '2'];
+    const argv = ['--data-dir', leader.dataDir, ...begin.with(4, 'clinic-2'), '--timeout', '6'];
     const orphaned = await ctl(argv, { onStderr: () => void leader.stop('SIGKILL') });
     expect(orphaned).toMatchObject({
       exitCode: 4,

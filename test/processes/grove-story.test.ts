@@ -55,7 +55,8 @@ describe('three nodes on one machine', () => {
     },
   );
 
-  it('are operated by the installed programs alike', async () => {
+  // In `npm test`, `fleet-page.test.ts` and `silence.test.ts` use the installed command line.
+  it.runIf(isLongRun)('are operated by the installed programs alike', async () => {
     place = createPlace();
     const a = await place.start('a');
     const b = await place.start('b');

@@ -338,10 +338,11 @@ describe('a stranger', () => {
   // g[verify gossip.trust]
   it('says all this to nobody', async () => {
     const stranger = await hostileEndpoint(createEphemeralIdentity());
+    const version = versionLine(await currentPayload());
     for (let count = 0; count < 50; count += 1) {
       const peer = await openLink(stranger, grove.member);
       peer.send(JSON.stringify(hello()));
-      peer.send(versionLine(await currentPayload()));
+      peer.send(version);
       expect(await peer.closed).toMatchObject({ by: 'peer', code: 1, reason: 'not a member of this grove' });
       expect(peer.lines.waitingValues).toEqual([]);
     }

@@ -1,10 +1,12 @@
 /** A real `seedlingd` as an attacker's target: its operator, its log, its memory, and whether it still does its work. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,
@@ -14,7 +16,6 @@ import type { Json } from '../../src/protocol/index.ts';
 import { createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
 
 const daemon = fileURLToPath(new URL('../../dist/src/daemon/seedlingd.js', import.meta.url));
-const ctl = fileURLToPath(new URL('../../dist/src/cli/seedling-ctl.js', import.meta.url));
 
 export interface LogLine {
   readonly level: number;
@@ -44,7 +45,7 @@ export async function startNode(...options: readonly string[]): Promise<NodeProc
   const directory = mkdtempSync(join(tmpdir(), 'hostile-'));
   const child = spawn(
     process.execPath,
-    [daemon, '--data-dir', directory, '--listen', '127.0.0.1:0', ...options],
+    [helperThreadFlag, daemon, '--data-dir', directory, '--listen', '127.0.0.1:0', ...options],
     { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH: process.env.PATH } },
   );
   const log = collectLog(child);
@@ -225,27 +226,4 @@ function textsIn(value: unknown): readonly string[] {
   if (typeof value === 'string') return [value];
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]) => [key, ...textsIn(inner)]);
-}
-
-export interface CtlResult {
-  readonly exitCode: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** Runs the real `seedling-ctl` on the node's data directory. */
-export function runCtl(node: NodeProcess, ...argv: readonly string[]): Promise<CtlResult> {
-  const child = spawn(process.execPath, [ctl, '--data-dir', node.directory, ...argv], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { PATH: process.env.PATH },
-  });
-  let stdout = '';
-  let stderr = '';
-  child.stdout.on('data', (bytes: Buffer) => {
-    stdout += bytes.toString('utf8');
-  });
-  child.stderr.on('data', (bytes: Buffer) => {
-    stderr += bytes.toString('utf8');
-  });
-  return new Promise((resolve) => child.once('close', (exitCode) => resolve({ exitCode, stdout, stderr })));
 }

@@ -20,5 +20,6 @@ export async function startInspectedPair(place: Place): Promise<InspectedPair> {
     readonly invite: string;
   };
   await member.ask('grove', 'join', invite);
+  await leader.ask('rollout', '--wait', '--all');
   return { leader, member, page, session };
 }

@@ -1,4 +1,5 @@
 /** The commands around the page, with real nodes: its address, and an archive for a bug report. */
+
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { extract } from 'tar-stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ask, signIn } from '../inspector/http.ts';
 import { startInspectedPair } from './inspected-pair.ts';
+import { levelWith } from './publishing.ts';
 import { createPlace, ctl, type Daemon, type Place, startChild, within } from './support.ts';
 
 let place: Place;
@@ -17,7 +19,8 @@ let member: Daemon;
 beforeAll(async () => {
   place = createPlace();
   ({ leader, member } = await startInspectedPair(place));
-  await leader.ask('grove', 'param', 'set', 'greeting', 'a-value-of-a-param');
+  await leader.ask('grove', 'param', 'set', 'greeting', 'a-value-of-a-param', '--wait', '--all');
+  await levelWith(leader);
 });
 
 afterAll(async () => {

@@ -98,11 +98,12 @@ describe('a page that follows the machines', () => {
     const supervisor = actors[0]?.id ?? '';
     const publisher = actors.find(({ machine }) => machine === 'publisher')?.id ?? '';
     await publish();
-    await feed.frame(
-      isFrame('records', ({ records }) =>
-        records.some((record) => record.kind === 'event' && record.event.type === 'payload.published'),
-      ),
-    );
+    for (const type of ['payload.published', 'version'])
+      await feed.frame(
+        isFrame('records', ({ records }) =>
+          records.some((record) => record.kind === 'event' && record.event.type === type),
+        ),
+      );
     const records = recordsOf(feed);
     const steps = records.flatMap((record) =>
       record.kind === 'step' && record.actor === publisher ? record.transitions : [],
@@ -336,7 +337,12 @@ describe('a query', () => {
       expect(patch).toMatchObject({ is: { error: { code: 'invalid_request' } } });
     }
     await publish();
-    const change = await feed.frame((frame) => frame.type === 'answer' && frame.id === 1 && frame !== first);
+    const change = await feed.frame(
+      (frame) =>
+        frame.type === 'answer' &&
+        frame.id === 1 &&
+        JSON.stringify(frame).includes(`never-in-a-feed-${published}`),
+    );
     expect(JSON.stringify(change)).toMatch(/"greeting"/);
     expect(JSON.stringify(change)).not.toContain('unchanged');
     feed.close();

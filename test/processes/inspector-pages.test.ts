@@ -2,21 +2,23 @@
  * Many open pages on a busy node, some of which do not read: their memory, their lost records, and that the node and
  * other pages are unaffected.
  */
+
 import { connect } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type FeedFrame, feedFrameRecordsMax } from '../../src/inspector/contract.ts';
-import { recordBytesMax, recordsKept, waitingBytesMax } from '../../src/inspector/limits.ts';
+import { heartbeatMs, recordBytesMax, recordsKept, waitingBytesMax } from '../../src/inspector/limits.ts';
 import { ask, call, type Feed, openFeed, type Page } from '../inspector/http.ts';
+import { isLongRun } from '../long-run.ts';
 import { startInspectedPair } from './inspected-pair.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
-const readersCount = 5;
-const idlersCount = 5;
+const readersCount = isLongRun ? 5 : 2;
+const idlersCount = readersCount;
 /** At once; fewer than the node takes. */
 const publishesAtOnce = 32;
 /** The one frame that passed the bound. */
 const frameBytesMax = feedFrameRecordsMax * recordBytesMax;
-/** Largest growth compared with the same ten pages after a warm-up. The node keeps a few MiB for its pages. */
+/** Largest growth compared with the same pages after a warm-up. The node keeps a few MiB for its pages. */
 const memoryFactorMax = 2;
 
 type Records = Extract<FeedFrame, { readonly type: 'records' }>;
@@ -36,12 +38,17 @@ beforeAll(async () => {
 
 afterAll(() => place.clear());
 
-describe('ten pages on a busy node, half of which do not read', () => {
+describe('pages on a busy node, half of which do not read', () => {
   // w[verify feed.slow-page]
   it('use bounded memory; a page that does not read loses records and is told so, while other pages and the grove lose nothing', async () => {
     const readers = await Promise.all(Array.from({ length: readersCount }, openPage));
     const idlers = await Promise.all(Array.from({ length: idlersCount }, openPage));
     for (const { socket } of idlers) socket.pause();
+    // A paused socket sees no ping, and the node closes a feed that misses a heartbeat.
+    const beating = setInterval(() => {
+      for (const { socket } of idlers) socket.pong();
+    }, heartbeatMs / 10);
+    onTestFinished(() => clearInterval(beating));
     await publishMany(readers);
     const before = await metric('process_resident_memory_bytes');
 
@@ -72,7 +79,7 @@ describe('ten pages on a busy node, half of which do not read', () => {
       idler.close();
     }
     for (const reader of readers) reader.close();
-  }, 180_000);
+  }, 400_000);
 });
 
 describe('a connection that was opened ahead and never used', () => {

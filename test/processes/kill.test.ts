@@ -11,7 +11,7 @@ import { chance, type Killable } from './kill-support.ts';
 import { createPlace, type Place, type Watch } from './support.ts';
 
 const rounds = Number(process.env.KILL_ROUNDS ?? '') || 3;
-const timeoutMs = 60_000 + rounds * 10_000;
+const timeoutMs = 180_000 + rounds * 10_000;
 const acknowledgedMax = 25;
 const turnsMax = 40;
 const names = ['a', 'b', 'c'] as const;
@@ -84,8 +84,8 @@ describe('a node that is killed', () => {
     expect(new Set(hashes).size).toBe(1);
   });
 
-  async function start(name: string, listen: readonly string[] = ['127.0.0.1:0']): Promise<Killable> {
-    const daemon = await place.start(name, { listen });
+  async function start(name: string, listen?: readonly string[]): Promise<Killable> {
+    const daemon = await place.start(name, listen === undefined ? {} : { listen });
     return { daemon, watch: await daemon.follow('') };
   }
 

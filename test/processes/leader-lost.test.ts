@@ -3,6 +3,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isLongRun } from '../long-run.ts';
+import { allLinked } from './publishing.ts';
 import { createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
 interface Status {
@@ -32,6 +33,7 @@ describe('a grove whose leader is lost', () => {
       };
       await member.ask('grove', 'join', invite);
     }
+    await allLinked(...daemons);
     return daemons;
   }
 
@@ -49,7 +51,7 @@ describe('a grove whose leader is lost', () => {
     expect((await statusOf(a)).advice).toMatchObject([{ code: 'no-recovery-key' }]);
     await a.ask('grove', 'standby', 'add', 'b');
     expect((await statusOf(a)).advice).toEqual([]);
-    await a.ask('grove', 'param', 'set', 'greeting', 'kia ora');
+    await a.ask('grove', 'param', 'set', 'greeting', 'kia ora', '--wait', '--all');
     await c.ask('apps', 'create', 'web', '--param', 'greeting');
     await c.ask('grove', 'map', 'web', 'greeting', 'greeting');
     const { current_seq } = await statusOf(a);

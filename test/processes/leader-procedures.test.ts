@@ -2,12 +2,14 @@
  * The procedures of docs/operating/leaders.md and standbys.md, with the commands read from the pages. clinic-8
  * runs version 0.1.0, and the stolen key does its worst before and after.
  */
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { withShortCommands } from '../../src/cli/short-commands.ts';
 import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
+import { allLinked, levelWith } from './publishing.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
 const page = ['leaders', 'standbys']
@@ -52,22 +54,20 @@ beforeEach(async () => {
   await office.ask('grove', 'init', '--label', 'head-office');
   await admit(office, seven, 'clinic-7');
   await admit(office, eight, 'clinic-8');
+  // The leader takes the members' keys for secrets from their reports.
+  await office.ask('rollout', '--wait', '--all');
   await office.ask('grove', 'param', 'set', 'greeting', 'kia ora');
   await office.ask('grove', 'param', 'set', 'db-password', 'the old one', '--kind', 'password');
   await eight.ask('grove', 'peers', 'add', 'clinic-7', seven.listening[0]);
+  await allLinked(seven, eight);
+  await expectToFollow(office, seven, eight);
 });
 afterEach(() => place.clear());
 
 async function admit(leader: Daemon, member: Daemon, label: string): Promise<void> {
   const { invite } = (await leader.ask('grove', 'invite', member.fingerprint, label)) as { invite: string };
   await member.ask('grove', 'join', invite);
-  // `join` may return before the leader has heard of the member, and until then it cannot be a standby.
-  const watch = await leader.follow('');
-  await watch.event(
-    ({ type, fp }) => type === 'grove.peer-connected' && fp === member.fingerprint,
-    'the link to the leader',
-  );
-  await watch.close();
+  await allLinked(leader, member);
 }
 
 /** The commands under each `# on MACHINE` of a section. */
@@ -211,10 +211,12 @@ describe('a stolen leader is ended', () => {
     accomplice = await place.start('accomplice');
     words.VERSION = String((await statusOf(seven)).current_seq);
     await admit(office, accomplice, 'accomplice');
+    await office.ask('rollout', '--wait', '--all');
     await office.ask('grove', 'standby', 'add', 'accomplice');
     await office.ask('grove', 'param', 'set', 'greeting', 'stolen');
     await office.ask('grove', 'param', 'set', 'db-password', 'stolen', '--kind', 'password');
     await expectToFollow(office, seven, eight, accomplice);
+    await levelWith(office);
     await office.ask('grove', 'revoke', 'clinic-7');
     await statusWhen(seven, ({ problems }) => problems.some(({ code }) => code === 'revoked'), 'the removal');
   }
@@ -271,7 +273,7 @@ describe('a stolen leader is ended', () => {
   it('without it', async () => {
     // The founder cannot open this secret, so clinic-8 with 0.1.0 gets an entry without a value.
     const set = 'grove param set till-key one --kind password --for clinic-8'.split(' ');
-    await expect.poll(async () => (await office.ctl(...set)).exitCode, { timeout: 30_000 }).toBe(0);
+    await office.ask(...set);
     await steal();
     const [found, move, renew] = stepsUnder('Founding again');
     const printed = await follow(seven, [`${found?.[0]} --force --from VERSION`]);

@@ -66,7 +66,7 @@ describe.runIf(process.platform === 'linux')('a node', () => {
 
       const text = () => pipe.read();
       await expect.poll(text, { timeout: deadlineMs }).toContain('lines of the log could not be written');
-      expect(text()).toMatch(/^ready fingerprint=/m);
+      await expect.poll(text).toMatch(/^ready fingerprint=/m);
       const lines = text()
         .split('\n')
         .filter((line) => line.startsWith('{'));

@@ -91,15 +91,15 @@ describe('the figures of a node', () => {
   // w[verify monitoring.independent]
   it('two consecutive readers get the same metrics', async () => {
     const steady = (text: string) =>
-      text
-        .split('\n')
-        .filter((line) =>
-          /^(process_start_time|grove_publish_seconds|grove_event_loop_busy_ratio|grove_seq)/.test(line),
-        );
-    const first = steady(await scrape());
+      text.split('\n').filter((line) => /^(process_start_time|grove_publish_seconds|grove_seq)/.test(line));
+    const texts = [await scrape(), await scrape(), await scrape(), await scrape()] as const;
+    const first = steady(texts[0]);
     expect(first).toContain('grove_publish_seconds_count 1');
     expect(first).toContain('grove_publish_seconds_bucket{le="+Inf"} 1');
-    for (const _reader of [1, 2, 3]) expect(steady(await scrape())).toEqual(first);
+    for (const text of texts) expect(steady(text)).toEqual(first);
+    // This figure is renewed every 15 seconds, which may happen between two readers.
+    const busy = texts.map((text) => /^grove_event_loop_busy_ratio .*/m.exec(text)?.[0]);
+    expect(new Set(busy).size).toBeLessThanOrEqual(2);
   });
 });
 
@@ -114,7 +114,7 @@ describe('a real Prometheus', () => {
     writeFileSync(
       path('prometheus.yml'),
       JSON.stringify({
-        global: { scrape_interval: '500ms', scrape_timeout: '500ms', evaluation_interval: '500ms' },
+        global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '500ms' },
         rule_files: ['alerts.yml'],
         scrape_configs: [{ job_name: 'grove', static_configs: [{ targets: [page.host] }] }],
       }),
@@ -155,7 +155,7 @@ describe('a real Prometheus', () => {
     }
     const jobs = templating.list.find(({ name }) => name === 'job')?.query;
     expect(jobs).toMatchObject({ query: 'label_values(grove_build_info, job)' });
-    expect(await countSeries(address, 'count by (job) (grove_build_info)')).toBe(1);
+    await expect.poll(() => countSeries(address, 'count by (job) (grove_build_info)')).toBe(1);
   });
 
   // w[verify monitoring.alerts]

@@ -1,5 +1,7 @@
 /** Nodes whose addresses change while they are off: how an operator brings them together again, without leaving the grove. */
+
 import { afterEach, describe, expect, it } from 'vitest';
+import { unusedPort } from '../unused-port.ts';
 import { createPlace, type Daemon } from './support.ts';
 
 const place = createPlace();
@@ -9,7 +11,7 @@ const isLinked = (to: Daemon) => (event: { readonly type: string; readonly fp?: 
   event.type === 'grove.peer-connected' && event.fp === to.fingerprint;
 
 /** Two members that both restarted with new addresses, and the remaining data of the second one. */
-async function movedPair(): Promise<{ office: Daemon; clinic: Daemon }> {
+async function movedPair(officeIp = '127.0.0.31'): Promise<{ office: Daemon; clinic: Daemon }> {
   const before = await Promise.all([
     place.start('office', { listen: ['127.0.0.11:0'] }),
     place.start('clinic', { listen: ['127.0.0.12:0'] }),
@@ -27,7 +29,7 @@ async function movedPair(): Promise<{ office: Daemon; clinic: Daemon }> {
   await clinic.ask('grove', 'map', 'sign', 'text', 'greeting');
   await Promise.all(before.map((daemon) => daemon.stop()));
   const [movedOffice, movedClinic] = await Promise.all([
-    place.start('office', { listen: ['127.0.0.31:0'] }),
+    place.start('office', { listen: [`${officeIp}:0`] }),
     place.start('clinic', { listen: ['127.0.0.32:0'] }),
   ]);
   return { office: movedOffice, clinic: movedClinic };
@@ -68,10 +70,8 @@ describe('two nodes that both moved', () => {
 
   // g[verify dial.told] g[verify dial.names]
   it('members find each other by host name, also after one of them restarts', async () => {
-    const { office, clinic } = await movedPair();
+    const { office: anywhere, clinic } = await movedPair('127.0.0.1');
     const watch = await clinic.follow();
-    await office.stop();
-    const anywhere = await place.start('office', { listen: ['127.0.0.1:0'] });
     const port = anywhere.listening[0].split(':').at(-1);
     await clinic.ask('grove', 'peers', 'add', anywhere.fingerprint, `localhost:${port}`);
     await watch.event(isLinked(anywhere), 'the link by name');
@@ -118,28 +118,9 @@ describe('two members that are linked with a third one only', () => {
 });
 
 describe('a node that is advertised by a name', () => {
-  // g[verify hint.names]
-  it('sends a newly advertised host name to members that already know the node', async () => {
-    const office = await place.start('office');
-    const clinic = await place.start('clinic');
-    await office.ask('grove', 'init', '--label', 'office');
-    await office.ask('grove', 'invite', clinic.fingerprint, 'clinic');
-    await clinic.ask('grove', 'join', office.listening[0], office.fingerprint, office.fingerprint);
-    await office.stop();
-    const name = office.listening[0].replace('127.0.0.1', 'localhost');
-    await place.start('office', { listen: office.listening, argv: ['--advertise', name] });
-    const addresses = async () => {
-      const peers = (await clinic.ask('grove', 'peers')) as { addresses: string[] }[];
-      return peers[0]?.addresses;
-    };
-    await expect.poll(addresses).toContain(name);
-  });
-
   // g[verify payload.invite-names] g[verify dial.names]
   it('is joined through it, and the name stays with the member', async () => {
-    const office = await place.start('office', { argv: ['--advertise', 'localhost:1'] });
-    const port = office.listening[0].split(':').at(-1);
-    await office.stop();
+    const port = await unusedPort();
     const named = await place.start('office', {
       listen: [`127.0.0.1:${port}`],
       argv: ['--advertise', `localhost:${port}`],

@@ -38,7 +38,7 @@ it('a released leader reads a report with details, and sees that an app which mi
   );
   await member.ask('apps', 'apply', file);
   await expect
-    .poll(() => old.ask('grove', 'members'), { timeout: 30_000, interval: 500 })
+    .poll(() => old.ask('grove', 'members'), { interval: 500 })
     .toContainEqual(expect.objectContaining({ fingerprint: member.fingerprint, state: 'failing' }));
 });
 
@@ -51,6 +51,6 @@ it.each(['leader', 'machine'])('a machine enrols with a token when the %s is rel
   const { token } = (await leader.ask('grove', 'token', 'create')) as { token: string };
   const machine = await start('machine', ['--join', token]);
   await expect
-    .poll(() => machine.ask('grove', 'status'), { timeout: 30_000, interval: 500 })
+    .poll(() => machine.ask('grove', 'status'), { interval: 500 })
     .toMatchObject({ is_member: true, leader_fp: leader.fingerprint });
 });

@@ -1,19 +1,21 @@
 /** The size of a grove's settings: where the leader stops, and how long payloads get around. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { payloadBytesLeaderMax } from '../../src/protocol/index.ts';
 import type { Endpoint, Identity } from '../../src/transport/index.ts';
+import { expectService, type HostileGrove, startGrove, statusOf } from './hostile-node.ts';
 import {
-  type CtlResult,
-  expectService,
-  type HostileGrove,
-  runCtl,
-  startGrove,
-  statusOf,
-} from './hostile-node.ts';
-import { greet, honestHello, hostileEndpoint, nextLine } from './hostile-peer.ts';
+  greet,
+  type HostilePeer,
+  honestHello,
+  hostileEndpoint,
+  type Line,
+  nextLine,
+} from './hostile-peer.ts';
+import { type CtlRun, ctl } from './support.ts';
 
 let grove: HostileGrove;
 let watcherKey: Identity;
@@ -35,10 +37,22 @@ afterAll(async () => {
 });
 
 /** `seedling-ctl grove param set` with a value too long for a command line. */
-function setParam(name: string, bytes: number): Promise<CtlResult> {
+function setParam(name: string, bytes: number): Promise<CtlRun> {
   const file = join(directory, name);
   writeFileSync(file, 'x'.repeat(bytes));
-  return runCtl(grove.leader, '--json', 'grove', 'param', 'set', name, '--kind', 'text', '--file', file);
+  return ctl([
+    '--data-dir',
+    grove.leader.directory,
+    '--json',
+    'grove',
+    'param',
+    'set',
+    name,
+    '--kind',
+    'text',
+    '--file',
+    file,
+  ]);
 }
 
 describe('settings of 200 KiB', () => {
@@ -56,7 +70,7 @@ describe('settings of 200 KiB', () => {
     });
     const set = ['a', 'b', 'c', 'd'].map((letter) => ({ name: `long-${letter}`, kind: 'text', value }));
     const { seq } = (await grove.leader.request('/grove/params/apply', { set })) as { seq: number };
-    expect(await nextOf(peer.lines, 'peers')).toMatchObject({ type: 'hello', our_seq: seq });
+    expect(await nextNews(peer, before.current_seq)).toMatchObject({ type: 'hello', our_seq: seq });
     peer.send(
       JSON.stringify({
         ...honestHello(grove, watcherKey),
@@ -73,14 +87,11 @@ describe('settings of 200 KiB', () => {
   });
 });
 
-/** The next line of another type. */
-async function nextOf(
-  lines: { next(): Promise<{ readonly type: string }> },
-  ignored: string,
-): Promise<{ readonly type: string }> {
+/** The next line that is neither a list of addresses nor an announcement of the known version. */
+async function nextNews({ lines }: HostilePeer, knownSeq: number): Promise<Line> {
   for (;;) {
     const line = await lines.next();
-    if (line.type !== ignored) return line;
+    if (line.type !== 'peers' && line.our_seq !== knownSeq) return line;
   }
 }
 
@@ -113,7 +124,15 @@ describe('a change past 240 KiB', () => {
     expect(await setParam('one-more', 2_000)).toMatchObject({ exitCode: 1 });
     const shrunk = await setParam('almost', 38_000);
     expect(JSON.parse(shrunk.stdout)).toMatchObject({ seq: before.current_seq + 2 });
-    const unset = await runCtl(grove.leader, '--json', 'grove', 'param', 'unset', 'long-a');
+    const unset = await ctl([
+      '--data-dir',
+      grove.leader.directory,
+      '--json',
+      'grove',
+      'param',
+      'unset',
+      'long-a',
+    ]);
     expect(unset).toMatchObject({ exitCode: 0 });
     await expectService(grove);
     const { current_seq, payload_hash } = await statusOf(grove.leader);

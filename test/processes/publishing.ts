@@ -1,7 +1,8 @@
 /** Forming a grove of real nodes, and publishing to it. */
 import { expect, vi } from 'vitest';
+import type { PeerStatus } from '../../src/operator/control.ts';
 import type { Rollout } from '../../src/operator/index.ts';
-import { type Daemon, deadlineMs, type Place } from './support.ts';
+import { askUntil, connectLocally, type Daemon, deadlineMs, type Place } from './support.ts';
 
 /** Makes `leader` found a grove that the others join, and waits until a param has come to all. */
 export async function formGrove(place: Place, leader: Daemon, ...others: readonly Daemon[]): Promise<void> {
@@ -41,5 +42,40 @@ export async function appsReported(leader: Daemon, ...nodes: readonly Daemon[]):
   };
   const all = expect.arrayContaining(nodes.map(({ fingerprint }) => fingerprint));
   // `expect.poll` cannot run in `beforeAll`.
-  await vi.waitFor(async () => expect(await following()).toEqual(all), deadlineMs);
+  await vi.waitFor(async () => expect(await following()).toEqual(all), {
+    timeout: deadlineMs,
+    interval: 250,
+  });
+}
+
+/** Resolves when a leader knows that all linked members hold its newest version. A member without it gets no proof of its removal. */
+export async function levelWith(leader: Daemon): Promise<void> {
+  const { current_seq } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
+  await peersAre(
+    leader,
+    (peers) => peers.every(({ connected, seq }) => !connected || seq === current_seq),
+    'level peers',
+  );
+}
+
+/** Resolves when each of these nodes has a link to each other one. `grove join` may return before the others have heard of the member. */
+export async function allLinked(...nodes: readonly Daemon[]): Promise<void> {
+  for (const node of nodes) {
+    const others = nodes.filter((other) => other !== node);
+    const hasAll = (peers: readonly PeerStatus[]) =>
+      others.every(({ fingerprint }) =>
+        peers.some((peer) => peer.connected && peer.fingerprint === fingerprint),
+      );
+    await peersAre(node, hasAll, 'links to the other nodes');
+  }
+}
+
+async function peersAre(
+  node: Daemon,
+  isSo: (peers: readonly PeerStatus[]) => boolean,
+  what: string,
+): Promise<void> {
+  const client = await connectLocally(node.dataDir);
+  const check = (peers: unknown) => (isSo(peers as readonly PeerStatus[]) ? true : null);
+  await askUntil(client, '/grove/peers', check, what).finally(() => client.dispose());
 }

@@ -1,14 +1,21 @@
-/** A copy of the daemon for a test that runs it as another user, who may be unable to enter the folder of the clone. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+/** Runs the daemon as another user, who may be unable to enter the folder of the clone. */
+import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { StartOptions } from './support.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
+const mountParts = `
+for part in dist migrations node_modules; do mkdir "$1/$part"; mount --bind "$0/$part" "$1/$part"; done
+shift; exec "$@"`;
 
-/** Returns the path of the copied program. Links to the packages would lead back into the clone. */
-export function copyDaemon(directory: string): string {
+/** Mounts the installation below `directory`, where only the node sees it, and starts the node with these options of `setpriv`. */
+export function asAnotherUser(directory: string, setprivOptions: readonly string[]): StartOptions {
   mkdirSync(directory, { mode: 0o755 });
-  execFileSync('cp', ['-a', 'dist', 'migrations', 'package.json', 'node_modules', directory], { cwd: root });
-  return join(directory, 'dist/src/daemon/seedlingd.js');
+  copyFileSync(join(root, 'package.json'), join(directory, 'package.json'));
+  const mounted = ['unshare', '--mount', '--propagation=private', 'sh', '-ec', mountParts, root, directory];
+  return {
+    through: [...mounted, 'setpriv', ...setprivOptions, '--'],
+    program: join(directory, 'dist/src/daemon/seedlingd.js'),
+  };
 }

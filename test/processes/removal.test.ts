@@ -1,7 +1,7 @@
 /** Removing members and leaders with the command line, in a grove in which one member runs version 0.1.0. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpackReleased } from '../released/program.ts';
-import { formGrove } from './publishing.ts';
+import { allLinked, formGrove, levelWith } from './publishing.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
 let place: Place;
@@ -41,6 +41,7 @@ async function agreeOn(leader: Daemon, ...others: Daemon[]): Promise<void> {
   const { payload_hash } = await statusOf(leader);
   for (const node of others)
     await untilSo<Status>(node, '/grove/status', (status) => status.payload_hash === payload_hash);
+  await levelWith(leader);
 }
 
 // g[verify removal.revoke] g[verify removal.key-problem] g[verify removal.no-take-over] g[verify terms.heard]
@@ -52,6 +53,7 @@ it('a grove with a released member agrees on its leader after each removal and t
     place.start('old', { program }),
   ]);
   await formGrove(place, founder, standby, old);
+  await allLinked(founder, standby, old);
   const key = `${place.path}/grove.key`;
 
   await founder.ask('grove', 'invite', 'ab'.repeat(32), 'unborn');

@@ -63,8 +63,8 @@ describe.each(forms)('files saved with %s', (_name, save) => {
     expect(daemon.log().filter(({ level }) => level < 40)).toEqual([]);
     await expect.poll(() => existsSync(join(place.path, 'motd'))).toBe(true);
     expect(readFileSync(join(place.path, 'motd'), 'utf8')).toBe('Schließt um 5 €');
-    const { problems } = (await daemon.ask('grove', 'status')) as { problems: { message: string }[] };
-    expect(problems).toContainEqual(
+    const problems = async () => ((await daemon.ask('grove', 'status')) as { problems: object[] }).problems;
+    await expect.poll(problems).toContainEqual(
       expect.objectContaining({
         code: 'definition-refused',
         message: expect.stringMatching(/sign\.yaml is not UTF-8 text: it looks like Windows-1252/),
@@ -98,8 +98,7 @@ describe.each(forms)('files saved with %s', (_name, save) => {
     const template = write('sign.tmpl', 'GREETING={{greeting}}\nTOKEN={{token}}\n');
     await daemon.ask('apps', 'create', '--from', write('sign.yaml', definition(target, template)));
     await daemon.ask('apps', 'param', 'set', 'sign', 'token', '--file', write('token.txt', 'schlüssel\n'));
-    await expect.poll(() => existsSync(target)).toBe(true);
-    expect(readFileSync(target, 'utf8')).toBe('GREETING=Grüß Gott\nTOKEN=schlüssel\n');
+    await expect.poll(() => readFileSync(target, 'utf8')).toBe('GREETING=Grüß Gott\nTOKEN=schlüssel\n');
   });
 
   // i[verify text.encodings] i[verify hosts.file]

@@ -192,5 +192,5 @@ describe('a secret of the grove', () => {
     ]);
     expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2, params_count: 0 });
     expect((await setSecret(leader, 'smtp-password', 'hunter2', '--force')).exitCode).toBe(0);
-  }, 120_000);
+  });
 });

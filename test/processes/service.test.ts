@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { findAccount } from '../../src/helper/accounts.ts';
 import { createHelperClient } from '../../src/helper/index.ts';
-import { copyDaemon } from './readable-daemon.ts';
+import { asAnotherUser } from './readable-daemon.ts';
 import { createPlace, ctlProgram, daemonProgram, type Place } from './support.ts';
 
 const helperProgram = join(dirname(daemonProgram), '../helper/seedling-helper.js');
@@ -85,10 +85,9 @@ it.runIf(isRoot)(
     };
     writeFileSync(join(apps, 'web.json'), JSON.stringify(definition), { mode: 0o600 });
     const { socket } = await startHelper();
-    const through = ['setpriv', `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups', '--'];
+    const identity = [`--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups'];
     await place.start('a', {
-      through,
-      program: copyDaemon(place.directory('grove')),
+      ...asAnotherUser(place.directory('grove'), identity),
       env: { SEEDLING_HELPER: socket },
     });
     const ran = join(work, 'ran');

@@ -22,7 +22,7 @@ it.each(variations('leader', 'member'))(
     const bare = await place.start('bare', { argv, program: join(installed, 'daemon/seedlingd.js') });
     const told = (node: Daemon) => node.log().filter(({ msg }) => msg.includes('libsodium'));
     expect(told(full)).toEqual([]);
-    expect(told(bare)).toMatchObject([{ detail: expect.stringContaining('sodium-native') }]);
+    await expect.poll(() => told(bare)).toMatchObject([{ detail: expect.stringContaining('sodium-native') }]);
 
     const [leader, member] = role === 'leader' ? [bare, full] : [full, bare];
     await formGrove(place, leader, member);

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { describe, type ExpectStatic, it as plain, type TestContext } from 'vitest';
 import type { Rollout } from '../../src/operator/control.ts';
 import type { EventLine } from '../../src/operator/index.ts';
-import { variations } from '../long-run.ts';
+import { isLongRun, variations } from '../long-run.ts';
 import { type Cable, canSeparate, layCable, type Machine } from './namespaces.ts';
 import { type Child, createPlace, ctlProgram, type Daemon, type Place, startChild } from './support.ts';
 
@@ -105,15 +105,20 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   }, 400_000);
 
   // t[verify dial.carriers]
+  // In `npm test`, the test with a NAT forms its grove without UDP.
   for (const [where, ends] of variations<[string, ('left' | 'right')[]]>(
     ['towards the leader', ['left']],
     ['towards the member', ['right']],
     ['both ways', ['left', 'right']],
   ))
-    it(`form a grove though the network loses all UDP ${where}`, async ({ place, cable, expect }) => {
-      for (const end of ends) await cable[end].lose('meta l4proto udp');
-      await converge(await formGrove({ place, cable, expect }), 'a');
-    }, 200_000);
+    it.runIf(isLongRun)(
+      `form a grove though the network loses all UDP ${where}`,
+      async ({ place, cable, expect }) => {
+        for (const end of ends) await cable[end].lose('meta l4proto udp');
+        await converge(await formGrove({ place, cable, expect }), 'a');
+      },
+      200_000,
+    );
 
   // t[verify dial.carriers]
   it('links continue over TCP when the network drops UDP packets in one direction and then in both', async ({

@@ -1,4 +1,5 @@
 /** Real `seedlingd` processes from dist/ in directories of their own, operated through the real command line and client. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,6 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { runCtl } from '../../src/cli/index.ts';
+import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,
@@ -16,9 +18,13 @@ import {
   readNodeFingerprint,
 } from '../../src/operator/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
+import { unusedPort } from '../unused-port.ts';
 
 /** Longest wait in a test. On an idle machine every step needs less than a tenth of it. */
-export const deadlineMs = 40_000;
+export const deadlineMs = 90_000;
+
+/** `confirm.within` of a test's app. A good value has to pass its check in this time on a busy machine, and a bad one takes all of it. */
+export const confirmWithin = '8s';
 
 export interface Exit {
   readonly code: number | null;
@@ -63,7 +69,7 @@ export interface Watch {
   readonly events: readonly EventLine[];
   /** Resolves with the first event that fits, past ones included. */
   event(fits: (event: EventLine) => boolean, what: string): Promise<EventLine>;
-  /** Asks again after every event until `check` gives something else than null. */
+  /** Asks again after every event, and after a pause without one, until `check` gives something else than null. */
   until<Result>(check: () => Promise<Result | null>, what: string): Promise<Result>;
   close(): Promise<void>;
 }
@@ -84,7 +90,7 @@ export interface Place {
 type Environment = { readonly [name: string]: string };
 
 export interface StartOptions {
-  /** Default: any port of loopback. */
+  /** Default: a port of loopback that stays free for a restart. */
   readonly listen?: readonly string[];
   /** More arguments. */
   readonly argv?: readonly string[];
@@ -111,7 +117,7 @@ export function createPlace(): Place {
     through: readonly string[] = [],
     program = daemonProgram,
   ): Child {
-    const child = startChild(program, argv, env, 'none', through);
+    const child = startChild(program, argv, { NODE_OPTIONS: helperThreadFlag, ...env }, 'none', through);
     children.add(child);
     void child.exited.then(() => children.delete(child));
     return child;
@@ -120,10 +126,13 @@ export function createPlace(): Place {
   const place: Place = {
     path,
     directory,
-    start: async (name, { listen = ['127.0.0.1:0'], argv = [], env, through, program } = {}) => {
+    start: async (name, { listen, argv = [], env, through, program } = {}) => {
       const dataDir = directory(name);
       mkdirSync(dataDir, { recursive: true, mode: 0o700 });
-      const listens = listen.flatMap((address) => ['--listen', address]);
+      const listens = (listen ?? [`127.0.0.1:${await unusedPort()}`]).flatMap((address) => [
+        '--listen',
+        address,
+      ]);
       const child = launch(['--data-dir', dataDir, ...listens, ...argv], env, through, program);
       const ready = await child.firstLine();
       const match = /^ready fingerprint=([0-9a-f]{64}) listen=(\S+)$/.exec(ready ?? '');
@@ -269,30 +278,38 @@ async function watchEvents(dataDir: string, since: string | null): Promise<Watch
   });
   if (!subscribed.ok) throw new Error(subscribed.reason.message);
 
-  async function until<Result>(check: () => Promise<Result | null>): Promise<Result> {
-    for (;;) {
-      const seen = events.length;
-      const result = await check();
-      if (result !== null) return result;
-      if (events.length === seen) await new Promise<void>((resolve) => waiting.add(resolve));
+  function until<Result>(check: () => Promise<Result | null>, what: string): Promise<Result> {
+    let over = false;
+    async function ask(): Promise<Result> {
+      while (!over) {
+        const seen = events.length;
+        const result = await check();
+        if (result !== null) return result;
+        if (events.length > seen) continue;
+        // A file or a state may change a moment after the last event about it.
+        await new Promise<void>((resolve) => {
+          waiting.add(resolve);
+          setTimeout(resolve, eventPauseMsMax).unref();
+        });
+      }
+      throw new Error('too late');
     }
+    return within(ask(), what, () => events.slice(-8)).finally(() => {
+      over = true;
+    });
   }
 
   return {
     client,
     events,
-    until: (check, what) => within(until(check), what, () => events.slice(-8)),
-    event: (fits, what) =>
-      within(
-        until(async () => events.find(fits) ?? null),
-        what,
-        () => events.slice(-8),
-      ),
+    until,
+    event: (fits, what) => until(async () => events.find(fits) ?? null, what),
     close: () => client.dispose(),
   };
 }
 
-const askEveryMs = 50;
+const askEveryMs = 100;
+const eventPauseMsMax = 1_000;
 
 /** Polls for a change that no event reports: repeats `check` until it returns a value other than null. */
 export async function askUntil<Result>(

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Rollout, TrialStatus } from '../../src/operator/index.ts';
 import { unpackReleased } from '../released/program.ts';
 import { Notes } from './apps-support.ts';
-import { appsReported, formGrove } from './publishing.ts';
-import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
+import { allLinked, appsReported, formGrove } from './publishing.ts';
+import { confirmWithin, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => place.clear());
 
-const patiently = { timeout: deadlineMs, interval: 200 };
+const patiently = { timeout: deadlineMs, interval: 500 };
 
 function fileWith(name: string, content: string): string {
   const path = join(place.path, name);
@@ -40,7 +40,7 @@ async function installShop(node: Daemon, name: string): Promise<Notes> {
     follow: { release: 'release', key: 'key' },
     render: [{ target, template: '{{release}}' }],
     on_change: notes.command,
-    confirm: { command: ['grep', '-qv', 'broken', target], within: '3s' },
+    confirm: { command: ['grep', '-qv', 'broken', target], within: confirmWithin },
   };
   await node.ask('apps', 'apply', fileWith(`${name}.json`, JSON.stringify(definition)));
   return notes;
@@ -66,8 +66,9 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
   const set = (...words: readonly string[]) => office.ctl('grove', 'param', 'set', ...words);
   const setKey = (key: string, ...words: readonly string[]) =>
     set('key', '--kind', 'password', '--file', fileWith('key', key), ...words);
+  await allLinked(office, one, two, first);
   await office.ask('grove', 'standby', 'add', 'spare');
-  expect(await set('release', '1.5', '--wait')).toMatchObject({ exitCode: 0 });
+  expect(await set('release', '1.5', '--wait', '--all')).toMatchObject({ exitCode: 0 });
   expect(await setKey('the key from before', '--wait')).toMatchObject({ exitCode: 0 });
   const [atOne, , atSpare] = await Promise.all([
     installShop(one, 'one'),
@@ -136,6 +137,7 @@ it('a released member is up to date beside a group, and neither in it nor as a m
     place.start('old', { program: unpackReleased(place.directory('released'), 'ea6f906') }),
   ]);
   await formGrove(place, office, old);
+  await office.ask('rollout', '--wait', '--all');
   const seen = async () => (await rolloutOn(office)).members.find(({ is_self }) => !is_self);
   await office.ask('grove', 'group', 'add', 'north', office.fingerprint, '--wait');
   expect(await seen()).toMatchObject({ state: 'up-to-date', is_older: true });
@@ -172,6 +174,7 @@ it('a member of version 0.2.0 takes part in a trial with waves, and needs no upg
     place.start('old', { program: unpackReleased(place.directory('released'), '961862f5') }),
   ]);
   await formGrove(place, office, old);
+  await office.ask('rollout', '--wait', '--all');
   await office.ask('set', 'release', '1.5');
   await office.ask('set', 'key', '--kind', 'password', '--file', fileWith('key', 'the key of all'));
   const [atOld] = await Promise.all([installShop(old, 'old'), installShop(office, 'office')]);

@@ -1,9 +1,10 @@
 /** Which keys a real node accepts for which protocol, and that refused connections leave nothing behind. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LinkClosed } from '../../src/ports/transport.ts';
 import {
   createEphemeralIdentity,
@@ -21,6 +22,7 @@ import {
   startNode,
 } from './hostile-node.ts';
 import { dialNode, groveAlpn, honestHello, hostileEndpoint, nextLine, openLink } from './hostile-peer.ts';
+import { deadlineMs } from './support.ts';
 
 const operatorAlpn = 'bes.seedling/1';
 const unauthorised = 1;
@@ -40,6 +42,7 @@ beforeAll(async () => {
   operator = await hostileEndpoint(operatorKey);
   const { fingerprint } = operatorKey;
   await grove.leader.request('/keys/authorise', { fingerprint, label: 'only an operator' });
+  await expectService(grove);
 });
 
 afterAll(async () => {
@@ -48,15 +51,21 @@ afterAll(async () => {
 });
 
 interface Trace {
-  readonly connections: number;
   readonly grove: object;
   readonly events: number;
 }
 
-/** What of a node would show that a stranger got anywhere. */
+/** What of a node would show that a stranger got anywhere. Waits until only the member and this request are connected. */
 async function traceOf(node: NodeProcess): Promise<Trace> {
-  const { connections, grove } = (await node.request('/server/status')) as unknown as Omit<Trace, 'events'>;
-  return { connections, grove, events: node.log.filter(({ msg }) => msg.startsWith('grove.')).length };
+  const { grove } = await vi.waitFor(
+    async () => {
+      const status = await node.request('/server/status');
+      expect(status).toMatchObject({ connections: 2 });
+      return status as unknown as Pick<Trace, 'grove'>;
+    },
+    { timeout: deadlineMs, interval: 250 },
+  );
+  return { grove, events: node.log.filter(({ msg }) => msg.startsWith('grove.')).length };
 }
 
 /** The reason with which the leader closes a connection after a first request. */
@@ -182,7 +191,7 @@ describe('the log', () => {
   it('names a bounded number of those who were refused, however many there are', async () => {
     const node = await startNode();
     const stranger = await hostileEndpoint(createEphemeralIdentity());
-    for (let count = 0; count < 200; count += 1) {
+    for (let count = 0; count < 2 * transportLimits.refusalLinesPerMinuteMax; count += 1) {
       const connection = await dialNode(stranger, node);
       await new Promise((resolve) => connection.onClosed(resolve));
     }

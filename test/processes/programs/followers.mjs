@@ -6,7 +6,7 @@ import { writeSync } from 'node:fs';
 
 const dist = new URL('../../../dist/src/', import.meta.url);
 /** @type {typeof import('../../../src/daemon/node.ts')} */
-const { startNode } = await import(new URL('daemon/node.js', dist).href);
+const { startNode } = await import(new URL('daemon/bundled/start-node.js', dist).href);
 /** @type {typeof import('../../../src/protocol/index.ts')} */
 const { digestPayload } = await import(new URL('protocol/index.js', dist).href);
 
