@@ -1,7 +1,7 @@
 /**
- * Five projects. `fast` has the tests that need no other process; `fast-long` those of them that explore the machines and
+ * Four projects. `fast` has the tests that need no other process; `fast-long` those of them that explore the machines and
  * simulate groves; `processes` starts real `seedlingd` processes from dist/; `browser` looks at their pages in a headless
- * Chromium, and `browser-measured` counts what it draws in a second.
+ * Chromium.
  */
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -11,7 +11,6 @@ import { isLongRun } from './test/long-run.ts';
 const longTests = ['test/models/**/*.test.ts', 'test/simulation/**/*.test.ts'];
 const processTests = 'test/processes/**/*.test.ts';
 const browserTests = 'test/browser/**/*.test.ts';
-const measuredTests = 'test/browser/load.test.ts';
 /** The pictures of the manual repeat clicks that other tests judge. */
 const pictures =
   isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
@@ -38,11 +37,8 @@ const engineFlags = [
   '--max-inlined-bytecode-size-cumulative=200',
 ];
 
-/** Values of `groupOrder`. The projects of the second group start when those of the first have ended. */
-const [together, alone] = [0, 1];
-
 /** Projects with long test files start first. The short files at the end keep all workers busy. */
-const projectsInOrder = ['processes', 'browser', 'fast-long', 'fast', 'browser-measured'];
+const projectsInOrder = ['processes', 'browser', 'fast-long', 'fast'];
 
 class LongProjectsFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -62,11 +58,11 @@ export default defineConfig({
     // Only tests that wait for time-outs are concurrent: all of a file wait together.
     maxConcurrency: 20,
     // These end a test that hangs. No test may reach them because the machine is busy.
-    testTimeout: 180_000,
-    hookTimeout: 180_000,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     teardownTimeout: 10_000,
     // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll waits for.
-    expect: { poll: { timeout: 40_000, interval: 100 } },
+    expect: { poll: { timeout: 90_000, interval: 100 } },
     sequence: { sequencer: LongProjectsFirst },
     projects: [
       {
@@ -77,7 +73,6 @@ export default defineConfig({
           exclude: [...longTests, processTests, browserTests],
           execArgv: engineFlags,
           setupFiles: ['test/fixed-seed.ts'],
-          sequence: { groupOrder: together },
         },
       },
       {
@@ -86,7 +81,6 @@ export default defineConfig({
           name: 'fast-long',
           include: longTests,
           execArgv: engineFlags,
-          sequence: { groupOrder: together },
         },
       },
       {
@@ -95,7 +89,6 @@ export default defineConfig({
           name: 'processes',
           include: [processTests],
           exclude: repetitions,
-          sequence: { groupOrder: together },
         },
       },
       {
@@ -103,18 +96,7 @@ export default defineConfig({
         test: {
           name: 'browser',
           include: [browserTests],
-          exclude: [measuredTests, ...pictures, ...repetitions],
-          sequence: { groupOrder: together },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'browser-measured',
-          include: [measuredTests],
-          // Runs alone, because its measurements depend on the processor's load.
-          fileParallelism: false,
-          sequence: { groupOrder: alone },
+          exclude: [...pictures, ...repetitions],
         },
       },
     ],

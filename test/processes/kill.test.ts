@@ -11,7 +11,7 @@ import { chance, type Killable } from './kill-support.ts';
 import { createPlace, type Place, type Watch } from './support.ts';
 
 const rounds = Number(process.env.KILL_ROUNDS ?? '') || 3;
-const timeoutMs = 180_000 + rounds * 10_000;
+const timeoutMs = 300_000 + rounds * 10_000;
 const acknowledgedMax = 25;
 const turnsMax = 40;
 const names = ['a', 'b', 'c'] as const;

@@ -95,7 +95,7 @@ describe('a leader that is killed while it publishes', () => {
       expect(severalHashes(signed).length).toBe(Math.ceil(rounds / steps.length));
       console.info(`${rounds} kills, ${newest} numbers, ${received.size} of them seen by the followers`);
     },
-    180_000 + rounds * roundMsMax,
+    300_000 + rounds * roundMsMax,
   );
 
   /** Starts a process that waits for a command to become the leader. */
