@@ -280,9 +280,15 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   if (newest.reason !== 'undo') {
     // g[impl signed.every-step]
     const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';
-    const isAfterFailure = newest.attempt > 1 || hasFailed(before) || isNewlySigned;
+    const isAfterFailure = newest.attempt > 1 || hasFailed(before);
     return ports.changes.change(
-      { ...news, operation: newest.kind, stamp: stampOf(row), isAfterFailure },
+      {
+        ...news,
+        operation: newest.kind,
+        stamp: stampOf(row),
+        isAfterFailure,
+        ...(isNewlySigned && { isNewlySigned }),
+      },
       handler,
     );
   }

@@ -108,7 +108,7 @@ function withOwnValues(app: HeldApp, { follow }: AppDefinition): HeldApp {
 // g[impl change.last-good]
 /**
  * The values that an unconfirmed definition has dropped, for a definition that has their params again. A param of a signed app
- * that stops following also loses the grove's value, so that old and new machines run the same.
+ * that stops following a grove param also loses that param's value, so that old and new machines run the same.
  */
 function droppedValues(
   parts: RedefineNeeds,
@@ -120,11 +120,16 @@ function droppedValues(
   const values = lastGood === null ? {} : openCopy(parts, row, lastGood);
   return params.flatMap((param): AppPlan['values'] => {
     const { name, secret } = param;
-    if (follow?.[name] !== undefined) return [];
+    const losesMapping = signed !== undefined && unmapped.includes(name);
+    const followed = follow?.[name];
+    if (followed !== undefined)
+      return losesMapping && parts.ports.store.apps.groveParam(followed) === null
+        ? [{ name, value: null }]
+        : [];
     const value = values[name] ?? null;
     const wouldShow = lastGood?.sealed.includes(name) && !secret;
     const fits = !wouldShow && value !== null && appValueProblem(param, value) === null;
-    if (signed !== undefined && unmapped.includes(name))
+    if (losesMapping)
       return [{ name, value: fits && lastGood?.definition.follow?.[name] === undefined ? value : null }];
     return fits && !row.definition.params.some((known) => known.name === name) ? [{ name, value }] : [];
   });

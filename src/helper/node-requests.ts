@@ -73,6 +73,7 @@ export function nodeRequestSchema() {
       values,
       operation: z.enum(['install', 'on_change']),
       isAfterFailure: z.boolean(),
+      isNewlySigned: z.boolean().optional(),
     }),
     z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable(), digest }),
     z.strictObject({
@@ -117,8 +118,16 @@ export function requestOf(call: Call): AppRequest {
   });
   switch (call.method) {
     case 'change': {
-      const { values, operation, isAfterFailure } = call.request;
-      return { method: 'change', ...task, ...newsOf(call.request), values, operation, isAfterFailure };
+      const { values, operation, isAfterFailure, isNewlySigned } = call.request;
+      return {
+        method: 'change',
+        ...task,
+        ...newsOf(call.request),
+        values,
+        operation,
+        isAfterFailure,
+        isNewlySigned,
+      };
     }
     case 'undo':
       return { method: 'undo', ...task, ...earlier, ...newsOf(call.request), values: call.request.values };
@@ -177,8 +186,8 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   const news = { ...task, reason: request.reason, groveSeq: request.groveSeq, changes, stamp: null };
   if (request.method === 'undo')
     return { method: 'undo', request: { ...news, values: request.values === null ? null : values } };
-  const { operation, isAfterFailure } = request;
-  return { method: 'change', request: { ...news, values, operation, isAfterFailure } };
+  const { operation, isAfterFailure, isNewlySigned } = request;
+  return { method: 'change', request: { ...news, values, operation, isAfterFailure, isNewlySigned } };
 }
 
 function withoutFirstUndo({ on_first_undo: _command, ...definition }: AppDefinition): AppDefinition {

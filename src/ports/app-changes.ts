@@ -42,8 +42,10 @@ export interface ChangeNews {
 export interface ChangeRequest extends AppTask, ChangeNews {
   readonly values: AppValues;
   readonly operation: 'install' | 'on_change';
-  /** The change before failed or was cut short, or a signed definition is new, so every step runs although no file differs. */
+  /** The change before failed or was cut short, so every step runs although no file differs. */
   readonly isAfterFailure: boolean;
+  /** A new signed definition runs every step and is judged, also when no file differs. */
+  readonly isNewlySigned?: boolean | undefined;
 }
 
 /** With the reason `drift`, commands run only when a file was written. */

@@ -267,6 +267,27 @@ describe('a signed app', () => {
     expect(store.apps.assignments?.leftValues('web')).toEqual([]);
   });
 
+  // g[verify signed.every-step]
+  it.each([
+    ['the same file', { on_change: undefined }],
+    ['no file', { on_change: undefined, render: [] }],
+  ])('is on probation with a new definition that has %s and no on_change', async (_, steps) => {
+    const { assign, followed, row } = await start();
+    await assign(signed('one', steps));
+    await followed();
+    await assign(signed('one', { ...steps, ...neverHealthy }));
+    await soon(() => row()?.phase).toMatchObject({ is: 'probation', isRepair: false });
+  });
+
+  it('takes its default when a new definition follows a param that the grove lacks', async () => {
+    const { assign, followed } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    await assign(signed('two', { follow: { size: 'width' } }));
+    await followed();
+    expect(read('web.conf')).toBe('two 0\n');
+  });
+
   // g[verify signed.tried]
   it('has its earlier definition back after an abort, without the file that the tried one added', async () => {
     const { assign, followed, run, row, node } = await start();

@@ -62,7 +62,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const progress = {
     reason,
     anyRendered: drafts.length > 0,
-    anyChanged: differing.length > 0 || open?.phase === 'replacing',
+    anyChanged: differing.length > 0 || open?.phase === 'replacing' || request.isNewlySigned === true,
     isAfterFailure: request.isAfterFailure,
   };
   if (!progress.anyChanged && !isAnyStepDue(run, operation, progress)) {
