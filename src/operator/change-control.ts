@@ -22,8 +22,11 @@ export interface RetriedMembers {
 }
 
 export interface ChangeControl {
-  /** For a param: only members that have undone its value. That may wait five seconds for members that are just applying it. */
-  retried(scope: RetryScope): Promise<RetriedMembers>;
+  /**
+   * For a param: only members that have undone its value, and had that value in `before` already. That may wait five seconds for
+   * members that are just applying it.
+   */
+  retried(scope: RetryScope, before?: Payload): Promise<RetriedMembers>;
   /** Whom these changes concern. Empty on a member, and while no app follows anything. */
   concerns(before: Payload, after: Payload, changes: readonly HistoryChange[]): readonly Concern[];
   /** How the change of this version stands. With `places`: the last change of one of these values up to that version. */

@@ -55,6 +55,13 @@ describe('a value that a member has undone', () => {
     for (const _ of ['retried', 'unchanged']) await leader.run('set', 'release', 'new', '--wait');
     expect([payloadOf(leader).seq, tries()]).toEqual([seq + 1, 2]);
   });
+
+  it('is tried again by a set that makes it the own value of the member', async () => {
+    const { leader, tries, mend } = await undoneOnSite();
+    mend();
+    await leader.run('set', 'release', 'new', '--on', 'site', '--wait');
+    expect(tries()).toBe(2);
+  });
 });
 
 // i[verify daemon.retry-definitions]

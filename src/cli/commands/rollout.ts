@@ -358,7 +358,7 @@ function changeOf(
   { seq, changes = [], retry }: PublishedAnswer,
   { values }: WaitOptions,
 ): AwaitedChange | null {
-  if (changes.length > 0 || (retry !== undefined && values === undefined)) return { seq };
+  if (retry === undefined ? changes.length > 0 : values === undefined) return { seq };
   return values === undefined ? null : { seq, values: values.map(({ name, on }) => ({ name, on })) };
 }
 

@@ -44,7 +44,7 @@ export function changeControl(parts: ControlSources): ChangeControl {
   const sources = { ...parts, newestUpTo: versionReader(parts) };
   return {
     progress: (seq, places) => progressOf(sources, seq, places),
-    retried: (scope) => retriedMembers(parts, scope),
+    retried: (scope, before) => retriedMembers(parts, scope, before),
     concerns: (before, after, changes) => concerns(parts, before, after, changes),
     unfollowed: (names) => unfollowed(parts, names),
     emptyRequired: (payload, names) =>

@@ -4,27 +4,39 @@ import type { RetriedMembers } from '../../operator/change-control.ts';
 import {
   askedBy,
   cannotRetry,
+  changedNames,
   detailsOf,
   hasUndoneParam,
   type JudgedMember,
   listsName,
+  narrowedTo,
   troublesToRetry,
 } from '../../protocol/index.ts';
-import type { RetryScope } from '../../protocol/types.ts';
+import type { Payload, RetryScope } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
+
+type Sources = Pick<ControlSources, 'system' | 'clock'>;
 
 /** A member's report of an undo takes a few seconds to reach the leader. */
 const undoReportedWithinMs = 5_000;
 const lookEveryMs = 250;
 
-export async function retriedMembers(parts: ControlSources, scope: RetryScope): Promise<RetriedMembers> {
+export async function retriedMembers(
+  parts: Sources,
+  scope: RetryScope,
+  before: Payload | null = currentPayload(parts),
+): Promise<RetriedMembers> {
   const { param, app } = scope;
-  const asked = param === undefined ? membersOf(parts, scope) : await undoneOn(parts, { ...scope, param });
+  const asked =
+    param === undefined ? membersOf(parts, scope) : await undoneOn(parts, { ...scope, param }, before);
   const codesOf = ({ evidence: { heard } }: JudgedMember) =>
     heard === null || heard.report.apps.failing === 0 ? [] : troublesToRetry(heard.report, app);
-  const fails = (member: JudgedMember) => codesOf(member).some((code) => code !== 'on-hold');
-  const isHeld = (member: JudgedMember) => param === undefined && codesOf(member).includes('on-hold');
+  const fails = (member: JudgedMember) =>
+    codesOf(member).some((code) => code !== 'on-hold') ||
+    (param !== undefined && vanishedWhileTaking(member, param));
+  const isHeld = (member: JudgedMember) =>
+    codesOf(member).includes('on-hold') && (param === undefined || !(fails(member) || cannotRetry(member)));
   const named = (members: readonly JudgedMember[]) =>
     members.map(({ fp, label }) => ({ fingerprint: fp, label }));
   return {
@@ -37,21 +49,27 @@ export async function retriedMembers(parts: ControlSources, scope: RetryScope): 
 // i[impl settings.set-again]
 /** An operator who sees an undo and sets the value again can be quicker than the member's report. */
 async function undoneOn(
-  parts: ControlSources,
+  parts: Sources,
   scope: RetryScope & { readonly param: string },
+  before: Payload | null,
 ): Promise<readonly JudgedMember[]> {
-  const hasUndone = (member: JudgedMember) => hasUndoneParam(member, scope.param);
+  const after = currentPayload(parts);
+  if (before === null || after === null) return [];
+  const names = new Set([scope.param]);
+  const [earlier, later] = [narrowedTo(before, names), narrowedTo(after, names)];
+  const hadValue = ({ fp }: JudgedMember) => changedNames(earlier(fp), later(fp), fp).length === 0;
+  const hasUndone = (member: JudgedMember) =>
+    hasUndoneParam(member, scope.param) || vanishedWhileTaking(member, scope.param);
   const mayHaveUndone = ({ verdict, evidence: { heard } }: JudgedMember) => {
-    const details = heard && detailsOf(heard.report);
-    return (
-      verdict.state === 'applying' &&
-      details !== null &&
-      details.takesSeconds > 0 &&
-      listsName(details.follows, scope.param)
-    );
+    if (heard === null || verdict.state !== 'applying') return false;
+    const { takesSeconds, follows } = detailsOf(heard.report);
+    const isOpen = heard.report.seq < before.seq || heard.report.apps.waiting > 0;
+    return isOpen && takesSeconds > 0 && listsName(follows, scope.param);
   };
   for (let waitedMs = 0; ; waitedMs += lookEveryMs) {
-    const members = membersOf(parts, scope, (member) => hasUndone(member) || mayHaveUndone(member));
+    const members = membersOf(parts, scope, (member) => hasUndone(member) || mayHaveUndone(member)).filter(
+      hadValue,
+    );
     const undone = members.filter(hasUndone);
     const isKnown = undone.length === members.length || !undone.every(cannotRetry);
     if (isKnown || waitedMs >= undoReportedWithinMs) return undone;
@@ -59,8 +77,14 @@ async function undoneOn(
   }
 }
 
+/** The outage that makes a member undo a value can also keep its report of the undo from the leader. */
+function vanishedWhileTaking({ verdict, evidence: { heard } }: JudgedMember, param: string): boolean {
+  if (heard === null || (verdict.state !== 'off' && verdict.state !== 'silent')) return false;
+  return listsName(detailsOf(heard.report).waitingFollows ?? '', param);
+}
+
 function membersOf(
-  parts: ControlSources,
+  parts: Sources,
   scope: RetryScope,
   isWanted: (member: JudgedMember) => boolean = () => true,
 ): readonly JudgedMember[] {

@@ -73,8 +73,8 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Verdi
   if (!set.ok) return set;
   const place = planned.value.edit.set?.[0] ?? planned.value.edit.secrets?.[0];
   // A retry would reach more members than `try_on` names.
-  const isSetAgain = set.value.changes.length === 0 && request.try_on === undefined && place !== undefined;
-  const published = isSetAgain ? await retryValue(call, held.value, place, set.value, request) : set;
+  const mayRetry = request.try_on === undefined && place !== undefined;
+  const published = mayRetry ? await retryValue(call, held.value, place, set.value, request) : set;
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   if (!after.ok) return published;

@@ -1,6 +1,6 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. */
-import { describeRetry } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, RetryScope, Verdict } from '../../protocol/types.ts';
+import { allValues, describeRetry, isSameValue } from '../../protocol/index.ts';
+import type { Payload, Place, Refusal, RetryScope, Value, Verdict } from '../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../text/index.ts';
 import { type Caller, change, numbered } from '../change.ts';
 import type { RetriedMembers } from '../change-control.ts';
@@ -45,21 +45,40 @@ export async function refuseUnknownApp({ control }: Caller, app: string): Promis
 }
 
 // i[impl settings.set-again]
-/** For a `set` that found its value in force. The answer stays `unchanged` unless a member has undone that value. */
+/**
+ * Follows a `set`, whose answer is `set`, with a retry if members have undone that very value. They had it already when the `set`
+ * changed nothing, or when it gave a group or a member the value that they got from another level.
+ */
 export async function retryValue(
   call: Caller,
   held: Payload,
-  { name, on }: Place,
-  unchanged: Published,
+  place: Place | Value,
+  set: Published,
   options: PublishOptions,
 ): Promise<Verdict<Published, Refusal>> {
+  const { name, on } = place;
+  const answer = { ok: true, value: set } as const;
+  const isUnchanged = set.changes.length === 0;
+  if (!isUnchanged && !(set.seq > held.seq && isOnOtherLevel(place, held))) return answer;
   const scope = { param: name, ...(on !== undefined && { on }) };
-  const members = (await call.control.changes?.retried(scope)) ?? nobody;
+  const members = (await call.control.changes?.retried(scope, held)) ?? nobody;
   const { failing } = members;
-  if (failing.length > 0 && options.dry_run !== true)
-    return publishRetry(call, held, scope, members, options);
-  const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
-  return withNotes({ ok: true, value: unchanged }, [...preview, ...obstacleNotes(members)]);
+  // A hold may have ended since the member's report, so the member decides.
+  if (failing.length + members.held.length === 0 || options.dry_run === true) {
+    const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
+    return withNotes(answer, [...preview, ...obstacleNotes(members)]);
+  }
+  if (isUnchanged) return publishRetry(call, held, scope, members, options);
+  // `expect_seq` and `request_id` were for the version of the `set`.
+  const retried = await publishRetry(call, held, scope, members, { force: options.force });
+  if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
+  const { seq, retry, notes = [] } = retried.value;
+  return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);
+}
+
+function isOnOtherLevel(place: Place | Value, held: Payload): boolean {
+  if (place.on === undefined || !('value' in place)) return false;
+  return allValues(held).some((other) => other.name === place.name && isSameValue(other, place));
 }
 
 async function publishRetry(

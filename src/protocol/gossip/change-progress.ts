@@ -13,9 +13,9 @@
  */
 
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
-import { allValues, differenceOf, placeKey } from '../levels/places.ts';
+import { allValues, differenceOf, isSameValue, placeKey } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
-import type { Payload, Place, Version } from '../types.ts';
+import type { Payload, Place, Value, Version } from '../types.ts';
 import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
@@ -182,13 +182,25 @@ function sharesIn(change: AwaitedChange, newest: Payload) {
   // A promotion changes nothing for the members of the trial, and yet they are the first that ran its values.
   const starts = trial === undefined || trial.id === after.trial?.id ? [before] : [before, beforeTrial];
 
+  const placesIn = once((payload: Payload) => new Set(allValues(payload).map(placeKey)));
+
+  /** New values of a group or the member that equal the ones which they hide. The member may have failed with those. */
+  function pinnedFor(fp: string, values: ReadonlyMap<string, Value>): readonly Place[] {
+    return [...values.values()].filter((value) => {
+      if (value.on === undefined || placesIn(before).has(placeKey(value))) return false;
+      const hidden = readableValues(before, fp).get(value.name);
+      return hidden !== undefined && isSameValue(hidden, value) && placesIn(after).has(placeKey(hidden));
+    });
+  }
+
   function shareOf(fp: string): Share {
     const values = readableValues(meant, fp);
     const changed = [...new Set(starts.flatMap((start) => changedNames(start, after, fp)))].map(
       (name) => values.get(name) ?? { name },
     );
     const isMeant = (place: Place) => repeated === undefined || places.has(placeKey(place));
-    const judged = repeated === undefined ? changed : [...values.values()].filter(isMeant);
+    const judged =
+      repeated === undefined ? [...changed, ...pinnedFor(fp, values)] : [...values.values()].filter(isMeant);
     const later = new Set(meant === current ? [] : changedNames(meant, current, fp));
     return {
       names: judged.flatMap(({ name }) => (later.has(name) ? [] : [name])),

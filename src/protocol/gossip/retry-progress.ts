@@ -5,7 +5,9 @@
  * that names the newest version is no older than the request, and an undo in it is the result of the new try.
  */
 import { askedBy } from '../payload/retries.ts';
+import { paramOfApp } from '../payload/signed-app.ts';
 import type { ReportFacts, Retry } from '../types.ts';
+import { cannotRunAny } from './app-readiness.ts';
 import type { ChangeProgress, GroveNow } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
@@ -22,7 +24,7 @@ export function cannotRetry({ evidence: { heard, link } }: JudgedMember): boolea
 /** The member's last report says that an app has undone its value of this param, or has no room to rule that out. */
 export function hasUndoneParam({ evidence: { heard } }: JudgedMember, name: string): boolean {
   if (heard === null || !heard.report.problems.includes('app-rolled-back')) return false;
-  const troubles = troublesOf(heard.report);
+  const { troubles } = detailsOf(heard.report);
   const undone = troubles.flatMap(({ code, params = [] }) => (code === 'app-rolled-back' ? [params] : []));
   if (undone.some((params) => params.includes(name))) return true;
   const isCut =
@@ -65,6 +67,9 @@ function outcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: string):
   const report = evidence.heard?.report;
   const codes = report === undefined ? [] : troublesToRetry(report, app);
   if (report?.hash === hash && verdict.cause !== 'restarted') {
+    // An older program reports no trouble for a signed app that it lacks.
+    const signed = app === undefined ? (evidence.assigned ?? []) : [paramOfApp(app)];
+    if (cannotRetry(member) && cannotRunAny(evidence, signed)) return 'failed';
     if (codes.length === 0) return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
     const isLasting = codes.every((code) => lastingCodes.includes(code));
     return isLasting || (cannotRetry(member) && verdict.state === 'failing') ? 'failed' : 'open';

@@ -2,6 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type AppDefinition, spreadShareMs } from '../../../src/apps/rules/index.ts';
+import { retriedMembers } from '../../../src/daemon/control/retry-control.ts';
 import {
   createPureSigner,
   payloadView,
@@ -191,5 +192,28 @@ describe('a retry that the leader asks for', () => {
     const command = { seq: view.seq, at: view.created_at, run: 'reboot' };
     const newer = toJson({ ...view, retries: [command] });
     expect([payloadView(newer).retries, unknownParts(newer)]).toEqual([undefined, ['field retries']]);
+  });
+});
+
+// i[verify settings.set-again]
+describe('a value that is set again', () => {
+  const asked = () => retriedMembers(leader, { param: 'release' });
+
+  it('is retried on a member that went off before it could report its undo', async () => {
+    await leader.set('release', 'old');
+    await create(site, web({ confirm: { ...confirm, within_ms: 60_000 } }));
+    grove.advance(20_000);
+    await leader.set('release', 'new');
+    grove.advance(20_000);
+    await site.stop();
+    grove.advance(20_000);
+    expect(await asked()).toMatchObject({ failing: [{ label: 'node-2' }], held: [] });
+  });
+
+  it('names a member that has undone it and holds the app', async () => {
+    await failOnSite();
+    await site.askApp('web', { what: 'hold', forMs: null, lastGood: false });
+    grove.advance(60_000);
+    expect(await asked()).toMatchObject({ failing: [], held: [{ label: 'node-2' }] });
   });
 });

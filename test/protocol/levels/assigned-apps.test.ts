@@ -8,6 +8,7 @@ import {
   firstWave,
   judgeChange,
   judgeGrove,
+  judgeRetry,
   nilUuid,
   type Payload,
 } from '../../../src/protocol/index.ts';
@@ -75,6 +76,14 @@ function judge(payload: Payload) {
   });
 }
 
+const groveAt = (payload: Payload) => ({
+  payload,
+  hash: 'hash',
+  members: judge(payload).members,
+  payloadOf: () => null,
+});
+const awaited = (before: Payload, after: Payload) => judgeChange({ before, after }, groveAt(after)).awaited;
+
 const notUpToDate = (payload: Payload) =>
   judge(payload).members.flatMap(({ label, verdict }) =>
     verdict.state === 'up-to-date' ? [] : `${label} ${verdict.cause}`,
@@ -89,13 +98,27 @@ it('a member that cannot run signed apps fails only while one is assigned to it'
 });
 
 it('a member without signers holds up the wait for its app, and not the wait for another param', () => {
-  const awaited = (before: Payload, after: Payload) =>
-    judgeChange(
-      { before, after },
-      { payload: after, hash: 'hash', members: judge(after).members, payloadOf: () => null },
-    ).awaited;
   expect(awaited(empty, forAll)).toContain(fp('bare'));
   expect(awaited(forAll, { ...forAll, params: [app, port] })).not.toContain(fp('bare'));
+});
+
+it('a wait judges a member that gets its failing value again as its own, and not after the rename of its group', () => {
+  expect(awaited(forAll, { ...forAll, values: [{ ...app, on: fp('bare') }] })).toEqual([fp('bare')]);
+  const inGroup = (name: string) => ({
+    ...empty,
+    groups: [{ name, members: [fp('bare')] }],
+    values: [{ ...app, on: name }],
+  });
+  expect(awaited(inGroup('east'), inGroup('west'))).toEqual([]);
+});
+
+// g[verify retry.wait]
+it('the retry of an app fails on an older program to which the app is assigned', () => {
+  const retry = { seq: 2, at: empty.created_at, on: fp('0.2.0') };
+  const states = [{}, { app: 'shop' }, { app: 'till' }].map(
+    (scope) => judgeRetry({ ...retry, ...scope }, groveAt(forAll)).state,
+  );
+  expect(states).toEqual(['rolled-back', 'rolled-back', 'confirmed']);
 });
 
 // i[verify signing.trials]
