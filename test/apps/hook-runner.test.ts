@@ -306,6 +306,8 @@ describe.runIf(isLinux)('a command that forks away', () => {
     const pid = Number(end.output);
     try {
       expect(end).toMatchObject({ exitCode: 0, leftBehind: false });
+      // The run can end before the daemon has made the file, without which the runner cannot close.
+      await until(() => existsSync(ready));
       expect(isAlive(pid)).toBe(true);
     } finally {
       process.kill(pid, 'SIGKILL');

@@ -58,7 +58,7 @@ export async function levelWith(leader: Daemon): Promise<void> {
   );
 }
 
-/** Resolves when each of these nodes has a link to each other one. `grove join` may return before the others have heard of the member. */
+/** Resolves when every pair of these nodes has a link. `grove join` may return before the others have heard of the member. */
 export async function allLinked(...nodes: readonly Daemon[]): Promise<void> {
   for (const node of nodes) {
     const others = nodes.filter((other) => other !== node);
