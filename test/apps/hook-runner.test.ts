@@ -357,7 +357,7 @@ describe('a command that prints without end', () => {
         return systemClock.setTimeout(callback, delayMs);
       },
     };
-    const runner = createHookRunner({ clock, environment: {}, node: 'endless' });
+    const runner = openRunner(clock, {});
     const end = await endOf(runner, shell('exec yes kia-ora', { timeoutMs: 1_000 }));
     expect(end).toMatchObject({ timedOut: true, outputTruncated: true });
     expect(end.output.length).toBeLessThan(hookOutputBytesMax + 100);
