@@ -14,14 +14,18 @@ export function failed(kind: ActionFailure['kind'], message: string): Failed {
   return { ok: false, failure: { kind, message: printable(message, shownCharactersMax) } };
 }
 
+/** A failure that a user with more rights may not have. */
+export function denied(kind: ActionFailure['kind'], message: string): Failed {
+  return { ok: false, failure: { ...failed(kind, message).failure, mayLackRights: true } };
+}
+
 /** An error of the file system while a file was to be `done`: read, written and so on. */
 export function failedFile(error: unknown, done: string, path: string): Failed {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const reason = reasons[code] ?? fileReason(error);
-  return failed(
-    code === 'EACCES' || code === 'EPERM' ? 'not_permitted' : 'file',
-    `${path} cannot be ${done}: ${reason}`,
-  );
+  const message = `${path} cannot be ${done}: ${reasons[code] ?? fileReason(error)}`;
+  if (code === 'EACCES' || code === 'EPERM') return denied('not_permitted', message);
+  // A sandbox of systemd mounts the machine's directories read-only.
+  return code === 'EROFS' ? denied('file', message) : failed('file', message);
 }
 
 /** Reasons that read differently for a file that the node writes for an app. */

@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
 import type { ActionOutcome } from '../ports/index.ts';
-import { type Failed, failed, failedFile } from './action-failure.ts';
+import { denied, type Failed, failed, failedFile } from './action-failure.ts';
 import { copyAttributes } from './copy-attributes.ts';
 import { hasOwner } from './file-owner.ts';
 
@@ -211,7 +211,7 @@ async function writeInPlace(
     return null;
   } catch (error) {
     return isCode(error, 'EACCES') || isCode(error, 'EPERM')
-      ? failed(
+      ? denied(
           'not_permitted',
           `${path} belongs to ${held.uid}:${held.gid}, and the node may neither replace it nor write to it: let the node's user write to the file, or to its directory`,
         )

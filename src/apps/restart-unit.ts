@@ -1,6 +1,7 @@
 /** Restarting or reloading a systemd unit: one run of `systemctl`. */
 import type { ActionFailure, ActionOutcome, HookEnd, HookRunner, RestartRequest } from '../ports/index.ts';
-import { failed } from './action-failure.ts';
+import { denied, failed } from './action-failure.ts';
+import { reportsDeniedRights } from './rules/index.ts';
 
 // i[impl app.restart]
 export function restartUnit(
@@ -26,9 +27,8 @@ export function restartUnit(
       done(failed(kind === 'shutting_down' ? kind : 'cannot_start', message)),
     ended: (end) => {
       const failure = failureOf(end, timeout_ms);
-      done(
-        failure === null ? { ok: true, result: end } : failed(failure.kind, `${words} ${failure.message}`),
-      );
+      const fail = reportsDeniedRights(end.output) ? denied : failed;
+      done(failure === null ? { ok: true, result: end } : fail(failure.kind, `${words} ${failure.message}`));
     },
   });
 }

@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { isCode, safePath } from '../files/index.ts';
 import type { ActionOutcome } from '../ports/index.ts';
-import { type Failed, failed, failedFile } from './action-failure.ts';
+import { denied, type Failed, failed, failedFile } from './action-failure.ts';
 import type { AppSignal } from './rules/app-types.ts';
 import { pidFileBytesMax } from './rules/index.ts';
 
@@ -24,7 +24,7 @@ export async function signalProcess({
     return { ok: true, result: { pid } };
   } catch (error) {
     return isCode(error, 'EPERM')
-      ? failed(
+      ? denied(
           'not_permitted',
           `permission denied to signal process ${pid} of ${pid_file}: run the node as root or that user`,
         )
@@ -59,7 +59,8 @@ async function otherProcess(pid: number, name: string, path: string): Promise<Fa
   try {
     found = (await readFile(`/proc/${pid}/comm`, 'utf8')).trimEnd();
   } catch {
-    return failed(
+    // A sandbox of systemd hides the processes of other users.
+    return denied(
       'no_process',
       `${path} names process ${pid}, which does not run, or whose name cannot be read here`,
     );

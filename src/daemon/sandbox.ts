@@ -1,13 +1,11 @@
 /** Tells operators when the sandbox of the node's service is what stops an app, or hides what the app writes. */
 import { readFileSync } from 'node:fs';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
+import { reportsDeniedRights } from '../apps/rules/index.ts';
 import type { Perform } from '../helper/index.ts';
 import type { ChangeOutcome } from '../ports/index.ts';
 
 const advice = 'give it `user: root` and apply it with sudo';
-/** As the node, the C library, sudo and systemctl say it. */
-const forbidden =
-  /read-only|may not (?!be executed)|closed to the node|cannot be read here|permission denied|not permitted|access denied|authentication required|new privileges|must be (?:owned by uid 0|root|run as root)|connect to (?:system scope )?bus/i;
 const temporary = /(?:^|[\s"'=>])(\/(?:var\/)?tmp\/[^\s"';]*)/;
 
 /** Whether systemd runs this process as a service that can gain no rights. */
@@ -27,7 +25,7 @@ export function inSandbox(perform: Perform): Perform {
 
 function explained(outcome: ChangeOutcome): ChangeOutcome {
   const { failure, output } = outcome;
-  if (failure === null || !forbidden.test(`${failure.message}\n${output}`)) return outcome;
+  if (failure === null || !(failure.mayLackRights || reportsDeniedRights(output))) return outcome;
   const message = `${failure.message}. The app runs in the sandbox of the node, which has no rights outside its data directory: ${advice}`;
   return { ...outcome, failure: { ...failure, message } };
 }

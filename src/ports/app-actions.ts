@@ -21,7 +21,7 @@ export interface ActionFailure {
     | 'bad_pid'
     /** The process does not exist, or the process id now belongs to another program. */
     | 'no_process'
-    /** We may not. */
+    /** The system denied the permission. */
     | 'not_permitted'
     | 'cannot_start'
     | 'exit'
@@ -29,6 +29,8 @@ export interface ActionFailure {
     | 'shutting_down';
   /** Printable, names the file, the template's line and the param, says what an operator can do. Never holds a value. */
   readonly message: string;
+  /** The same step may succeed for a user with more rights. */
+  readonly mayLackRights?: true;
 }
 
 export type ActionOutcome<Result> =

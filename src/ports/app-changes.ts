@@ -70,6 +70,8 @@ export interface ChangeFailure {
   readonly step: AppStepName;
   /** Printable, says what an operator can do, and holds no value. */
   readonly message: string;
+  /** The same step may succeed for a user with more rights. */
+  readonly mayLackRights?: true;
 }
 
 export interface ChangeOutcome {

@@ -54,8 +54,8 @@ function render(request: RenderRequest, actions = openActions()): Promise<Action
 const written = { ok: true, result: expect.objectContaining({ changed: true }) };
 const unchanged = { ok: true, result: expect.objectContaining({ changed: false }) };
 
-function refusedWith(kind: string, words: RegExp): object {
-  return { ok: false, failure: { kind, message: expect.stringMatching(words) } };
+function refusedWith(kind: string, words: RegExp, more = {}): object {
+  return { ok: false, failure: { kind, message: expect.stringMatching(words), ...more } };
 }
 
 describe('rendering a file', () => {
@@ -149,7 +149,7 @@ describe('rendering a file', () => {
     expect(statSync(target)).toMatchObject({ uid: 12_345, gid: 23_456 });
     chmodSync(directory, 0o777);
     const outcome = await asNobody(() => render({ ...wanted({ template: 'newer', target }), known }));
-    expect(outcome).toEqual(refusedWith('not_permitted', /belongs to 12345:23456/));
+    expect(outcome).toEqual(refusedWith('not_permitted', /belongs to 12345:23456/, { mayLackRights: true }));
     expect(readFileSync(target, 'utf8')).toBe('new');
     expect(readdirSync(directory)).toEqual(['conf']);
   });

@@ -158,20 +158,41 @@ it("a node of the app's user needs no helper, and has the same rules for paths",
 });
 
 // i[verify app.sandbox-named]
-it.each([
-  ['Read-only file system', true],
-  ['no such upstream', false],
-])('in the sandbox, a command that says "%s" is told of `user: root`: %s', async (said, isTold) => {
-  const ports = createAppPorts(dataDir, 'ab'.repeat(32), silentNodeLog);
-  onTestFinished(() => ports.close());
-  const definition = appDefinitionSchema.parse({
-    app: 'web',
-    on_change: ['sh', '-c', `echo ${said}; exit 1`],
+describe('in the sandbox', () => {
+  const advice = /sandbox.*`user: root`/;
+
+  async function failureOf(fields: object): Promise<string> {
+    const ports = createAppPorts(dataDir, 'ab'.repeat(32), silentNodeLog);
+    onTestFinished(() => ports.close());
+    const definition = appDefinitionSchema.parse({ app: 'web', ...fields });
+    const news = { reason: 'run', groveSeq: null, changes: [], stamp: null, isAfterFailure: false } as const;
+    const request = { id: 'op-1', definition, values: {}, operation: 'on_change', ...news } as const;
+    const { failure } = await new Promise<ChangeOutcome>((ended) => {
+      portOf(inSandbox(performOn(ports.ports.changes))).change(request, { done: ended });
+    });
+    return failure?.message ?? '';
+  }
+
+  it.each([
+    ['Read-only file system', true],
+    ['no such upstream', false],
+  ])('a command that says "%s" is told of `user: root`: %s', async (said, isTold) => {
+    const message = await failureOf({ on_change: ['sh', '-c', `echo ${said}; exit 1`] });
+    expect(message).toMatch(/^on_change exited with 1/);
+    expect(advice.test(message)).toBe(isTold);
   });
-  const news = { reason: 'run', groveSeq: null, changes: [], stamp: null, isAfterFailure: false } as const;
-  const request = { id: 'op-1', definition, values: {}, operation: 'on_change', ...news } as const;
-  const { failure } = await new Promise<ChangeOutcome>((ended) => {
-    portOf(inSandbox(performOn(ports.ports.changes))).change(request, { done: ended });
+
+  it('a process that the node cannot see leads to the advice', async () => {
+    const pid_file = join(source, 'web.pid');
+    writeFileSync(pid_file, '99999999\n');
+    expect(await failureOf({ signal: { pid_file, signal: 'SIGHUP', process_name: 'nginx' } })).toMatch(
+      advice,
+    );
   });
-  expect(/^on_change exited with 1.*sandbox.*`user: root`/.test(failure?.message ?? '')).toBe(isTold);
+
+  it('the words in the path of a missing program do not lead to the advice', async () => {
+    expect(await failureOf({ on_change: ['/opt/read-only/reload'] })).toBe(
+      'on_change cannot start: there is no program /opt/read-only/reload',
+    );
+  });
 });

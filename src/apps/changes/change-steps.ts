@@ -28,7 +28,7 @@ import {
   runningUnit,
   type StepProgress,
 } from '../rules/index.ts';
-import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { failedStep, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
 
@@ -307,7 +307,7 @@ function* draftAll(
     const draft = yield* wait<ActionOutcome<FileDraft>>((resume) =>
       run.parts.actions.draftFile(request, resume),
     );
-    if (!draft.ok) return { step: 'render', message: draft.failure.message };
+    if (!draft.ok) return failedStep('render', draft.failure);
     drafts.push({ ...draft.result, render });
   }
   return drafts;

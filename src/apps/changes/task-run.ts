@@ -3,6 +3,7 @@
  * that wait for callbacks, because a promise would go on outside the simulation's clock.
  */
 import type {
+  ActionFailure,
   ActionOutcome,
   AppActions,
   AppFileRow,
@@ -15,6 +16,7 @@ import type {
   FileSeals,
   HookEnd,
   HookRunner,
+  HookStartFailure,
   UnitStanding,
 } from '../../ports/index.ts';
 import {
@@ -210,15 +212,18 @@ export class TaskRun {
       secrets: [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)],
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
     };
-    const end = yield* this.#program<HookEnd | string>((resume) =>
+    const end = yield* this.#program<HookEnd | HookStartFailure>((resume) =>
       this.parts.runner.run(run, {
         started: () => {},
-        cannotStart: ({ message }) => resume(message),
+        cannotStart: resume,
         ended: resume,
       }),
     );
     if (end === null) return { step, message: stoppedMessage };
-    if (typeof end === 'string') return { step, message: `${what} cannot start: ${end}` };
+    if ('kind' in end) {
+      const failure = { step, message: `${what} cannot start: ${end.message}` };
+      return end.kind === 'bad_directory' ? { ...failure, mayLackRights: true } : failure;
+    }
     this.#output += end.output;
     this.#exit = { exitCode: end.exitCode, signal: end.signal };
     const problem = problemOf(end, timeout_ms);
@@ -298,7 +303,11 @@ export class TaskRun {
 }
 
 export function failureOf(step: AppStepName, outcome: ActionOutcome<unknown>): ChangeFailure | null {
-  return outcome.ok ? null : { step, message: outcome.failure.message };
+  return outcome.ok ? null : failedStep(step, outcome.failure);
+}
+
+export function failedStep(step: AppStepName, { kind: _kind, ...failure }: ActionFailure): ChangeFailure {
+  return { step, ...failure };
 }
 
 /** The new and the old values of secret params. */

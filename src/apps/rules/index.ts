@@ -8,6 +8,7 @@ export * from './app-safety.ts';
 export * from './app-trial.ts';
 export type * from './app-types.ts';
 export * from './definition-change.ts';
+export { reportsDeniedRights } from './denied-rights.ts';
 export * from './hide-secrets.ts';
 export * from './hook-input.ts';
 export * from './line-diff.ts';
