@@ -7,11 +7,14 @@ import type { GroveStore } from '../src/ports/index.ts';
 import {
   fingerprintOfKey,
   isFingerprint,
+  type LeftBehind,
+  type MissingSecret,
   payloadView,
+  type StartingPoint,
   withoutListing,
   withoutUnknownParts,
 } from '../src/protocol/index.ts';
-import type { Json, Payload, RequestActor } from '../src/protocol/types.ts';
+import type { Payload, RequestActor } from '../src/protocol/types.ts';
 import type { SettledRequest } from './operators/request-desk.ts';
 import { storedVersions, trustedVersion } from './payloads/last-listing.ts';
 import type { GroveSystem } from './system.ts';
@@ -75,7 +78,7 @@ function planGrove(
   store: GroveStore,
   { requestId, actor, from, keepsLeader }: FoundAgain,
 ):
-  | { readonly ok: true; readonly found: Found; readonly told: { readonly [key: string]: Json } }
+  | { readonly ok: true; readonly found: Found; readonly told: StartingPoint & LeftBehind }
   | Extract<SettledRequest, { ok: false }> {
   const snapshot = system.supervisor.getSnapshot();
   const { standing, input } = snapshot.context;
@@ -114,7 +117,8 @@ function planGrove(
     dropped_parts: unknown,
     dropped_trial: [...new Set([...set, ...unset].map(({ name }) => name))],
     secrets_to_set: toSet.map(({ name, kind, on, for: readers, isCarried: is_carried }) => {
-      const level = on === undefined ? {} : isFingerprint(on) ? { member: named(on) } : { group: on };
+      const level: Pick<MissingSecret, 'member' | 'group'> =
+        on === undefined ? {} : isFingerprint(on) ? { member: named(on) } : { group: on };
       return { name, kind, ...level, for: readers?.map(named) ?? null, is_carried };
     }),
   };

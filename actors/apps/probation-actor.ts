@@ -10,9 +10,9 @@ import type {
 } from '../../machines/apps/app-context.ts';
 import {
   type AppFailure,
-  afterBadVerdict,
-  afterGoodVerdict,
   afterLinkBack,
+  afterProbationFailed,
+  afterProbationPassed,
   cancelledDetail,
   durationText,
   effectiveValues,
@@ -124,10 +124,10 @@ export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store
     const bad = (): VerdictDone => {
       const cause =
         verdict === 'cancelled' ? cancelledCause : (pace.of(app).probation?.failure ?? lateCause(row));
-      apps.changeSafety(app, afterBadVerdict(row, cause, verdict === 'cancelled'));
+      apps.changeSafety(app, afterProbationFailed(row, cause, verdict === 'cancelled'));
       return { type: 'verdict.recorded', isGood: false, course: courseOf(needs, app), events: [] };
     };
-    const step = afterGoodVerdict(row);
+    const step = afterProbationPassed(row);
     const good = (): VerdictDone => {
       apps.changeSafety(app, step);
       files.look(app);

@@ -6,7 +6,7 @@
 
 import {
   type AppFailure,
-  afterBadVerdict,
+  afterProbationFailed,
   definitionParam,
   effectiveValues,
 } from '../../src/apps/rules/index.ts';
@@ -168,7 +168,7 @@ export class HealthWatch {
       () => {
         const row = apps.app(app);
         if (row?.phase.is !== 'baking' || !isAtRest(row) || stampOf(row) !== stampOf(checked)) return;
-        apps.changeSafety(app, afterBadVerdict(row, cause));
+        apps.changeSafety(app, afterProbationFailed(row, cause));
         this.#listener?.wakeApp?.(app);
       },
       (detail) => this.#parts.log.warn('a failing tried value cannot be undone yet', { app, detail }),

@@ -21,7 +21,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const failures = new Map(failedApps(apps, apps.safety()).map((trouble) => [trouble.app, trouble]));
   const standings = [...triedMappings(apps, trial)].flatMap(([app, mappings]) => {
     const ofDefinition = trial.apps?.includes(app)
-      ? standingOfDefinition(apps, app, failures.get(app))
+      ? progressOfDefinition(apps, app, failures.get(app))
       : null;
     if (ofDefinition !== null) return [ofDefinition];
     const row = apps.app(app);
@@ -43,7 +43,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
 
 // g[impl signed.tried]
 /** Null when the app has taken the tried definition and has not failed, so that it is judged like any other. */
-function standingOfDefinition(
+function progressOfDefinition(
   apps: AppStore,
   app: string,
   failure: AppTrouble | undefined,

@@ -91,24 +91,24 @@ export const applierMachine = setup({
     isWorthVerifying: ({ context }) => screenNext(context)?.kind === 'verify',
     arrivesWorthVerifying: ({ context, event }) =>
       screen(context, expectType(event, 'candidate').message).kind === 'verify',
-    applies: (arrival) => verdictAt(arrival).kind === 'apply',
+    applies: (arrival) => decisionAt(arrival).kind === 'apply',
     hasNewer: ({ context }) => hasNewer(context),
     overtakes: ({ context, event }) =>
       event.type === 'standing.changed' &&
       (context.standing === null || isLater(event.standing.version, context.standing.version)),
-    isFork: (arrival) => verdictAt(arrival).kind === 'fork',
+    isFork: (arrival) => decisionAt(arrival).kind === 'fork',
     keepsTheirs: ({ context }) => context.verdict?.kind === 'fork' && context.verdict.keep === 'theirs',
     isNewlyParked: (arrival) => {
-      const verdict = verdictAt(arrival);
+      const verdict = decisionAt(arrival);
       return (
         verdict.kind === 'park' &&
         !arrival.context.parked.includes(parkedKey(verdict.why, verdict.version.hash))
       );
     },
-    isParked: (arrival) => verdictAt(arrival).kind === 'park',
+    isParked: (arrival) => decisionAt(arrival).kind === 'park',
     // Only what the leader really signed is remembered by its hash: a liar could name the hash of a good payload.
     isRefusedContent: (arrival) => {
-      const verdict = verdictAt(arrival);
+      const verdict = decisionAt(arrival);
       return verdict.kind === 'refuse' && verdict.reason !== 'signature_invalid';
     },
     isKnownRefusal: ({ context, event }) =>
@@ -391,7 +391,7 @@ export const applierMachine = setup({
   },
 });
 
-function verdictAt({ context, event }: { readonly context: ApplierContext; readonly event: ApplierEvent }) {
+function decisionAt({ context, event }: { readonly context: ApplierContext; readonly event: ApplierEvent }) {
   return verdictOn(context, expectType(event, 'candidate.verified'));
 }
 

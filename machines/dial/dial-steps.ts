@@ -16,7 +16,8 @@
  * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
  * - A node without a link retries the members that it reached last within 30 s, whatever its allowance.
  * - An address that worked, or that an operator gave, is saved at once, and no answer from it deletes it. When another key
- *   answers there, or its member is removed, it becomes a way in (`dial-ways-in.ts`).
+ *   answers there, or its member is removed, it becomes a way in: an address at which a node that is cut off asks for the
+ *   current payload (`dial-ways-in.ts`).
  *
  * Each step is a pure function from the context and an event to changes of the context and effects. The chart in
  * `dial-machine.ts` decides when a step applies.

@@ -1,6 +1,6 @@
 /** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import { isListed } from '../../src/protocol/index.ts';
+import { isListed, type Membership } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
 import type { JoinInput } from './join-machine.ts';
@@ -35,7 +35,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
   const { join } = context;
   if (join === null) return nothing;
   const { groveId, version, leaderFingerprint } = standing;
-  const value = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
+  const value: Membership = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
   const connected = Object.values(context.links)
     .filter(({ linkId, greetedAt }) => linkId === join.linkId && greetedAt !== null)
     .map(
@@ -121,7 +121,12 @@ export function learnAddresses(
       effects: [settle(event.requestId, { ok: false, reason: { code: 'not_found', message } })],
     };
   }
-  const value = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint, already_member: true };
+  const value: Membership = {
+    grove_id: groveId,
+    seq: version.seq,
+    leader_fp: leaderFingerprint,
+    already_member: true,
+  };
   return {
     changes: {},
     effects: [

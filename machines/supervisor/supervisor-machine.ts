@@ -8,7 +8,10 @@
  * often, the node gives up, so that its service manager starts a new process from the disk.
  *
  * Three things must always hold: every request is answered exactly once; a publisher runs only while the node founds, takes over
- * or leads; and a change of groves ends in the next grove or back in the kept one. Links belong to `../links/links-machine.ts`.
+ * or leads; and a change of groves ends in the next grove or back in the kept one.
+ *
+ * Links belong to `../links/links-machine.ts`. The supervisor keeps a copy of that actor's table, from which a replacement starts
+ * if the links actor fails.
  */
 
 import { stateIn } from 'xstate';

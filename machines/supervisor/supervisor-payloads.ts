@@ -3,6 +3,8 @@
  */
 import {
   abortReasonText,
+  type MemberCount,
+  type Membership,
   memberLabelName,
   type PayloadVerified,
   refusedPayloadMs,
@@ -262,7 +264,7 @@ export function settlePublished(
   { requestId, standing }: PayloadPublished,
 ): SupervisorStep {
   const { version, members, groveId, leaderFingerprint } = standing;
-  const value = {
+  const value: Membership & MemberCount = {
     grove_id: groveId,
     seq: version.seq,
     leader_fp: leaderFingerprint,
@@ -291,7 +293,7 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
 }
 
 /** What a request that leads to the payload in force is answered with. */
-function heldValue({ standing }: SupervisorContext) {
+function heldValue({ standing }: SupervisorContext): Membership & MemberCount {
   return {
     grove_id: standing?.groveId ?? '',
     seq: standing?.version.seq ?? 0,

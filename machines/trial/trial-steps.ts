@@ -68,14 +68,14 @@ export function soundJudgement(context: TrialContext, event: ToTrial): TrialJudg
     : null;
 }
 
-export function verdictAfterBake(context: TrialContext, event: ToTrial): TrialJudgement['verdict'] | null {
+export function outcomeAfterBake(context: TrialContext, event: ToTrial): TrialJudgement['verdict'] | null {
   const judgement = soundJudgement(context, event);
   return judgement?.bake?.phase === 'over' ? judgement.verdict : null;
 }
 
 export function isWaveDue(context: TrialContext, event: ToTrial): boolean {
   return (
-    verdictAfterBake(context, event) === 'confirmed' && soundJudgement(context, event)?.widening !== undefined
+    outcomeAfterBake(context, event) === 'confirmed' && soundJudgement(context, event)?.widening !== undefined
   );
 }
 

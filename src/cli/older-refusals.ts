@@ -1,5 +1,5 @@
 /**
- * The one place that reads the message of a refusal. Nodes up to 0.2.0 send neither `details.problem` nor
+ * The one place that draws conclusions from the message of a refusal. Nodes up to 0.2.0 send neither `details.problem` nor
  * `details.is_unknown`. Their wording is released and cannot change, so both are recovered from it.
  */
 import type { Refusal } from '../protocol/types.ts';

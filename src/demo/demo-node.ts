@@ -127,7 +127,7 @@ export class DemoNode {
   }
 
   /** Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. Another exit code than `expected` throws. */
-  async run(words: readonly string[], expected = 0): Promise<Json> {
+  async run<Answer = Json>(words: readonly string[], expected = 0): Promise<Answer> {
     let answer = '';
     let refusal = '';
     const { signal } = this.#options;

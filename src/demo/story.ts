@@ -4,11 +4,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitCodes } from '../cli/index.ts';
-import type { Json } from '../protocol/types.ts';
+import type { ResultOf } from '../operator/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 import { commandLine, type Report } from './report.ts';
 import { readMember, type StoryResult } from './result.ts';
+
+type Changed = Pick<ResultOf<'/grove/params/set'>, 'seq'>;
+type Invited = ResultOf<'/grove/invite'>;
+type Tried = { readonly trial_status: NonNullable<ResultOf<'/grove/trial'>['trial']> };
 
 export interface Cast {
   readonly leader: DemoNode;
@@ -35,7 +39,7 @@ async function gather({ leader, second, third }: Cast, report: Report): Promise<
   await step(report, leader, ['init', '--label', leader.name], [leader]);
 
   report.why('The leader adds a member by its fingerprint and prints an invite, which is not secret.');
-  const invited = await step(report, leader, ['invite', second.fingerprint, second.name], [leader]);
+  const invited = await step<Invited>(report, leader, ['invite', second.fingerprint, second.name], [leader]);
 
   report.why(
     "The invite contains the leader's address, and the key whose signature the new node will accept.",
@@ -46,7 +50,7 @@ async function gather({ leader, second, third }: Cast, report: Report): Promise<
     "A third node joins in the same way. It learns the second node's address and links to it as well.",
   );
   const again = ['invite', third.fingerprint, third.name];
-  const alsoInvited = await step(report, leader, again, [leader, second]);
+  const alsoInvited = await step<Invited>(report, leader, again, [leader, second]);
   await step(report, third, ['join', inviteOf(alsoInvited)], [leader, second, third]);
   await third.linked([leader, second]);
 }
@@ -86,7 +90,9 @@ async function follow({ leader, second, third }: Cast, report: Report): Promise<
     await node.run(['apps', 'apply', file]);
     if (node === second) report.told(node, 'seedling-ctl apps apply sign.json', '');
     const map = ['map', 'sign', 'text', 'greeting'];
-    const line = await node.told(seqOf(await node.run(map)));
+    const { seq } = await node.run<ResultOf<'/grove/map'>>(map);
+    if (seq === null) throw new DemoError(`${node.name} has no greeting for its app to follow`);
+    const line = await node.told(seq);
     report.told(node, ['seedling-ctl', ...map].join(' '), line);
   }
   // The leader plans a trial by the members' reports, which arrive a moment after their apps have run.
@@ -110,8 +116,8 @@ async function tryABadChange({ leader, second, third }: Cast, report: Report): P
     '--wait',
   ];
   const [ofSecond, ofThird] = [second.signLines.length, third.signLines.length];
-  const status = field(await leader.run(words, exitCodes.unfollowed), 'trial_status') ?? null;
-  const trial = { state: String(field(status, 'state')), reason: String(field(status, 'reason')) };
+  const { trial_status: status } = await leader.run<Tried>(words, exitCodes.unfollowed);
+  const trial = { state: status.state, reason: status.reason ?? '' };
   await leader.run(['rollout', '--wait']);
   if (trial.state !== 'aborted' || third.signLines.length !== ofThird)
     throw new DemoError(
@@ -131,7 +137,7 @@ async function missAChange({ leader, second, third }: Cast, report: Report): Pro
   report.why(`${third.name} is switched off and misses a change. Then the leader is switched off too.`);
   await third.stop();
   const missed = await step(report, leader, setGreeting('mōrena'), [leader, second]);
-  report.told(second, '', await second.told(seqOf(missed)));
+  report.told(second, '', await second.told(missed.seq));
   await leader.stop();
 
   report.why(
@@ -139,9 +145,9 @@ async function missAChange({ leader, second, third }: Cast, report: Report): Pro
   );
   const before = performance.now();
   await third.start();
-  const at = await third.applied(seqOf(missed));
-  report.command(third, ['seedlingd'], { seq: seqOf(missed), reached: 2, ms: at - before });
-  report.told(third, '', await third.told(seqOf(missed)));
+  const at = await third.applied(missed.seq);
+  report.command(third, ['seedlingd'], { seq: missed.seq, reached: 2, ms: at - before });
+  report.told(third, '', await third.told(missed.seq));
 
   await leader.start();
   // A restarted leader publishes only after members reported to it. Waiting here keeps that delay out of the next
@@ -154,39 +160,29 @@ function setGreeting(value: string): readonly string[] {
 }
 
 /** Runs one command, shows it, and resolves with the answer once `reached` have the result. */
-async function step(
+async function step<Answer extends Changed>(
   report: Report,
   node: DemoNode,
   words: readonly string[],
   reached: readonly DemoNode[],
-): Promise<Json> {
-  const { answer, seq, ms } = await timed(node, words, reached);
-  report.command(node, ['seedling-ctl', ...words], { seq, reached: reached.length, ms });
+): Promise<Answer> {
+  const { answer, ms } = await timed<Answer>(node, words, reached);
+  report.command(node, ['seedling-ctl', ...words], { seq: answer.seq, reached: reached.length, ms });
   return answer;
 }
 
-async function timed(
+async function timed<Answer extends Changed>(
   node: DemoNode,
   words: readonly string[],
   reached: readonly DemoNode[],
-): Promise<{ readonly answer: Json; readonly seq: number; readonly ms: number }> {
+): Promise<{ readonly answer: Answer; readonly ms: number }> {
   const before = performance.now();
-  const answer = await node.run(words);
-  const seq = seqOf(answer);
-  const arrivals = await Promise.all(reached.map((other) => other.applied(seq)));
-  return { answer, seq, ms: Math.max(...arrivals) - before };
+  const answer = await node.run<Answer>(words);
+  const arrivals = await Promise.all(reached.map((other) => other.applied(answer.seq)));
+  return { answer, ms: Math.max(...arrivals) - before };
 }
 
-function seqOf(answer: Json): number {
-  return Number(field(answer, 'seq'));
-}
-
-function inviteOf(answer: Json): string {
-  return String(field(answer, 'invite'));
-}
-
-function field(answer: Json, name: string): Json | undefined {
-  return typeof answer === 'object' && answer !== null && !Array.isArray(answer)
-    ? (answer as { readonly [name: string]: Json })[name]
-    : undefined;
+function inviteOf({ invite }: Invited): string {
+  if (invite === null) throw new DemoError('the leader has no address for an invite');
+  return invite;
 }

@@ -17,6 +17,7 @@
  * Everything but the last line needs a session. Without one the answer is 401, `{"error":{code:"unauthorized",…}}`; a foreign
  * Host or Origin gets 403, a body over 1 MiB 413. HTTP errors below /api have the shape of an operator's error.
  */
+import type { ResultOf } from '../operator/contract/methods.ts';
 import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
 import type { Role } from '../operator/roles.ts';
 import type { TrialStatus } from '../operator/trial-control.ts';
@@ -448,14 +449,11 @@ export interface MemberRow
 }
 
 /** An entry of `/page/tokens`. */
-export interface TokenRow {
-  readonly id: string;
-  readonly state: 'valid' | 'used-up' | 'expired' | 'withdrawn';
-  readonly uses: number;
-  readonly used: number;
-  readonly created_at: string;
-  readonly expires_at: string;
-  readonly label_prefix: string | null;
+export interface TokenRow
+  extends Pick<
+    ResultOf<'/grove/token/list'>[number],
+    'id' | 'state' | 'uses' | 'used' | 'created_at' | 'expires_at' | 'label_prefix'
+  > {
   readonly groups: readonly string[];
   /** The newest few, newest first. */
   readonly arrivals: readonly (Pick<MemberRow, 'fingerprint' | 'label' | 'stand' | 'text'> & {

@@ -1,5 +1,6 @@
 /** The protocol's rules as pure functions and types. They load in the daemon, in a browser and in the simulation. */
 
+export type * from './answer-parts.ts';
 export * from './assert.ts';
 export * from './crypto/ed25519.ts';
 export * from './crypto/hash.ts';

@@ -407,13 +407,13 @@ function afterUndo({ phase }: AppFacts, { failure, isLinkDown = false }: RunEndi
 
 // g[impl change.verdict] g[impl change.repair]
 /** The probes have passed for long enough, or the tried values were promoted. */
-export function afterGoodVerdict(app: AppFacts): PhaseChange {
+export function afterProbationPassed(app: AppFacts): PhaseChange {
   return app.phase.is === 'promoted' ? { phase: settledPhase, isLastGood: true } : confirmed(app);
 }
 
 // g[impl change.verdict] g[impl change.repair] g[impl change.tried-undone]
 /** The probation has run out or was cancelled, or the health checks of tried values have failed. */
-export function afterBadVerdict(app: AppFacts, cause: AppFailure, isCancelled = false): PhaseChange {
+export function afterProbationFailed(app: AppFacts, cause: AppFailure, isCancelled = false): PhaseChange {
   const { phase } = app;
   if (phase.is !== 'probation' || !phase.isRepair) return { phase: undoing(app, cause) };
   const repairing = { is: 'repairing', change: phase.change } as const;

@@ -1,7 +1,7 @@
 /** `grove take-over` and `found-again`: a member leads because the leader is lost. Also adds the other commands about leaders. */
 
 import type { Command } from 'commander';
-import type { FoundedAgain, Recovered, SecretToSet } from '../../operator/contract/results.ts';
+import type { FoundedAgain, MissingSecret, Recovered } from '../../operator/contract/results.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -207,8 +207,8 @@ function commandToSet({
   group,
   member,
   for: readers,
-}: Pick<SecretToSet, 'name' | 'kind' | 'for'> & {
-  readonly [Level in 'group' | 'member']?: SecretToSet[Level] | undefined;
+}: Pick<MissingSecret, 'name' | 'kind' | 'for'> & {
+  readonly [Level in 'group' | 'member']?: MissingSecret[Level] | undefined;
 }): string {
   // A label with blanks or signs of the shell would need quotes.
   const nameOf = (label: string | null, fingerprint: string) =>

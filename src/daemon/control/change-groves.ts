@@ -3,7 +3,7 @@ import { nanoid } from 'nanoid';
 import { foundGroveAgain, joinInstead, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
-import type { GroveCommand } from '../../operator/index.ts';
+import type { GroveCommand, ResultOf } from '../../operator/index.ts';
 import { closeCodes, invitersOf, printable } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -38,7 +38,8 @@ async function changeGroves(parts: ControlSources, request: JoinRequest): Promis
   const members_back = (currentPayload(parts)?.members ?? [])
     .filter(({ fp }) => removed.has(fp) && fp !== parts.ownFingerprint)
     .map(({ fp, label }) => ({ fingerprint: fp, label }));
-  return members_back.length === 0 ? joined : { ok: true, value: { ...joined.value, members_back } };
+  const back = { members_back } satisfies Partial<ResultOf<'/grove/join'>>;
+  return members_back.length === 0 ? joined : { ok: true, value: { ...joined.value, ...back } };
 }
 
 export async function foundAgain(

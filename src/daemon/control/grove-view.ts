@@ -1,7 +1,7 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
 
 import type { ActorRefFrom } from 'xstate';
-import { bookOf, relayStateOf, treeStateOf } from '../../../actors/index.ts';
+import { bookOf, noticesOf, relayStateOf, treeStateOf } from '../../../actors/index.ts';
 import { type peerMachine, peerName } from '../../../machines/index.ts';
 import type { GroveState } from '../../operator/index.ts';
 import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
@@ -34,7 +34,7 @@ export function currentPayload({ system }: View): Payload | null {
 
 /** Links that both sides greeted on, by fingerprint. */
 export function connectedPeers({ system }: View) {
-  const { links } = system.supervisor.getSnapshot().context;
+  const { links } = noticesOf(system.supervisor.system).links;
   const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
   return new Map(greeted.map((link) => [link.fingerprint, link]));
 }

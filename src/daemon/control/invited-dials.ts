@@ -1,6 +1,6 @@
 /** Makes the leader dial a member that `grove invite --at` named, often enough to meet it while its `grove join` runs. */
 import { nanoid } from 'nanoid';
-import { type GroveSystem, relayStateOf } from '../../../actors/index.ts';
+import { type GroveSystem, noticesOf, relayStateOf } from '../../../actors/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { isListed } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
@@ -33,7 +33,7 @@ export class InvitedDials {
     const dial = () => {
       this.#timers.delete(fingerprint);
       if (!isListed(system.standing?.members ?? [], fingerprint)) return;
-      const links = Object.values(system.supervisor.getSnapshot().context.links);
+      const links = Object.values(noticesOf(system.supervisor.system).links.links);
       const isLinked = links.some((link) => link.fingerprint === fingerprint);
       // Only a report shows that the member has joined: a join may still fail after the link is up.
       if (isLinked && relayStateOf(system.supervisor.system)?.known.get(fingerprint) !== undefined) return;

@@ -2,7 +2,14 @@
 
 import { nanoid } from 'nanoid';
 import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
-import type { GroveCommand, GroveStatus, NodeControl, PeerStatus, Problem } from '../../operator/index.ts';
+import type {
+  GroveCommand,
+  GroveStatus,
+  NodeControl,
+  PeerStatus,
+  Problem,
+  ResultOf,
+} from '../../operator/index.ts';
 import {
   allValues,
   formatTimestamp,
@@ -149,7 +156,8 @@ class NamedRequests {
     }
     this.#system.supervisor.send({ type: 'request.withdraw', requestId: request.requestId });
     const settled = await request.settled;
-    return { ok: true, value: { withdrawn: !settled.ok && settled.reason.details?.withdrawn === true } };
+    const withdrawn = !settled.ok && settled.reason.details?.withdrawn === true;
+    return { ok: true, value: { withdrawn } satisfies ResultOf<'/grove/withdraw'> };
   }
 }
 

@@ -1,5 +1,5 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
-import { type GroveCommand, type NodeControl, refuse } from '../../operator/index.ts';
+import { type GroveCommand, type NodeControl, type ResultOf, refuse } from '../../operator/index.ts';
 import type { Invite } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { DefaultListening } from '../default-listening.ts';
@@ -80,7 +80,7 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
       const withdraw = command.type === 'withdraw' ? withdrawals.get(command.requestId) : undefined;
       if (withdraw === undefined) return control.execute(command, actor);
       withdraw();
-      return Promise.resolve({ ok: true, value: { withdrawn: true } });
+      return Promise.resolve({ ok: true, value: { withdrawn: true } satisfies ResultOf<'/grove/withdraw'> });
     },
   };
 }

@@ -1,5 +1,5 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
-import type { Problem, UndoneVersion } from '../../operator/index.ts';
+import type { Problem, ResultOf, UndoneVersion } from '../../operator/index.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {
   exposesGroveKey,
@@ -134,7 +134,14 @@ export async function dismissUndone(
   if (row === undefined) {
     const aside = store.setAsideAt(name)?.version;
     if (aside !== undefined)
-      return { ok: true, value: { seq: aside.seq, hash: aside.hash, dismissed: false } };
+      return {
+        ok: true,
+        value: {
+          seq: aside.seq,
+          hash: aside.hash,
+          dismissed: false,
+        } satisfies ResultOf<'/grove/undone/dismiss'>,
+      };
     const message = `no undone version has the hash ${name}: see \`grove undone\``;
     return { ok: false, reason: { code: 'not_found', message } };
   }
@@ -147,5 +154,8 @@ export async function dismissUndone(
   }
   store.noteReplaced({ ...row, state: 'closed', undone: null });
   system.tellDismissed();
-  return { ok: true, value: { seq: row.seq, hash: row.hash, dismissed: true } };
+  return {
+    ok: true,
+    value: { seq: row.seq, hash: row.hash, dismissed: true } satisfies ResultOf<'/grove/undone/dismiss'>,
+  };
 }

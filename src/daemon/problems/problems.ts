@@ -1,5 +1,6 @@
 /** Lists the current problems of a node with advice, for `grove status` and the page. */
 
+import { noticesOf } from '../../../actors/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
 import {
@@ -28,7 +29,8 @@ import { reportedProblems } from './reported-problems.ts';
 export function findProblems(parts: ControlSources): readonly Problem[] {
   const { system, loopbackOnly } = parts;
   const snapshot = system.supervisor.getSnapshot();
-  const { standing, degraded, links } = snapshot.context;
+  const { standing, degraded } = snapshot.context;
+  const { links } = noticesOf(system.supervisor.system).links;
   const problems: Problem[] = [];
   const [parked, evidence] = waiting(parts, problems);
 

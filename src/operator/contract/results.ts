@@ -1,4 +1,5 @@
 /** The results that only methods have. Those that an embedding program reads too are declared beside `NodeControl` and `GroveSettings`. */
+import type { KnownKey, LeftBehind, MemberCount, Membership, StartingPoint } from '../../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../../protocol/types.ts';
 import type { AppPreviewView, AppView } from '../app-control.ts';
 import type {
@@ -12,6 +13,8 @@ import type {
 import type { MemberApps } from '../fleet-control.ts';
 import type { Role } from '../roles.ts';
 import type { LevelParam, NamedMember, Published } from '../settings/types.ts';
+
+export type { Membership, MissingSecret } from '../../protocol/index.ts';
 
 /** An object without fields. */
 export type Empty = Record<never, never>;
@@ -86,12 +89,6 @@ export interface KeyAuthorised {
   readonly role_before?: Role | null;
 }
 
-/** A member or a removed key. The label is null when no stored version lists the key. */
-export interface KnownKey {
-  readonly fingerprint: string;
-  readonly label: string | null;
-}
-
 /** Names secrets that need new values after a change of members or leaders. */
 export type SecretAdvice = {
   readonly code: string;
@@ -105,9 +102,7 @@ export interface Changed extends Pick<Published, 'notes' | 'new_readers'> {
   readonly secret_advice?: readonly SecretAdvice[];
 }
 
-export interface MembersChanged extends Changed {
-  readonly members_count: number;
-}
+export interface MembersChanged extends Changed, MemberCount {}
 
 export interface AfterRemoval {
   /** Ids of the tokens that the removed member came with. */
@@ -133,14 +128,6 @@ export interface Revoked extends MembersChanged, AfterRemoval {
   readonly is_destroyed?: boolean;
   /** Members whose program is Grove 0.1.0 or earlier. */
   readonly older_members?: readonly NamedMember[];
-}
-
-export interface Membership {
-  readonly grove_id: string;
-  readonly seq: number;
-  readonly leader_fp: string;
-  /** The node was in this grove before, and learnt where its members are. */
-  readonly already_member?: boolean;
 }
 
 export interface Joined extends Membership {
@@ -193,13 +180,8 @@ export interface Leaders {
   readonly can_still_lead?: readonly LeadingKey[];
 }
 
-/** The version from which a recovered or newly founded grove goes on, for the operator to review. */
-export interface BaseVersion {
-  readonly from_seq: number | null;
-  /** Members of that version that a later one had removed. */
-  readonly members_back: readonly KnownKey[];
-  /** Parts of the payload that this program does not know. */
-  readonly dropped_parts: readonly string[];
+/** The starting point of a grove, for the operator to review. */
+export interface BaseVersion extends StartingPoint {
   /** The last versions up to `from_seq`; empty when the request named the version. */
   readonly unreviewed: readonly HistoryEntry[];
 }
@@ -212,27 +194,12 @@ export interface Recovered extends BaseVersion {
 /** The fields of `Recovered` are there when the request had `recovery`. */
 export interface TakenOver extends Membership, Changed, Partial<Recovered> {}
 
-export interface FoundedAgain extends BaseVersion {
-  readonly grove_id: string;
-  readonly seq: number;
-  readonly members_count: number;
+export interface FoundedAgain
+  extends BaseVersion,
+    LeftBehind,
+    MemberCount,
+    Pick<Membership, 'grove_id' | 'seq'> {
   readonly invite: string | null;
-  /** Former leaders that are no members of the new grove. */
-  readonly left_out: readonly KnownKey[];
-  /** The params of a running trial, which the new grove lacks. */
-  readonly dropped_trial: readonly string[];
-  readonly secrets_to_set: readonly SecretToSet[];
-}
-
-export interface SecretToSet {
-  readonly name: string;
-  readonly kind: string;
-  readonly group?: string;
-  readonly member?: KnownKey;
-  /** Null: every member. */
-  readonly for: readonly KnownKey[] | null;
-  /** False: the new grove lacks the value. True: some of its readers cannot open it yet. */
-  readonly is_carried: boolean;
 }
 
 export interface Dismissed {

@@ -1,9 +1,19 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
 
-import { encodeInvite, isObject, payloadView, refuseField, unknownParts } from '../../protocol/index.ts';
+import {
+  encodeInvite,
+  isObject,
+  type LeftBehind,
+  type MemberCount,
+  type Membership,
+  payloadView,
+  refuseField,
+  type StartingPoint,
+  unknownParts,
+} from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
 import { change, membership, numbered } from '../change.ts';
-import type { FoundedAgain, Recovered } from '../contract/results.ts';
+import type { Recovered } from '../contract/results.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
@@ -70,7 +80,7 @@ export const successionMethods = [
     const command = { type: 'found-again', from, keepsLeader, force } as const;
     const outcome = await call.control.execute(command, call.actor);
     if (!outcome.ok) return outcome;
-    const founded = outcome.value as unknown as Omit<FoundedAgain, 'invite' | 'unreviewed'>;
+    const founded = outcome.value as Membership & MemberCount & StartingPoint & LeftBehind;
     const { grove_id, seq, members_count, from_seq, left_out, members_back } = founded;
     const { secrets_to_set, dropped_parts, dropped_trial } = founded;
     const invite = buildInvite(call);

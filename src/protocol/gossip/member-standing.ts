@@ -1,8 +1,8 @@
 /**
- * The verdict on one member: up to date, behind, off … and why.
+ * The state of one member: up to date, behind, off … and why.
  *
- * The leader never sees a member. It has a signed report that may be an hour old, perhaps a link, and what others say of links
- * that they lost. These can disagree, and an operator who reads "up to date" will not look any further.
+ * The leader cannot inspect a member's machine. It has a signed report that may be an hour old, perhaps a link, and what others say
+ * of links that they lost. These can disagree, and an operator who reads "up to date" will not look any further.
  *
  * So `judgeMember` asks in a fixed order. Can the member be heard at all? Is its report from the process that runs now? Does the
  * report name the newest payload? Do its apps follow? The first "no" gives the state.

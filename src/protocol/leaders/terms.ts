@@ -2,11 +2,15 @@
  * Proves who leads a grove.
  *
  * A member may be off for months while the leader changes several times, and when it returns it may reach only one peer. There is no quorum
- * that it could ask. So every payload carries its own proof: a chain of terms. A term is one leader's time in office, and holds a grant,
- * the signature with which the leader before allowed this key to follow. The first term is the founder's, or is signed by the recovery key,
- * which thereby begins a new chain and ends every older one. A leader numbers its grants with an issue, and withdraws them all by raising
- * that number; the rank says which of two grants of one issue wins. `lineOf` writes these numbers into one text, the line, by which
- * `payload-order.ts` orders payloads before it looks at their versions.
+ * that it could ask. So every payload carries its own proof: a chain of terms. A term is one leader's time in office.
+ *
+ * A leader signs a grant for each standby in advance: a statement that this key may lead next. A standby that takes over adds a term with
+ * its grant to the chain. If A founded the grove, and B and then C took over, the chain is: A; B with A's grant; C with B's grant. A member
+ * that knows only A's key can verify all of it. The operator's recovery key can sign a new first term, which ends every older chain.
+ *
+ * Two standbys may take over at the same time, so chains need an order. Each grant has two numbers. The issue is raised when the leader
+ * withdraws all its earlier grants. The rank decides between two grants of one issue. `lineOf` writes the numbers of a chain into one text,
+ * the line. `payload-order.ts` compares payloads by their lines first, and then by their versions.
  *
  * What must always hold: a chain verifies from the founder's key or the recovery key alone, and a grant is valid only in the grove and on
  * the chain for which it was signed.

@@ -3,12 +3,12 @@
  *
  * A payload is the whole state, and the newest one wins. A standby that takes over while it is behind, or a leader from an old backup,
  * therefore publishes a state without the last changes. If one of them was a removal, the removed member is back, and nobody was told.
- * Payloads do not name their predecessors, so a member judges by terms, numbers and dates whether a new payload builds on its own
+ * Payloads do not name their predecessors, so a member judges by terms, numbers and dates whether a new payload builds on the stored one
  * (`judgeDescent`), and hands the replaced one to the leader if it does not. The leader compares three payloads, as a merge does: the
  * common base, the replaced one, and the one in force (`undoneChanges`).
  *
- * What must always hold: nothing is merged by itself, because the replaced payload may be a thief's. Each lost change is named until the
- * operator repeats or dismisses it, and until then a member that came back gets no new secret and no key.
+ * What must always hold: nothing is merged automatically, because the replaced payload may be signed with a stolen key. Each lost change is
+ * named until the operator repeats or dismisses it, and until then a member that came back gets no new secret and no key.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';

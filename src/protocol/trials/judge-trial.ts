@@ -4,12 +4,15 @@
  * A trial gives new values to a few members, its testers, before everybody gets them. The leader cannot look at these machines.
  * It has only their signed reports, which may come late or never, so the absence of bad news proves nothing. A change is proved
  * when three things hold. Every changed value that reaches an app anywhere is run by a tester (`changed-places.ts`). Every tester
- * has run its values for the whole bake time without a failure (`bake.ts`). And the testers say so in reports that name the
- * question, a version published after the bake time, which no delayed report can do (`judge-tester.ts`).
+ * has run its values for the whole bake time without a failure (`bake.ts`). And every tester says so in a fresh report. To tell
+ * fresh reports from delayed ones, the leader publishes one more version after the bake time, called the question. Only reports
+ * that name this version count (`judge-tester.ts`).
  *
  * Short of that, a trial has failed, is in doubt, or waits. It has failed when there is evidence against the values. It is in doubt
- * when more time will bring no evidence, so that an operator has to decide. Otherwise it waits, and every wait has a bound after
- * which it becomes a doubt. This file only judges: the machine in `machines/trial` publishes the steps that follow.
+ * when more time will bring no evidence, so that an operator has to decide. Otherwise it waits. This file only judges: the
+ * machine in `machines/trial` publishes the steps that follow.
+ *
+ * What must always hold: silence never proves a change, and every wait has a bound after which it becomes a doubt.
  */
 import type { GroveVerdicts } from '../gossip/grove-verdicts.ts';
 import { detailsOf, listsName, troubleParamsMax } from '../gossip/report-details.ts';

@@ -1,0 +1,49 @@
+/**
+ * The parts of answers that the actors build. The contract of the operator interface takes them from here, because actors do not
+ * import that interface. A renamed field therefore fails to compile where it is written, as well as where it is read.
+ */
+
+/** A member or a removed key. The label is null when no stored version lists the key. */
+export type KnownKey = {
+  readonly fingerprint: string;
+  readonly label: string | null;
+};
+
+export type Membership = {
+  readonly grove_id: string;
+  readonly seq: number;
+  readonly leader_fp: string;
+  /** The node was in this grove before, and learnt where its members are. */
+  readonly already_member?: boolean;
+};
+
+export type MemberCount = { readonly members_count: number };
+
+/** The version from which a recovered or newly founded grove goes on. */
+export type StartingPoint = {
+  readonly from_seq: number | null;
+  /** Members of that version that a later one had removed. */
+  readonly members_back: readonly KnownKey[];
+  /** Parts of the payload that this program does not know. */
+  readonly dropped_parts: readonly string[];
+};
+
+/** What a newly founded grove could not take from the old one. */
+export type LeftBehind = {
+  /** Former leaders that are no members of the new grove. */
+  readonly left_out: readonly KnownKey[];
+  /** The params of a running trial, which the new grove lacks. */
+  readonly dropped_trial: readonly string[];
+  readonly secrets_to_set: readonly MissingSecret[];
+};
+
+export type MissingSecret = {
+  readonly name: string;
+  readonly kind: string;
+  readonly group?: string;
+  readonly member?: KnownKey;
+  /** Null: every member. */
+  readonly for: readonly KnownKey[] | null;
+  /** False: the new grove lacks the value. True: some of its readers cannot open it yet. */
+  readonly is_carried: boolean;
+};
