@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy traffic field scale inspector] [--quick | --long] [--record]`: runs the benches on this
+ * `npm run bench [-- transport node apps convergence lossy traffic field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
  * `--part NAME` runs only that part of `field`.
  */
@@ -34,6 +34,7 @@ const benches = {
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log),
+  shortcuts: async (settings) => (await import('./shortcuts/bench.mjs')).benchShortcuts(settings.shortcuts),
   inspector: async (settings, log) =>
     (await import('./inspector/bench.mjs')).benchInspector(settings.inspector, log),
 };

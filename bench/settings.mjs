@@ -70,6 +70,7 @@ export const long = {
   },
   traffic: { sizes: [16, 50], calmMs: 90_000, idleMs: 300_000 },
   scale: { members: [200, 2_000], apps: [100, 1_000], repeats: 8, scrapes: 100 },
+  shortcuts: { members: 2_000, rounds: 200 },
   inspector: {
     idleRounds: 2,
     idleGroups: 8,

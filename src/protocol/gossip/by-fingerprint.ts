@@ -86,7 +86,7 @@ function spread<Value>(parts: readonly Part<Value>[], count: number): readonly P
   return next;
 }
 
-/** A copy of a plain record with changed entries. From 500 entries on it takes half the time of a spread, as measured under Node 20. */
+/** A copy of a plain record with changed entries. For a large record it is quicker than a spread: see the bench `shortcuts`. */
 export function recordWith<Value>(
   record: Readonly<Record<string, Value>>,
   entries: Iterable<readonly [string, Value]>,
