@@ -38,7 +38,7 @@ export interface GroveCounters {
   forgedReports: number;
 }
 
-/** What goes wrong quietly and a log should know. */
+/** The log for failures that no event or answer reports. */
 export interface GroveLog {
   warn(message: string, details: { readonly [key: string]: unknown }): void;
 }

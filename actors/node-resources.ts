@@ -10,9 +10,9 @@ import type { LinkTable } from './links/link-table.ts';
 import type { PayloadShelf } from './payloads/payload-shelf.ts';
 import type { PayloadWork } from './payloads/payload-work.ts';
 
-/** What a change of secrets needs and no event may hold. */
+/** Secret values and keys for a change. They are passed outside events, which the inspector shows. */
 export interface SecretInput {
-  /** Of the secret that an operator sets, or of several in their order. */
+  /** The value of the secret that an operator sets, or the values of several secrets in order. */
   readonly value?: string | readonly string[] | undefined;
   readonly keys?: PreparedKeys | undefined;
 }
@@ -24,14 +24,14 @@ export interface NodeResources extends AppResources {
   readonly enrolments: WiredEnrolmentLines;
   readonly shelf: PayloadShelf;
   readonly reporter: Reporter;
-  /** A later payload that this node held of its grove before it started, and has no more; null when there was none. */
+  /** A version newer than the stored one, which this node held before its start and has lost; null if none was lost. */
   readonly lost: Version | null;
   /**
    * The patch lines as received, by the payload that was read from them, for forwarding without encoding them again.
    */
   readonly patches: WeakMap<object, { readonly base: string; readonly line: Uint8Array }>;
 
-  /** By request. */
+  /** By request id. */
   readonly secretInputs: Map<string, SecretInput>;
   /** The public key in the newest report of a member; null without a report. */
   readonly reportedKey: (fingerprint: string) => string | null;

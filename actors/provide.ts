@@ -69,7 +69,7 @@ function provideSupervisor() {
   });
   const applier = applierMachine.provide({
     actions: {
-      // The node may publish on top of the payload that it has just reported. The next candidate is judged against that.
+      // Answer last: the node may publish on top of the payload just applied, and the next candidate is judged against that new version.
       verifyCandidate: lastAnsweringAction(verifyCandidate),
       storePayload: answeringAction(storePayload),
     },

@@ -67,7 +67,7 @@ export interface GroveSystemOptions {
   readonly work?: PayloadWork;
   /** Sees every event and every snapshot of every actor. It runs in the middle of a step, and must make no request. */
   readonly inspect?: (event: InspectionEvent) => void;
-  /** Default: the one of `provide.ts`. A simulation that tries its own checks hands one with a mistake in it. */
+  /** Default: `providedSupervisor`. A simulation passes a faulty supervisor to test its own checks. */
   readonly supervisor?: typeof providedSupervisor;
   /** Called once when the supervisor stops with an error. */
   readonly failed?: (detail: string) => void;
@@ -87,7 +87,7 @@ export interface AppAsked {
 }
 
 export interface GroveSystem {
-  /** Of the payload in force; null outside a grove. */
+  /** The standing of the current payload; null outside a grove. */
   readonly standing: Standing | null;
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
   readonly events: EventLog;
@@ -108,7 +108,7 @@ export interface GroveSystem {
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */
   unreadableSecrets(payload: Payload): readonly string[];
-  /** To compare or to seal again, never to show; null when this node cannot open the secret. */
+  /** Decrypts a secret for comparing or sealing again, never for display; null when this node cannot open the secret. */
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
@@ -269,7 +269,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
   };
 }
 
-/** How a supervisor is asked to stop: `closed` runs once, before whoever asked is told. */
+/** Returns an idempotent function that stops the supervisor. `closed` runs once, before the `done` of any caller. */
 function endOf(supervisor: GroveSystem['supervisor'], closed: () => void): (done: () => void) => void {
   const waiting: (() => void)[] = [];
   let isOver = false;
@@ -303,7 +303,7 @@ function lostVersion(store: GroveStore, shelf: PayloadShelf, held: Version): Ver
   return isLater(version, held) ? version : null;
 }
 
-/** What the machines know at the start: the store's memory, and a seed. */
+/** The supervisor's input at the start: the stored grove, the options, and a random seed. */
 function supervisorInput(
   options: GroveSystemOptions,
   { shelf, work, reporter }: Pick<NodeResources, 'shelf' | 'work' | 'reporter'>,

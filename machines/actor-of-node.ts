@@ -1,4 +1,4 @@
-/** How the actors of one node find each other by name, and how those that are no statecharts sign their events. */
+/** How the actors of one node find each other by name, and how actors that are not statecharts name themselves as an event's sender. */
 import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 
 type System = AnyActorRef['system'];
@@ -19,7 +19,7 @@ export function peerName(linkId: string): string {
   return `peer.${linkId}`;
 }
 
-/** The actor of that name; ourselves, who ignore the event, while it is being replaced or where a machine runs alone. */
+/** Finds an actor by name. While it is being replaced, or where a machine runs alone, the sender gets the event and ignores it. */
 export function actorOfNode(name: string) {
   return ({ system, self }: { readonly system: System; readonly self: AnyActorRef }): AnyActorRef =>
     system.get(name) ?? self;

@@ -20,7 +20,7 @@ export const applierDelays = {
 };
 
 export const publisherDelays = {
-  /** After a start the leader waits this long at most for members to report what they hold. */
+  /** The longest time that a leader waits after a start for members to report their versions. */
   holdTimeout: 30_000,
 };
 
@@ -58,12 +58,12 @@ export const supervisorDelays = {
 export const appDelays = {
   /** Delay before the result of an operation is written again after a failed write. */
   storeRetry: 10_000,
-  /** A machine of an app that failed is started again after this. */
+  /** Delay before an app's failed machine is restarted. */
   appRestart: 5_000,
   /** Back-off after the first failure of an operation. It doubles with each further failure. */
   operationRetry: 1_000,
   operationRetryMax: 5 * 60_000,
-  /** The files of apps are compared with what the apps say this often. */
+  /** Interval at which the files of apps are compared with their expected content. */
   filesLook: 5 * 60_000,
   /** A written file is compared this long after the first event of the file system, so that the write is over. */
   filesSettle: 200,

@@ -24,7 +24,7 @@ import type {
 } from '../src/protocol/types.ts';
 import type { Candidate, CandidateJudged } from './peer/peer-events.ts';
 
-/** What a node is in its grove: the newest payload it has stored, and the part it plays. */
+/** A node's place in its grove: its newest stored payload, and its role. */
 export interface Standing {
   readonly groveId: string;
   readonly leaderFingerprint: string;
@@ -64,7 +64,7 @@ export interface TrialEnding {
   readonly message: string | null;
 }
 
-/** What the payload in force says of leaders. */
+/** The current payload's facts about a change of leaders. */
 export interface StandingSuccession extends TermsPins {
   /** Fingerprints of the standbys in order of their rank. */
   readonly standby: readonly string[];
@@ -72,7 +72,7 @@ export interface StandingSuccession extends TermsPins {
   readonly next: string | null;
 }
 
-/** What a joining node knows beforehand, and checks the first payload against. */
+/** The facts from an invite that a joining node checks its first payload against. */
 export interface JoinPin {
   readonly leaderFingerprint: string;
   readonly leaderKey: string | null;
@@ -82,16 +82,12 @@ export interface JoinPin {
   readonly recoveryKey?: string;
 }
 
-/** A payload that was refused for good, and until when that is remembered, milliseconds since the epoch. */
+/** The hash of a refused payload, and when the refusal expires, in milliseconds since the epoch. */
 export interface RefusedHash {
   readonly hash: string;
   readonly untilMs: number;
 }
 
-/**
- * The outcome of a `version` message whose payload was not applied. Links learn of an applied payload through other
- * events.
- */
 // Applier → supervisor (CandidateJudged too).
 /** A valid payload arrived and cannot be stored yet. For a stored payload, `payload.applied` reports the arrival. */
 export type PayloadReceived = {
@@ -122,7 +118,7 @@ export type ForkDetected = {
   readonly hashes: readonly string[];
   readonly fingerprint: string;
 };
-/** A payload was refused or parked, and by which peer it came. */
+/** A payload from the peer `fingerprint` was refused or parked. */
 export type PayloadRejected = {
   readonly type: 'payload.rejected';
   readonly fingerprint: string;
@@ -204,13 +200,13 @@ export type Found = {
   } & Pick<Levels, 'groups' | 'values'>;
   readonly actor: RequestActor;
 };
-/** A member reported what it holds since this process started. */
+/** A member has reported its current version since this process started. */
 export type MemberHeard = {
   readonly type: 'member.heard';
   readonly fingerprint: string;
-  /** Of the payload it holds. */
+  /** The `seq` of the member's current payload. */
   readonly seq: number;
-  /** The terms that it belongs to, as in `Version`. */
+  /** The terms that the member's payload belongs to, as in `Version`. */
   readonly line?: string;
   /** The member may have lost a newer payload in a crash. */
   readonly recovering?: boolean;
@@ -244,7 +240,7 @@ export type PublishRefused = {
   readonly actor: RequestActor;
   readonly refusal: Refusal;
 };
-/** A change changes nothing: answered with the current number, not published. */
+/** The change has no effect, so nothing is published and the answer names the current version. */
 export type PublishUnchanged = { readonly type: 'publish.unchanged'; readonly requestId: string };
 export type PublisherToSupervisor = PayloadPublished | PublishRefused | PublishUnchanged;
 
@@ -263,7 +259,7 @@ export type TrustSet = {
   readonly type: 'trust.set';
   readonly members: readonly string[];
   readonly seq: number;
-  /** Former members are let in too: they are sent the payload in force, and maybe bring a newer one. */
+  /** Former members are admitted too: they may be sent the payload that removed them, and may bring a newer one. */
   readonly admitsFormer?: boolean;
   /** The node is stopping or was revoked: everybody else is refused with this code and reason, former peers too. */
   readonly farewell?: { readonly code: number; readonly reason: string };
@@ -312,7 +308,7 @@ export type LeaveRequest = {
   readonly type: 'leave';
   /** The store keeps the grove until the first payload of another one replaces it. */
   readonly keepsRows?: true;
-  /** The request for that other grove. It has the same id, and its result is the answer. */
+  /** The request to join or found the next grove. It has the same `requestId`, and its result answers the operator. */
   readonly next?: JoinRequest | Found;
   readonly requestId: string;
   readonly actor: RequestActor;
@@ -342,7 +338,7 @@ export type OperatorToSupervisor =
   | RequestWithdraw
   | Shutdown;
 
-// Emitted by the supervisor to whoever listens outside the actor system.
+// Emitted by the supervisor to listeners outside the actor system.
 /** A request ended. */
 export type RequestSettled = {
   readonly type: 'request.settled';

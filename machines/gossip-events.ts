@@ -19,7 +19,7 @@ export interface TreeInput {
   readonly wasInterrupted?: boolean | undefined;
 }
 
-/** A payload was refused for good or parked; null: parked, and so never asked for. */
+/** A payload was refused, and is not requested for `forMs`. Null: the payload is parked, and is never requested. */
 export type PayloadRefused = {
   readonly type: 'payload.refused';
   readonly hash: string;

@@ -23,8 +23,9 @@ interface GroveEventShapes {
   'grove.fork-detected': { seq: number; hashes: readonly string[]; peer_fp: string };
   /** Two processes use one key. */
   'grove.identity-conflict': { fp: string };
-  /** A leader restored from a backup learned of newer payloads of its own. */
+  /** The leader asked this node to retry its failed apps. */
   'grove.retry-asked': { seq: number; app: string | null; param: string | null };
+  /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
   /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
   'grove.leader-replaced': { leader_fp: string; old_leader_fp: string; seq: number; set_aside: number };
@@ -56,7 +57,7 @@ interface GroveEventShapes {
   'grove.mapping-created': { app: string; app_param: string; grove_param: string };
   /** A param of an app follows nothing any more; its value stays. */
   'grove.mapping-removed': { app: string; app_param: string; grove_param: string };
-  /** A bound param has the grove's value, and what had to run for it ended well. */
+  /** An app param has the value of the grove param that it follows, and any operation for that value has succeeded. */
   'grove.param-applied': {
     app: string;
     app_param: string;
@@ -64,7 +65,7 @@ interface GroveEventShapes {
     source: 'grove';
     seq: number;
   };
-  /** A bound param does not have the grove's value yet; why. */
+  /** An app param does not yet have the value of the grove param that it follows. */
   'grove.param-deferred': { app: string; app_param: string; reason: string };
   /** An app was created. */
   AppRegistered: { app: string; generation: number };

@@ -1,4 +1,4 @@
-/** The door of the machines: what actors provide and run. */
+/** The machines and helpers that `actors` imports. */
 
 export * from './actor-of-node.ts';
 export { appliedOf, storeInput, verifiedOf, verifyInput } from './applier/applier-context.ts';

@@ -52,7 +52,7 @@ type EffectTable<Context, Enqueue, Effect extends { readonly do: string }> = {
     | (Each extends { readonly event: EventObject } ? { readonly to: Receiver } : never);
 };
 
-/** Adds to a step what follows from every step of the machine, so that no step can forget it. */
+/** Adds the changes and effects that every step of a machine needs, so that no step can forget them. */
 type Complete<Context, Effect> = (before: Context, step: Step<Context, Effect>) => Step<Context, Effect>;
 
 /** `base` is the machine's `setup()`, which gives the actions their types. */

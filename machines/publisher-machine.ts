@@ -33,7 +33,7 @@ export interface PublishRequest {
   readonly expectSeq: number | null;
   readonly force: boolean;
   readonly actor: RequestActor;
-  /** The change begins a term of this node. This then says in place of `force` whether it waits for members. */
+  /** Set if the change begins a term of this node. Then `term`, not `force`, decides whether the change waits for members. */
   readonly term?: 'at-once' | 'after-listening';
   /** A member has told this leader that a later leader removed it. */
   readonly isToldRemoved?: true;
@@ -54,7 +54,7 @@ export interface PublishStored {
   readonly setAside?: number;
 }
 
-/** How one change went. */
+/** The result of the action `publishChange`. */
 export type PublishDone =
   | PublishStored
   | { readonly type: 'draft.unchanged' }
@@ -76,7 +76,7 @@ export interface PublisherContext {
   settled: boolean;
   /** Members that reported since the start. */
   heard: readonly string[];
-  /** Members that reported after a crash, which may have taken a payload. Their reports count only if no member is missing. */
+  /** Members that reported after a crash, in which they may have lost a payload. Their reports count only if no member is missing. */
   recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
   heardNewest: Claimed | null;
@@ -109,7 +109,7 @@ export const publisherMachine = setup({
   actions: {
     /** Drafts, signs and stores, and answers with a `PublishDone`. */
     publishChange: unprovidedAction<PublishInput>('publishChange'),
-    /** Nothing waits before it. */
+    /** Bypasses the queue, which is always empty in the state `ready`. */
     takeAtOnce: assign(({ event }) => (event.type === 'publish' ? { request: requestIn(event) } : {})),
     enqueue: assign(({ context, event }) => {
       if (event.type === 'publish') return { queue: [...context.queue, requestIn(event)] };
@@ -257,7 +257,7 @@ export const publisherMachine = setup({
   },
 });
 
-/** What the supervisor hears of a published change. */
+/** The event that tells the supervisor of a published change. */
 export function publishedOf(
   {
     requestId,
@@ -293,7 +293,7 @@ function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean 
   return reported.length >= members.length - 1;
 }
 
-/** Publishing before the newer payload is taken would sign its number a second time. */
+/** Whether a member reported a newer payload. Publishing before that payload is stored here would sign one `seq` twice: a fork. */
 function isBehind({ current, heardNewest }: PublisherContext): boolean {
   return heardNewest !== null && (current === null || isLater({ hash: '', ...heardNewest }, current));
 }

@@ -2,7 +2,7 @@
 import type { ReplacedMessage, SetAsideMessage } from '../src/protocol/types.ts';
 import type { GroveEvent } from './grove-events.ts';
 
-/** The events for operators that the actor hears too. */
+/** The events for operators that the replaced actor receives too. */
 export const replacedNews = [
   'grove.payload-received',
   'grove.payload-applied',

@@ -24,7 +24,7 @@ export interface RefusedFile {
 
 /** The facts about apps that come from the running node, not from the store. */
 export interface LiveApps {
-  /** Of the payload in force. */
+  /** The `seq` of the current payload. */
   readonly seq: number;
   /** The signed apps that this member tries. */
   readonly tried?: readonly string[] | undefined;

@@ -23,7 +23,7 @@ import { Slots } from './slots.ts';
 export interface ProbationNotes {
   readonly endsMs: number;
   passingSinceMs: number | null;
-  /** Of the last probe that failed. */
+  /** The failure of the last probe that failed. */
   failure: AppFailure | null;
   probes: number;
   /** The start of the app's unit that the first passing health check saw. */
@@ -86,7 +86,7 @@ export class AppPace {
     return Math.max(0, Math.ceil(Math.max(restEndsMs, notes.spreadEndsMs ?? now) - now));
   }
 
-  /** The values that waited are taken. */
+  /** Ends the app's wait for its spread, because the app has taken the pending values. */
   taken(app: string): void {
     Object.assign(this.of(app), {
       spreadEndsMs: undefined,
@@ -94,7 +94,7 @@ export class AppPace {
     } satisfies AppNotes);
   }
 
-  /** An undo cannot rest before it runs, so the next change rests for both. */
+  /** Starts the app's rest after a run. An undo runs without a rest before it, so the rest after an undo is doubled. */
   ran(definition: AppDefinition, isUndo: boolean): void {
     this.of(definition.name).ranMs = this.#ports.clock.monotonicMs() + (isUndo ? restMs(definition) : 0);
   }

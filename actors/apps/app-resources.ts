@@ -20,7 +20,7 @@ export interface KeptAsk {
 export type AppAsks = Map<string, KeptAsk>;
 
 export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNewFiles'> {
-  /** Null: it succeeded. */
+  /** Null if the operation succeeded. */
   readonly failure: AppFailure | null;
   /** A file was left changed, or a command was begun. */
   readonly isTouched: boolean;
@@ -35,7 +35,7 @@ export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNew
   readonly isLinkDown?: boolean;
 }
 
-/** How operations ended, by number, until it is stored. */
+/** The outcomes of operations by operation id, until they are stored. */
 export type OperationOutcomes = Map<number, OperationOutcome>;
 
 export interface AppResources {

@@ -112,7 +112,7 @@ export function reportedApps(
 }
 
 // g[impl report.refused-file]
-/** Without the list, the leader takes every param for one that a failing app follows. */
+/** The params that failing apps follow. Without this list, the leader assumes that they follow every param. */
 function failingFollows(
   apps: AppStore,
   troubled: readonly string[],
@@ -138,7 +138,7 @@ function followedBy(apps: AppStore, names: readonly string[]): readonly string[]
   ].sort();
 }
 
-/** The grove's params whose present values no command of the app has ended well with, the longest waiting first. */
+/** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
 function untoldParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps

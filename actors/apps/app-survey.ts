@@ -30,7 +30,7 @@ import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 export interface FileDifference {
   readonly target: string;
-  /** `unknown`: it could not be compared. */
+  /** `unknown`: the file could not be compared. */
   readonly state: 'same' | 'differs' | 'unknown';
   /** How the file differs, to follow its name in a sentence; null when it does not. */
   readonly detail: string | null;
@@ -51,7 +51,7 @@ export interface AppPreview extends Omit<AppDifference, 'unit'> {
   readonly created: boolean;
   /** Fields of the definition that change. */
   readonly changed: readonly string[];
-  /** Params whose value goes. */
+  /** Params that lose their value. */
   readonly dropped: readonly string[];
   readonly mapped: readonly { readonly app_param: string; readonly grove_param: string }[];
   readonly unmapped: readonly { readonly app_param: string; readonly grove_param: string }[];
@@ -188,7 +188,7 @@ function prepareOf(definition: AppDefinition, prepared: string | null): readonly
   return command === undefined ? [] : [command.join(' ')];
 }
 
-/** In the order they would run. */
+/** The commands, signals and restarts that a change would cause, in their order. */
 function runsOf(held: HeldApp, why: string | null, files: readonly FileDifference[]): readonly string[] {
   const { definition, installed } = held;
   const anyChanged = files.some(({ state }) => state === 'differs');

@@ -76,7 +76,7 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
 }
 
 // i[impl app.replaced-secrets]
-/** Every secret of the app that the node knows, in use, replaced or left in its files. One that a lost key sealed cannot be known. */
+/** Every known secret of the app: in use, replaced, or left in its files. Secrets sealed with a lost key are skipped. */
 export function knownSecrets({ ports }: WithPorts<'store' | 'secrets'>, held: HeldApp): readonly string[] {
   const { name: own, render } = held.definition;
   const stored = [

@@ -25,7 +25,7 @@ export function keepsValuesWaiting(assignment: Assignment | null): boolean {
 }
 
 // g[impl signed.local-tried]
-/** The trial is over that kept an equal local app from moving over. `tried` are the apps of this member's trial. */
+/** Whether an equal local app may now become the signed app, because its trial has ended. `tried`: the apps of this member's trial. */
 export function isMoveDue({ app, is }: Assignment, tried: readonly string[] = []): boolean {
   return is === 'equal' && !tried.includes(app);
 }

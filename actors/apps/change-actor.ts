@@ -126,9 +126,9 @@ function change(
 }
 
 interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
-  /** As it is stored. */
+  /** The app as it is stored. */
   readonly row: AppRow;
-  /** With the definition that the request brings. */
+  /** The app with its new definition, if the change brings one. */
   readonly wanted: HeldApp;
   readonly request: KeptAsk | undefined;
   readonly decision: Decision;
@@ -138,7 +138,7 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   readonly assignment: Assignment | null;
 }
 
-/** Reads, and changes nothing. */
+/** Decides the app's next step without writing anything. */
 function consider(
   parts: ChangeNeeds,
   row: AppRow,
@@ -204,7 +204,7 @@ function consider(
     progress: [],
     run: null,
   };
-  // An assigned definition goes on waiting when its values do.
+  // If the decision takes no values, the assigned definition keeps waiting too.
   const { held: wanted, ...taken } =
     assigned !== null && decision.plan === null ? asItIs(parts, braked, true) : begun.value;
   const isAssigning = assigned !== null || (row.owed === 'definition' && row.attempts === 0);
@@ -249,7 +249,7 @@ function standInsFor(parts: ChangeNeeds, row: AppRow, { progress }: AppPlan) {
 }
 
 // g[impl change.tried]
-/** A param that cannot take its new value keeps the old one, which is as tried as it was. */
+/** The params that have a trial's value after this change. A param that cannot take its new value keeps its old value and mark. */
 function triedParamsAfter(
   { ports, reporter }: ChangeNeeds,
   row: AppRow,
@@ -295,7 +295,7 @@ function asItIs(parts: ChangeNeeds, row: AppRow, isWithheld: boolean): BegunChan
   const { apps } = parts.ports.store;
   const waiting = isWithheld ? [] : pendingValues(parts, row.definition.name);
   const held = readApp(parts, row);
-  // Outside a grove nothing is followed: whoever sets a value has it until the next grove brings one.
+  // Outside a grove no param follows, so an operator's value stays until the next grove supplies one.
   const mappings = apps.groveId() === null ? [] : held.mappings;
   return { held: { ...held, mappings }, waiting, redefinition: null };
 }
@@ -386,7 +386,7 @@ function marksOf({ decision: { run }, wanted }: Decided) {
   };
 }
 
-/** What an operator asked, with what the grove holds for it now. */
+/** Turns an operator's request into a change of the app. A `map` request gets the grove param's current value. */
 function changeOf(
   parts: ChangeNeeds,
   ask: AppAsk,
@@ -591,7 +591,7 @@ function answerOf(
   };
 }
 
-/** Without a request: the grove, or whoever caused the run that is tried again. */
+/** The actor recorded for a change without a request: the grove, or the actor of the operation that is retried. */
 function causeOf(
   { ports }: ChangeNeeds,
   app: string,

@@ -45,7 +45,7 @@ export class FileWatch {
   readonly #parts: FileWatchParts;
   /** Called with the name of an app whose files are to be repaired. Null while the registry does not run. */
   #differs: ((app: string) => void) | null = null;
-  /** Called when files begin or cease to differ and no operation follows that would tell of it. */
+  /** Called when files begin or cease to differ and no operation follows that would update the node's report. */
   #stateChanged: (() => void) | null = null;
   #waiting: string[] = [];
   #isLooking = false;
@@ -127,7 +127,7 @@ export class FileWatch {
     this.#sweep = clock.setTimeout(() => this.#lookAtAll(), appDelays.filesLook);
   }
 
-  /** Whoever writes a file writes it in several steps. */
+  /** Debounces events of the file system, because programs write a file in several steps. */
   #hear(apps: readonly string[]): void {
     const { clock } = this.#parts.ports;
     if (this.#differs === null) return;
@@ -233,7 +233,7 @@ export class FileWatch {
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
     if (!isAsBefore || this.#retriesUndone(now, found)) return;
     const keepsGood = keepsGoodFiles(now);
-    // Without last good values there is nothing to keep, and the template may be what was refused.
+    // Without last good values no file is restored: the template itself may have caused the refusal.
     const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && good !== null;
     const differs = keepsGood ? found.differs.filter(isKept) : found.differs;
     const failed = keepsGood ? [] : found.failed;
@@ -292,7 +292,7 @@ export class FileWatch {
     return isFirst;
   }
 
-  /** A store that cannot be read or written is nobody's end: files are looked at again. */
+  /** A store error is only logged, because the files are compared again later. */
   #guarded<Result>(attempt: () => Result, otherwise: Result): Result {
     return whenStoreFails(attempt, (detail) => {
       this.#parts.log.warn('the files of apps could not be looked at', { detail });

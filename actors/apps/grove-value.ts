@@ -1,4 +1,4 @@
-/** Opens the value of a secret grove param for the apps that follow it. It stays between this step and the app's own store. */
+/** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
 
 import type { GroveValue, WaitingValue } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
@@ -20,7 +20,7 @@ import type { Needs } from '../node-resources.ts';
 import { ownKeyOf } from '../payloads/secret-sealer.ts';
 
 // g[impl secret.for-apps]
-/** A param as the table has it, with the value that apps get. */
+/** A stored grove param with the value that apps get: a secret is decrypted, or marked as unreadable. */
 export function groveValueOf<Row extends Param>(
   { ports }: Needs<never, 'store' | 'signer'>,
   row: Row,

@@ -20,7 +20,7 @@ import { goodStampOf, goodValues, isSecret, readApp, stampOf } from './app-value
 
 type GoodNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets'> };
 
-/** In the form of a request to the port for changes. */
+/** An app's last good state, in the form of a request to the port for changes. */
 export interface LastGood {
   readonly definition: AppDefinition;
   readonly isEarlierDefinition: boolean;
@@ -39,7 +39,7 @@ export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
       values && { definition: row.definition, isEarlierDefinition: false, values, stamp: goodStampOf(row) }
     );
   }
-  // Whoever gives an app to another user takes the earlier user's rights away, also from an undo.
+  // After a change of `user`, an undo uses the new definition, so that nothing runs with the earlier user's rights.
   const isEarlierDefinition = copy.revision !== row.revision && copy.definition.user === row.definition.user;
   const definition = isEarlierDefinition ? copy.definition : row.definition;
   const values = mapValues(openCopy(needs, row, copy), (value) => ({ value }));
@@ -127,7 +127,7 @@ export function copyLastGood(
   return { ...copy, values, sealed: [...sealed] };
 }
 
-/** A secret that a lost key sealed gives way to the one that was set since. */
+/** Decrypts the last good values. A secret that was sealed with a lost key is replaced by the param's current value. */
 export function openCopy(needs: GoodNeeds, row: AppRow, { values, sealed }: LastGoodCopy): AppValues {
   return mapValues(values, (value, param) => {
     if (value === null || !sealed.includes(param)) return value;

@@ -79,7 +79,7 @@ export class LinkProbes {
     };
   }
 
-  /** During a probation. Null: it passes. */
+  /** Probes the target's connections during a probation. `done` gets null if the probe passes. */
   probe(asker: AnyActorRef, target: LinkTarget, done: (problem: AppFailure | null) => void): Cancel {
     let cancel: Cancel = () => {};
     const cancelReach = this.probeAny(asker, target, 'outbound', (passes) => {

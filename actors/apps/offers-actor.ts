@@ -161,7 +161,7 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
 }
 
 // g[impl signed.own-values]
-/** The values from an earlier time of this app that its definition can use. A secret never becomes readable. */
+/** The values left from an earlier assignment of this app that its definition can use. A secret never becomes a plain value. */
 function leftValuesFor(round: Round, definition: AppDefinition) {
   return round.assignments.leftValues(definition.name).flatMap(({ name, value, isSecret }) => {
     const param = definition.params.find((one) => one.name === name);

@@ -154,7 +154,7 @@ export function runOperationActor(needs: RunNeeds) {
   });
 }
 
-/** Ends what a previous process of this node left running or half written. */
+/** Cleans up the running commands and half-written files that a previous process of this node left. */
 export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'changes'>) {
   return fromCallback<NoEvent, LeftoversInput>(({ input: { app, leftovers }, sendBack }) => {
     const { definition } = storedApp(ports, app);

@@ -12,7 +12,7 @@ import type { AppRow, NewOperation, OperationRow } from '../../src/ports/index.t
 import type { RequestActor } from '../../src/protocol/types.ts';
 
 // g[impl actuation.actor]
-/** Whom a change by the grove is recorded under. */
+/** The actor that is recorded for a change by the grove. */
 export function groveActor(groveId: string, seq: number): RequestActor {
   return { kind: 'grove', id: groveId, display: `grove:${seq}` };
 }
@@ -58,7 +58,7 @@ export function operationFinished(row: OperationRow, ending: OperationEnding): G
   };
 }
 
-/** Bound params the operation was about have the grove's value now, and the app knows. */
+/** One `grove.param-applied` for each param of the operation that follows a grove param. */
 export function paramsApplied(
   mappings: readonly { readonly appParam: string; readonly groveParam: string }[],
   { app, changes, actor }: OperationRow,

@@ -15,7 +15,7 @@ const favoursAtOnceMax = 16;
 export function probesActor({ probes, links }: Needs<'probes' | 'links', never>) {
   return fromCallback<ProbeHeard, Record<never, never>>(({ receive, self, system }) => {
     const favours = new Slots(favoursAtOnceMax);
-    /** By link: the ids of its requests that the connection under way answers. */
+    /** By link id: the requests that wait for the result of the running probe. */
     const owed = new Map<string, number[]>();
     /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
     const dialBack = (link: Link) => {

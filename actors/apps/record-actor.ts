@@ -58,7 +58,7 @@ function record(needs: RecordNeeds, { app, operation }: RunInput, outcome: Opera
   const output = outcome.output.slice(-outputCharactersMax);
   const run = runKindOf(row);
   const step = afterRun(before, { ...outcome, run, attempt: row.attempt });
-  // The store knows the ending of a plain run by itself, and need not flush it: after a power cut it runs once more.
+  // The store derives the state after a plain run itself, and need not flush: after a power cut the operation just runs again.
   const isPlain =
     before.phase.is === 'settled' && step.phase.is === 'settled' && (run === 'change' || run === 'install');
   if (outcome.checks !== undefined) apps.noteChecks?.(operation.id, outcome.checks);

@@ -23,7 +23,7 @@ import { openCopy } from './last-good.ts';
 
 type RedefineNeeds = Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>;
 
-/** The app as a change finds it. */
+/** The state of an app at the start of a change. */
 export interface BegunChange {
   readonly held: HeldApp;
   readonly waiting: readonly PendingMapping[];
@@ -56,7 +56,7 @@ export function redefineApp(
     return { ok: true, value: { held: before, waiting: pending, redefinition: null } };
   const refusal = targetProblem(parts, definition) ?? mappingsProblem(parts, mapped.length - unmapped.length);
   if (refusal !== null) return { ok: false, reason: refusal };
-  // Nobody is on site to map a param again whose value did not fit the signed definition before.
+  // Check a signed app's mappings again: a value may fit the new definition, and no operator is on site to map the param again.
   const judgedAgain = (definition.signed === undefined ? [] : before.mappings).filter(
     ({ appParam }) => !unmapped.includes(appParam) && !pending.some((one) => one.appParam === appParam),
   );

@@ -195,7 +195,7 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
       ended.filter(({ app }) => app === name),
     );
     const isStopped = row.phase.is === 'stopped';
-    // A run that keeps ending the node leaves it the back-off to hear of newer values.
+    // If an operation keeps killing the node, wait for the back-off, so that the node has time to receive newer values.
     if (deadly.has(name) && !isStopped) return { ...seed, failed: true };
     // An interrupted or failed operation waits for its back-off. A newer param value starts an operation immediately.
     const isTriedAgain = !isStopped && row.attempts > 0 && (untold.has(name) || seed.installAgain);
@@ -218,7 +218,7 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
   return { apps: seeds, events: [...events, ...undone] };
 }
 
-/** The app's machine learns from its first decision what the stored state asks of it. */
+/** Whether the stored state needs a decision at the start, from which the app's machine learns its course. */
 function hasCourse(row: AppRow): boolean {
   return (
     row.isRetryDue === true ||

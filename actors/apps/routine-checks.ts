@@ -47,7 +47,7 @@ interface Listener {
 interface Watched {
   readonly app: string;
   health: CheckedHealth | null;
-  /** In a row. */
+  /** Consecutive failed checks. */
   failures: number;
   /** By the monotonic clock. */
   dueMs: number;
@@ -58,9 +58,9 @@ interface Watched {
 
 export type UnhealthyApp = Extract<CheckedHealth, { is: 'unhealthy' }> & { readonly app: string };
 
-/** One failed check may be a busy machine. */
+/** Consecutive failed checks that make an app unhealthy. A single failure may only mean a busy machine. */
 const failuresMax = 3;
-/** After a start all checks are due together. */
+/** Limits concurrent checks, because after a start all checks are due together. */
 const runningMax = 8;
 /** The delay before the next attempt, when an app's health check could not be run. */
 const postponedMs = 10_000;
@@ -103,7 +103,7 @@ export class RoutineChecks {
     );
   }
 
-  /** Follows the events for operators, which tell all that happens to an app. */
+  /** Updates the checks from the events for operators, which cover every change of an app. */
   hear(event: GroveEvent): void {
     switch (event.type) {
       case 'AppRegistered':
@@ -265,7 +265,7 @@ export function runningDefinition({ definition, lastError, lastGood }: AppRow): 
   return lastError === null ? definition : (lastGood?.definition ?? definition);
 }
 
-/** What a check runs with. Null while the app is changed or held, and before it has run. */
+/** The definition, values and secrets for a health check. Null while the app is changed or held, and before it has run. */
 function checkedState(parts: CheckParts, row: AppRow): Omit<ConfirmRequest, 'id' | 'step'> | null {
   const { definition, hold, phase, hasGoodValues } = row;
   const { apps } = parts.ports.store;

@@ -9,7 +9,7 @@ import type { BegunChange } from './redefine-app.ts';
 
 type HistoryNeeds = Needs<never, 'store' | 'signer'>;
 
-/** Some of them came with the node's first payload, or are a secret whose key had to follow that payload. */
+/** Whether a waiting value came with the node's first payload, or is a secret whose key had to follow that payload. */
 export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: BegunChange): boolean {
   return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
     appliedSeq === null
@@ -51,7 +51,7 @@ export function takesChangeBack(
 const versionsLookedMax = 16;
 
 // g[impl change.spread]
-/** The same for a signed definition: the member had it until another one replaced it, within twice the app's `spread`. */
+/** Like `takesChangeBack`, for a signed definition: whether the member had this definition within twice the app's `spread`. */
 export function takesDefinitionBack(
   { ports }: HistoryNeeds,
   { name, signed, spread_ms = 0 }: AppDefinition,

@@ -1,4 +1,4 @@
-/** Reads what the actors of a node know of the members, and has each member judged by it. */
+/** Collects the node's reports, links and address book, and judges from them whether each member is up to date. */
 
 import type { ActorRefFrom, SnapshotFrom } from 'xstate';
 import type { supervisorMachine } from '../../machines/supervisor/supervisor-machine.ts';
@@ -41,7 +41,7 @@ export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | nul
     : verdicts;
 }
 
-/** For actors: the same from the notice board alone, which has the address book as it was last saved. */
+/** Like `verdictsOf`, for actors: reads only the notice board, which has the address book as it was last saved. */
 export function postedVerdicts(node: JudgingNode, clock: Clock): GroveVerdicts | null {
   const { book } = noticesOf(node.supervisor.system).supervisor;
   return judgeMembers(node, clock, Object.fromEntries(book.map((row) => [row.fingerprint, row])));
@@ -83,7 +83,7 @@ function judgeMembers(
   });
 }
 
-/** Links that both sides greeted on. Of two links with one member, the one that stays. */
+/** The greeted link of each member. Of two links to one member, prefers the link that is not retiring. */
 function linksOf(notices: Readonly<Notices>): ReadonlyMap<string, NonNullable<MemberEvidence['link']>> {
   const holdings = new Map(notices.tree?.links.map(({ linkId, theirs }) => [linkId, theirs]));
   const readers = new Map(notices.reports?.links.map(({ linkId, readsReports }) => [linkId, readsReports]));

@@ -9,7 +9,6 @@ import { oncePerNode } from '../per-node.ts';
 
 const clockOf = oncePerNode(({ ports }) => ports.clock);
 
-/** What the actor acts with. */
 export interface ReducerScope {
   readonly self: AnyActorRef;
   readonly system: AnyActorRef['system'];

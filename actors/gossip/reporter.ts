@@ -1,6 +1,6 @@
 /**
- * What this process has to say of itself in a report, and when things happened to it. Times are by the monotonic
- * clock, so that durations survive a step of the wall clock.
+ * Collects the facts for this node's own report, and the times of its versions and key conflicts. Times are by the monotonic clock, so that
+ * durations survive a step of the wall clock.
  */
 import type { Standing } from '../../machines/events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
@@ -79,7 +79,7 @@ export class Reporter {
     return this.#startedWallMs + atMs - this.startedMs;
   }
 
-  /** The time of a stored date. It lies before the start, also when the clock was behind then. */
+  /** Converts a stored date to monotonic time. The result is always before the start, even if the wall clock was behind at the start. */
   readonly beforeStart = (date: string): number =>
     this.startedMs - Math.max(1, this.#startedWallMs - (parseTimestamp(date) ?? 0));
 
@@ -170,7 +170,7 @@ export class Reporter {
     return { ...known, apps: { ...apps, waiting: Math.max(1, apps.waiting) } };
   }
 
-  /** How this node stands now, while it holds that version. */
+  /** The facts for this node's report while it holds `version`. */
   account(version: Version, isDegraded: boolean): OwnAccount {
     const { ports, shelf, program, supervisor, triedApps } = this.#sources;
     const held = shelf.get(version);

@@ -25,7 +25,7 @@ type Verified = Extract<RelayEvent, { type: 'reports.verified' }>;
 type Made = Extract<RelayEvent, { type: 'report.made' }>;
 
 // g[impl report.verified]
-/** Reports of members that are newer than what is known of them, and genuine. */
+/** Selects the members' reports that are newer than the known ones and correctly signed. */
 export function verifyReports({
   ports,
   work,
@@ -96,7 +96,7 @@ function dateIfOld(
 }
 
 // g[impl report.count]
-/** This node's own report, unless it would say what the last one said. */
+/** Signs this node's own report. An unchanged report is skipped unless `isForced`. */
 export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'clock'>) {
   const { signer, clock } = ports;
   let lastSaid = '';
@@ -162,7 +162,7 @@ export function saveReports({ ports, log, reporter }: Needs<'log' | 'reporter', 
   };
 }
 
-/** The reports on the disk. They came before this start, also when the clock is behind their dates. */
+/** Reads the stored reports, and dates them before this start, even if the wall clock is behind their stored dates. */
 export function storedReports(
   { store }: Pick<GrovePorts, 'store'>,
   { beforeStart }: Pick<Reporter, 'beforeStart'>,

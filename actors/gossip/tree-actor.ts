@@ -25,7 +25,7 @@ type Output =
   | { readonly do: 'wait'; readonly timer: 'recovery'; readonly ms: number }
   | { readonly do: 'time-refusal'; readonly refused: PayloadRefused };
 
-/** A search does not turn to another peer while bytes arrive over the link that is to bring the payload. */
+/** Postpones a graft to another peer while bytes still arrive over the link on which the payload is expected. */
 const patienceOf = oncePerNode(({ links, ports }) => ({ search, source }: TreeState) => {
   const asked = search?.asked?.linkId;
   const linkId = asked ?? source;

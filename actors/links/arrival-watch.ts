@@ -47,7 +47,7 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * The same for an eager link, which was not asked: waits only while a line is unfinished. The waits double, so that on a fast
+ * Like `whileAnswering`, for an eager link without a request: waits only while a line is unfinished. The waits double, so that on a fast
  * line a graft is hardly delayed.
  */
 export function whilePushing(link: Link, clock: Clock): () => number {

@@ -4,9 +4,9 @@ import type { Link } from '../../src/ports/index.ts';
 export interface LinkTable {
   put(link: Link): void;
   get(linkId: string): Link | null;
-  /** Forgets a link that is over. */
+  /** Forgets a closed link. */
   drop(linkId: string): void;
-  /** Of the peers, as their handshakes proved them. */
+  /** The public keys of the linked peers, as their handshakes proved them. */
   publicKeys(): readonly string[];
   readonly size: number;
 }

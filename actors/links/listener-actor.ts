@@ -42,7 +42,7 @@ export function listenerActor({
     const stopOffering = shelf === undefined ? null : offerIntroductions({ ports, shelf, log });
     const stopWatching = watchWorld(ports, (what) => {
       tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
-      // A step forward looks like sleep.
+      // A forward step of the clock looks like sleep, so both count as a moved clock.
       if (what !== 'network')
         sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
     });
@@ -90,13 +90,13 @@ export function listenerActor({
       try {
         handle(event);
       } catch (error) {
-        // An actor that throws is not disposed of.
+        // XState does not run the clean-up function of an actor that throws.
         stop();
         throw error;
       }
     });
 
-    // Whom the transport trusts stays: a replacement must not cost a link. A node that stops has said whom it refuses.
+    // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has already closed the gate.
     return stop;
   });
 }

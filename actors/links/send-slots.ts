@@ -25,7 +25,7 @@ export class SendSlots {
   readonly #clock: Clock;
   /** Links whose carrier has not taken their payload yet. */
   readonly #taken = new Map<string, { readonly link: Holder; readonly size: LineSize }>();
-  /** By link, in the order of asking. */
+  /** The links that wait for a slot, by link id, oldest request first. */
   readonly #queue = new Map<string, { readonly size: LineSize; readonly retry: () => void }>();
   #wholeCount = 0;
   #bytes = 0;
@@ -77,7 +77,7 @@ export class SendSlots {
     if (isWhole) this.#wholeCount += sign;
   }
 
-  /** Peers that answer keep-alives and read nothing would otherwise keep payloads from all others for good. */
+  /** Closes links that hold a slot and read too slowly. Otherwise peers that only answer keep-alives could block all slots for ever. */
   #watchHolders(): void {
     const holders = [...this.#taken.values()].map((taken) => ({ taken, before: taken.link.waitingBytes }));
     this.#timer = this.#clock.setTimeout(() => {

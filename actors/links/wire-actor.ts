@@ -38,7 +38,7 @@ import { SendSlots } from './send-slots.ts';
 
 type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock'>;
 
-/** Messages that pass the peer actor by. */
+/** Messages that bypass the peer actor. */
 type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage | EnrolmentMessage;
 
 export function wireActor(needs: WireNeeds) {
@@ -56,7 +56,7 @@ export function wireActor(needs: WireNeeds) {
     let over = false;
     let hasGreeted = false;
     let isClosing = false;
-    /** The reports actor looks after its messages itself: no payload and no hello waits for them. */
+    /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
     const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
     const end = () => {
       over = true;
@@ -138,7 +138,7 @@ export function wireActor(needs: WireNeeds) {
       // The tree and the reports hear of a close only when the link has ended.
       if (isClosing) return;
       // g[impl removal.sent-nothing-else]
-      // The peer's hello may have let a waiting leader publish its removal, after the answer to it was made.
+      // Send no addresses to a removed peer. Its hello may have let a waiting leader publish the removal after this message was queued.
       if (event.type === 'peers' && isRemoved(system, link)) return;
       if (event.type === 'wire.close') {
         isClosing = true;

@@ -13,9 +13,9 @@ import { EventReader, type EventSource } from './event-reader.ts';
 
 /** Events wait this long at most, so that several are written in one batch. A killed process loses that batch. */
 const batchMs = 50;
-/** After a failed write the next one waits this long: a full disk does not empty by asking often. */
+/** Delay after a failed write. It is long, because a full disk rarely recovers at once. */
 const retryMs = 10_000;
-/** Events that wait to be written while the disk refuses; the oldest go. */
+/** The most events that stay in memory while writes fail; the oldest are dropped. */
 const unwrittenMax = 1_000;
 /** Number of stored events that are read at once for a slow reader. */
 const pageMax = 256;
@@ -49,7 +49,7 @@ export function createEventLog(parts: {
   const nextId = idSequence(kept.newest === '' ? null : kept.newest, () => clock.now());
   let failing = false;
   let timer: unknown = null;
-  /** When it fires, by the monotonic clock. */
+  /** When the flush timer fires, by the monotonic clock. */
   let dueAt = Number.POSITIVE_INFINITY;
 
   function flush(): void {
@@ -136,7 +136,7 @@ class KeptEvents implements EventSource {
   readonly #failed: (detail: string) => void;
   unreadable: string | null = null;
 
-  /** `failed` is told once for each time reading begins to fail. */
+  /** `failed` is called at the first of consecutive read failures. */
   constructor(store: GroveStore, failed: (detail: string) => void) {
     this.#store = store;
     this.#failed = failed;
@@ -174,7 +174,7 @@ class KeptEvents implements EventSource {
     );
   }
 
-  /** Returns the id of the event before it. */
+  /** Queues an event for writing, and returns the id of the previous event. */
   add(event: StoredEvent): string {
     const before = this.newest;
     this.#unwritten.push(event);
@@ -182,7 +182,7 @@ class KeptEvents implements EventSource {
     return before;
   }
 
-  /** Writes what waits; what the disk refuses goes on waiting, up to a bound. */
+  /** Writes the queued events. After a failure, the newest `unwrittenMax` stay queued. */
   write(): { readonly failure: string | null; readonly waiting: number } {
     const waiting = this.#unwritten.length;
     if (waiting === 0) return { failure: null, waiting };

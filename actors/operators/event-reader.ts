@@ -5,7 +5,7 @@ import type { EventDelivery, StoredEvent } from '../../src/ports/index.ts';
 export interface EventSource {
   /** Id of the newest event; empty before the first event. */
   readonly newest: string;
-  /** Id of the newest event that was given up unwritten; empty when none was. */
+  /** Id of the newest event that was dropped before it was written; empty if none was dropped. */
   readonly lostTo: string;
   /** Id of the oldest stored event; empty when the log is empty. */
   readonly oldest: string;
@@ -30,7 +30,7 @@ export class EventReader {
   constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
-    // A process that was killed may have lost the last event it delivered: its reader goes on with what comes next.
+    // A killed process may have lost events that it had delivered, so `since` may be ahead of the log. Resume with the next new event.
     this.#cursor = since === null || since > source.newest ? source.newest : since;
     if (since !== null && since !== '' && since < source.oldest && !source.holds(since))
       this.#gapTo = source.oldest;

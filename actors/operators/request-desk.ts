@@ -11,7 +11,7 @@ export interface RequestDesk {
   /** Registers a request and sends it. `send` is null when the node accepts no more requests. */
   take(requestId: string, answer: (verdict: SettledRequest) => void, send: (() => void) | null): void;
   settle(settled: RequestSettled): void;
-  /** Answers all that still wait. */
+  /** Refuses all pending requests, because the node stops. */
   close(): void;
 }
 

@@ -15,7 +15,7 @@ export interface ChangeBase {
   readonly payload: Payload;
   /** The stored payload that the content is taken from, if a new term has to name it. */
   readonly after?: Version;
-  /** Members of the payload in force are not in this one, and may have its grove key. */
+  /** The base lacks some members of the current payload, and those members may have the grove key. */
   readonly leavesOut?: boolean;
 }
 
@@ -49,7 +49,7 @@ export function baseOfChange(
   if (unknown.length > 0) return { ok: false, reason: upgradeNeeded(unknown) };
   if (listing === null) return { ok: true, value: { payload: held } };
   // g[impl terms.removed]
-  // Of later payloads only the number counts, and for a former leader the chain: it names the grants to take back.
+  // From later payloads take only the `seq`, and on a former leader the chain of terms, which names the grants to withdraw.
   const { leader_fp } = listing.payload;
   const hasLed =
     leader_fp === signer.fingerprint ||
@@ -75,7 +75,7 @@ function withoutEndedTrial(earlier: Payload, held: Payload): Payload {
 }
 
 // g[impl terms.understood]
-/** A payload is drafted from what this program knows of it: the rest would be lost. */
+/** Refuses to build on a payload with parts that this program does not know, because the draft would lose them. */
 export function upgradeNeeded(unknown: readonly string[]): Refusal {
   return {
     code: 'requirements_invalid',

@@ -1,4 +1,4 @@
-/** What a new grove takes over from one that nobody can lead: members, groups, values, and the secrets that this node can open. */
+/** Carries members, groups, values and the secrets that this node can open from a grove without a leader into a new grove. */
 import type { Found } from '../../machines/events.ts';
 import { carrySecrets, carryValues, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';

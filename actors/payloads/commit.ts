@@ -25,7 +25,7 @@ import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
 export type CommitNeeds = Needs<'shelf' | 'work' | 'patches', 'store' | 'clock' | 'signer'>;
 
-/** As many as a rollout lists. */
+/** The number of removed members that are remembered: as many as a rollout lists. */
 const lastRemovedMax = 8;
 
 export interface Committed {
@@ -41,7 +41,7 @@ export interface Committed {
 }
 
 export interface CommitOptions {
-  /** What was in force before; null when nothing was. */
+  /** The version that this payload replaces; null for the node's first payload. */
   readonly previous: Version | null;
   readonly version: Version;
   readonly revokesUs: boolean;
@@ -144,7 +144,7 @@ function prepare(
   return { commit, committed };
 }
 
-/** What a stored payload makes of this node. */
+/** Derives this node's standing (role, version, members) from a payload. */
 export function standingOf(shelved: ShelvedPayload, ownFingerprint: string): Standing {
   const { payload } = shelved;
   return {

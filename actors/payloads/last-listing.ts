@@ -3,7 +3,7 @@ import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
 import { payloadView, unknownParts } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
 
-/** Payloads read at a time: most removed nodes were in the one before the last. */
+/** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
 const readAtOnce = 8;
 
 export interface LastListing {
@@ -52,7 +52,7 @@ export function namedVersion(store: GroveStore, name: number | string): Verdict<
   return { ok: false, reason: { code: 'not_found', message } };
 }
 
-/** From the history or set aside. */
+/** Finds a version in the history or among the set-aside payloads. */
 export function storedWithHash(store: GroveStore, { seq, hash }: Version): StoredVersion | null {
   const stored = store.payloadAt(seq);
   return stored?.version.hash === hash ? stored : store.setAsideAt(hash);

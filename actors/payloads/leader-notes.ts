@@ -38,7 +38,7 @@ export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOr
     : (notesIn(store).recoveryKeyOrigin ?? originInHistory(store, held));
 }
 
-/** An earlier program took no note when the key was made. */
+/** Finds the recovery key's origin in the history, because earlier releases did not note it when the key was made. */
 function originInHistory(store: GroveStore, held: Payload): RecoveryKeyOrigin {
   let oldest = held;
   for (const { signed } of storedVersions(store)) {

@@ -1,4 +1,4 @@
-/** What the apps of this node follow of a payload: its own values and its label. */
+/** The rows of a payload that this node's apps can follow: the node's own values and its label. */
 import type { FollowedRows } from '../../src/ports/index.ts';
 import {
   changedSecrets,

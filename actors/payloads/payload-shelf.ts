@@ -7,20 +7,20 @@ import { type PayloadDigest, payloadView, versionLineBytes } from '../../src/pro
 import type { Payload, Version } from '../../src/protocol/types.ts';
 import type { PayloadWork } from './payload-work.ts';
 
-/** The newest, its predecessor, both sides of a fork, and some being judged. */
+/** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const shelvedMax = 8;
 
 export interface ShelvedPayload {
   readonly hash: string;
   readonly signed: HeldPayload;
-  /** The typed view of it. */
+  /** The typed view of `signed.payload`. */
   readonly payload: Payload;
   /** Canonical JSON, without the signature's domain. */
   readonly canonical: Uint8Array;
   /** The `version` line without its newline. */
   readonly line: Uint8Array;
   readonly lineBytes: number;
-  /** The shorter line that tells it as a patch of the payload before; null when there is none. */
+  /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
   readonly patch: PatchLine | null;
 }
 
@@ -31,11 +31,11 @@ export interface PatchLine {
 }
 
 export interface PayloadShelf {
-  /** Keeps a payload at hand; the one kept or asked for longest ago goes. */
+  /** Caches a payload. A full cache evicts the least recently used payload. */
   put(signed: HeldPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): ShelvedPayload;
   /** Null when the payload is neither in memory nor the stored one with this number. */
   get(version: { readonly seq: number; readonly hash: string }): ShelvedPayload | null;
-  /** One that is in memory. */
+  /** Looks a payload up in memory only, without marking it as used. */
   peek(hash: string): ShelvedPayload | null;
   /**
    * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch

@@ -29,7 +29,7 @@ import type {
 } from '../../src/protocol/types.ts';
 
 export interface PayloadWork {
-  /** What payloads and lines may hold. */
+  /** The size limits of payloads and lines. */
   readonly limits: PayloadLimits;
   parseMessage(line: Uint8Array): MessageVerdict;
   encodeMessage(message: GroveMessage): Uint8Array;
@@ -48,7 +48,7 @@ export interface PayloadWork {
   authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
 }
 
-/** A payload that is at hand. */
+/** The payload that a patch applies to. */
 export interface PatchBase {
   readonly hash: string;
   readonly canonical: Uint8Array;

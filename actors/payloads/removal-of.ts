@@ -1,4 +1,4 @@
-/** Finds the payload that removed a former member, which is the only one that it may still be sent. */
+/** Finds the payload that removed a former member. No other payload may be sent to that member. */
 import { judgeDescent, payloadView } from '../../src/protocol/index.ts';
 import type { Payload, Version } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
@@ -22,7 +22,7 @@ export function removalOf(
       if (before === null || removal === null) return null;
       const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
       const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
-      // A restored leader may have used the number before it a second time.
+      // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored payload.
       const isNext = judgeDescent(was, before.version.hash, is) !== 'left-out';
       return isNext && lists(was) && !lists(is) ? removal.version : null;
     },

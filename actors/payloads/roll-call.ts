@@ -19,8 +19,8 @@ import {
 import type { Member, Payload, Refusal } from '../../src/protocol/types.ts';
 
 /**
- * The time from a member's report to its word about a replaced payload, by the waits in `replaced-actor.ts`. After a restore the terms
- * do not show the loss, so the member asks a neighbour first.
+ * The time from a member's report to its claim about a replaced payload, by the waits in `replaced-actor.ts`. After a restore the terms do
+ * not show the loss, so the member asks a neighbour first.
  */
 const wordWithinMs = { takeover: 3_000, restore: 8_000 } as const;
 
@@ -41,7 +41,10 @@ export function rollCallOfTakeover(before: Payload, first: Payload): RollCall | 
   return { after: 'takeover', seq: first.seq, counts: Object.fromEntries(awaited.map(({ fp }) => [fp, -1])) };
 }
 
-/** `silent`: without a report of this leader's versions. `answering`: their word about a replaced payload may be on its way. */
+/**
+ * `silent`: members that have reported no version of this leader. `answering`: members whose claim about a replaced payload may still
+ * arrive.
+ */
 export function unheardMembers(
   { after, seq, counts }: RollCall,
   { members }: Payload,

@@ -73,7 +73,7 @@ export function shareKeys(parts: SharingParts): { close(): void } {
 /** The check runs at every event, and its result is the same until the next payload. */
 const withoutKey = new WeakMap<Payload, ReadonlySet<string>>();
 
-/** They lack the grove key, or the key of a secret of their group, their own or the trial. */
+/** The members that lack the grove key, or the key of a secret of their group, of their own, or of the trial. */
 function membersWithoutKey(payload: Payload): ReadonlySet<string> {
   const known = withoutKey.get(payload);
   if (known !== undefined) return known;

@@ -22,7 +22,7 @@ type NoEvent = { type: string };
 type KeepNeeds = Needs<'shelf', 'store' | 'clock'>;
 
 // g[impl store.flush-later]
-/** Stores a payload that was verified and sent on. A leader waits for its disk: the next number follows from this one. */
+/** Stores a verified and forwarded payload. A leader waits for the flush, because its next `seq` follows from this payload. */
 export function storePayload(needs: CommitNeeds) {
   return (input: StoreInput): StoreDone => {
     return whenStoreFails<StoreDone>(
@@ -32,7 +32,7 @@ export function storePayload(needs: CommitNeeds) {
   };
 }
 
-/** Keeps what is not in force: parked payloads, refusals, evidence of forks. */
+/** Stores parked payloads, refused hashes and evidence of forks. */
 export function keepAsideActor(needs: KeepNeeds) {
   return fromCallback<NoEvent, KeepInput>(({ input, sendBack }) => {
     const done = whenStoreFails<KeepDone>(
@@ -77,7 +77,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
         const payload = shelf.get(version);
         return payload === null ? [] : [{ version, signed: payload.signed }];
       });
-      // One leader signed both sides: the key of the one that came serves for ours, should it be unknown.
+      // One leader signed both sides of the fork, so a payload without the leader's key takes the key from the other side.
       const leaderKey = held.map(({ signed }) => signed.leader_key).find((key) => key !== null);
       if (leaderKey === undefined) return;
       const evidence = held.map(({ version, signed }) => {
@@ -90,7 +90,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
   }
 }
 
-/** Reads back what is parked, to be judged again. */
+/** Reads the parked payloads from the store, so that the applier judges them again. */
 export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
   return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
     const parked = whenStoreFails<ReturnType<typeof ports.store.parked>>(
@@ -130,8 +130,7 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
 }
 
 /**
- * Saves what the node has heard from its peers: rows of the address book, and their word that it was removed. What cannot be written is
- * dropped, because peers repeat it.
+ * Saves rows of the address book, and peers' reports that this node was removed. A failed write is not retried, because peers repeat both.
  */
 export function bookkeeperActor({ ports, log }: Needs<'log', 'store'>) {
   return fromCallback<BookSave | VoicesSave, Nothing>(({ receive }) => {

@@ -32,7 +32,7 @@ export function verifyCandidate({
     const patch =
       shelved === null || previous === null ? null : shelf.patch(shelved, previous, patches.get(payload));
     // g[impl membership.join-hostile]
-    // What nobody signed may name anything as its grove.
+    // Look up the floor only after a valid signature: a forged payload could name any grove.
     const floor = previous === null && signatureValid ? floorOf(store, payload) : null;
     return {
       type: 'candidate.verified',

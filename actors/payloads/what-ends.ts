@@ -1,4 +1,4 @@
-/** What the commit of a payload ends: a payload that the leader may have to hear of, or a whole grove. */
+/** Finds what a commit replaces: a payload that may have to be reported to the leader, or a whole grove, whose floor is kept. */
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
 import { beginnersOf, judgeDescent, lineOf, readSuccession } from '../../src/protocol/index.ts';
 import type { Member, Payload } from '../../src/protocol/types.ts';
@@ -11,16 +11,16 @@ export function replacedBy(
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
-  // The sender of a patch held the same payload, and answers for it.
+  // The sender of a patch held the same payload, so that sender reports it to the leader if it was replaced.
   if (how !== 'whole' && lineOf(held.payload) === lineOf(next)) return undefined;
-  // The operator chose where a recovery goes on from.
+  // A recovery needs no report: the operator chose the version that it builds on.
   if (how === 'published' && next.terms?.[0].grant !== held.payload.terms?.[0].grant) return undefined;
   const state = judgeDescent(held.payload, held.hash, next);
   if (state === 'built-on' || (state === 'doubted' && how !== 'whole')) return undefined;
   return { seq: held.payload.seq, hash: held.hash, state };
 }
 
-/** A patch that lists a former member again may be that member's own: no honest sender answers for it then. */
+/** Whether a former member is added again. Such a patch may come from that member, which would not report the replaced payload. */
 export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
   if (added.length === 0) return false;
   const former = new Set(store.formerMembers().map(({ fingerprint }) => fingerprint));
@@ -28,7 +28,7 @@ export function listsFormerMember(store: GroveStore, added: readonly Member[]): 
 }
 
 // g[impl membership.floor]
-/** The floor that the grove in the store leaves behind; null without a grove. */
+/** The stored grove's floor: its highest version, kept as rollback protection after the node leaves. Null without a grove. */
 export function heldFloor(store: GroveStore): GroveFloor | null {
   const membership = store.membership();
   if (membership === null) return null;

@@ -74,7 +74,7 @@ export function verdictOnRow(store: GroveStore, hash: string): ReplacedVerdict['
 }
 
 // g[impl undone.verified]
-/** Takes a payload that the leader wanted. One that no leader of this grove signed leaves the claim as it is. */
+/** Judges a replaced payload that the leader asked for. If no leader of this grove signed the payload, the claim stays open. */
 export function takeHanded(
   needs: JudgeNeeds,
   current: Payload,
@@ -86,7 +86,7 @@ export function takeHanded(
   const payload = claimed?.state === 'claimed' ? verified(needs, current, signed, digest) : null;
   if (claimed === undefined || payload === null) return;
   const row = { ...claimed, seq: payload.seq };
-  // A newer payload is not replaced: gossip brings it.
+  // A payload newer than the leader's was not replaced, and will arrive by gossip.
   const isNewer = isLater(versionOf(payload, payload.seq, ''), versionOf(current, current.seq, ''));
   if (isNewer) return;
   const next = oldestFrom(store, payload.seq) ?? current;
@@ -185,7 +185,7 @@ function noteUndone(
 function commonBase(store: GroveStore, replaced: Payload, current: Payload, fromSeq: number): Payload | null {
   const next = oldestFrom(store, replaced.seq + 1) ?? current;
   const shared = Math.min(...[next, current].map((later) => lastSharedSeq(replaced, later) ?? Infinity));
-  // A later payload in place of a skipped one names too much, and an earlier one could hide a removal.
+  // If the shared version is not stored, use a later one: it may list too many changes, but an earlier one could hide a removal.
   if (shared < replaced.seq) return oldestFrom(store, shared);
   // Within one term the sides come from a restore: the restored leader published after the other side had ended.
   const endedMs = Math.min(createdMs(replaced), createdMs(next));

@@ -1,6 +1,6 @@
 /**
- * Carries word of replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so that no single
- * member can hold it up; a wanted payload follows the path on which the claim came first.
+ * Carries claims about replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so that no single member can hold
+ * it up; a wanted payload follows the path on which the claim came first.
  */
 
 import { type AnyActorRef, fromCallback } from 'xstate';
@@ -45,7 +45,7 @@ const wantsPerRoundMax = 3;
 
 /** A claim of this node, or one that it passes on. Times are monotonic. */
 interface Claim extends ReplacedClaim {
-  /** When this node has to speak next; null for a claim of another member. */
+  /** When this node next sends the claim; null for a claim of another member. */
   dueMs: number | null;
   retryMs: number;
   /** The peer that sent the newer payload, and whether it was asked. */
@@ -96,7 +96,7 @@ class ClaimRelay {
       return;
     }
     const { standing, revoked } = noticesOf(this.#self.system).supervisor;
-    // A removed node keeps its rows, and tells them when it is listed again.
+    // A removed node keeps its rows of replaced payloads, and sends their claims when it is a member again.
     if (standing === null || revoked || event.type === 'grove.left') {
       this.#claims.clear();
       this.#published = null;
@@ -129,7 +129,7 @@ class ClaimRelay {
     this.#timer = null;
   }
 
-  /** A member makes claims of its rows. The leader judges its rows, and tells who waits for the result. */
+  /** A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends changed verdicts to its peers. */
   #readRows(standing: Standing): void {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
@@ -145,7 +145,7 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(told);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // A sender that the replaced payload had removed gains by a false `held`.
+      // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false `held`.
       if (!told.left_out && this.#sender !== null && lists(store, told, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.wakeIn(firstWaitMs);
@@ -190,14 +190,14 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // This node has replaced the payload too, or will, and answers for it from then on.
+      // By answering `held`, this node takes over reporting the payload, which it has replaced too or will replace.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(standing, [peer], wordOf(message, 'held'));
     } else if (message.step === 'held') {
       if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
       this.#noteRow(claim, 'closed');
-      // Others may still need this node to pass their claim on.
+      // Keep the claim if peers have sent it too, because this node still relays it for them.
       Object.assign(claim, { dueMs: null, sender: null });
       if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
     } else if ('signature' in message) {
@@ -259,7 +259,7 @@ class ClaimRelay {
     }
   }
 
-  /** The leader tells when its verdict on a claim has changed. */
+  /** On the leader: sends the verdict on a claim to all peers if the verdict has changed. */
   #followRow(standing: Standing, claim: Claim): void {
     if (claim.verdict === null || claim.verdict.step === 'settled') return;
     const step = verdictOnRow(this.#needs.ports.store, claim.hash);
@@ -296,7 +296,7 @@ class ClaimRelay {
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
-  /** Forgets claims that nobody repeats, and counts the others. */
+  /** Drops expired claims of other members, and returns whether the limits allow another claim from this peer. */
   #hasRoomFor(peer: string): boolean {
     let ofPeer = 0;
     for (const [key, { dueMs, roundAtMs, verdict, tellers }] of this.#claims) {
@@ -351,7 +351,7 @@ class ClaimRelay {
   }
 }
 
-/** A former leader does not pass on a word for which it had no proof. */
+/** A former leader does not pass on a claim whose payload it never received. */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';
 }
@@ -365,7 +365,7 @@ function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
   return { seq, hash, left_out: state !== 'doubted' };
 }
 
-/** A verdict holds for exactly these three values, so that one on a false claim cannot end a true one. */
+/** A verdict applies to exactly these three values, so that the verdict on a false claim cannot settle a true claim. */
 function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
   return `${seq} ${hash} ${left_out}`;
 }

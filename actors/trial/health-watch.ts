@@ -24,7 +24,7 @@ interface HealthParts {
 
 interface HealthListener {
   readonly ownTrial: () => OwnTrial | null;
-  /** Called when an app stands otherwise than before. */
+  /** Called when a health check has a new result for the node's report. */
   readonly report: () => void;
   /** Has the app decide anew: its tried values have failed, or their trial has begun or ended. */
   readonly wakeApp?: (app: string) => void;
@@ -38,12 +38,12 @@ interface Checks {
   running: RunningTask | null;
   /** By the monotonic clock. */
   dueMs: number;
-  /** The payload in force when the last check began, and when the last one began that passed. */
+  /** The current `seq` at the start of the last check, and at the start of the last check that passed. */
   begunSeq: number;
   passedSeq: number;
-  /** In a row. */
+  /** Consecutive failed checks. */
   failures: number;
-  /** With these values, whatever passed in between. */
+  /** All failed checks with these values; a passed check does not reset the count. */
   allFailures: number;
   exit: number | null;
 }
@@ -52,7 +52,7 @@ const lookMs = 500;
 /** The pause between two checks is a twentieth of `within`, as on probation, inside these bounds. */
 const pauseMsMin = 1_000;
 const pauseMsMax = 5_000;
-/** One failed check may be a busy machine. So many fail the trial. */
+/** Failed checks that fail the trial. A single failure may only mean a busy machine. */
 const failuresMax = 3;
 
 // g[impl trial.health]
@@ -95,7 +95,7 @@ export class HealthWatch {
     this.#timer = clock.setTimeout(() => this.#look(), isNews ? 0 : lookMs);
   }
 
-  /** Of an app at rest. After the leader's question only a check counts that began after the question. */
+  /** The health of an app at rest. Once the leader has asked after the bake time, only a check that began later confirms the app. */
   standingOf(row: AppRow, { asked }: OwnTrial): TriedStanding {
     if (!hasHealthCheck(row)) return { is: 'followed' };
     const app = row.definition.name;

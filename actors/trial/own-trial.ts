@@ -49,7 +49,7 @@ export function triedMappings(
   return byApp;
 }
 
-/** How one app stands towards the tried values. */
+/** An app's progress with the tried values. */
 export type TriedStanding =
   | { readonly is: 'followed' }
   | { readonly is: 'waiting' | 'failing'; readonly trouble: AppTrouble };

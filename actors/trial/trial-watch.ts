@@ -1,4 +1,4 @@
-/** On the leader: judges the members of the running trial, and tells its machine when they stand otherwise. */
+/** On the leader: judges the members of the running trial, and tells the trial's machine when the judgement changes. */
 
 import { fromCallback } from 'xstate';
 import { supervisorName, watchOfTrial } from '../../machines/index.ts';
@@ -18,7 +18,7 @@ import { notesIn } from '../stored-notes.ts';
 
 /** Reports that arrive within this time are judged together. */
 const settleMs = 100;
-/** Silence has no event, so the members are judged this often without one. */
+/** The polling interval: a member that falls silent causes no event. */
 const lookMs = 2_000;
 
 export function watchTrialActor({

@@ -1,4 +1,4 @@
-/** On a member of a trial: how the apps stand whose values the trial changes, apart from all other apps. */
+/** On a member of a trial: summarises the state of only those apps whose values the trial changes. */
 
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, type TriedApps, troubleParamsMax } from '../../src/protocol/index.ts';
@@ -64,7 +64,7 @@ function progressOfDefinition(
 interface TriedApp {
   readonly row: AppRow;
   readonly mappings: readonly MappingRow[];
-  /** The app's last failure, with whatever values. */
+  /** The app's last failure, which may be older than the tried values. */
   readonly failure: AppTrouble | undefined;
 }
 
@@ -106,7 +106,7 @@ function misfitOf(needs: TriedNeeds, mappings: readonly MappingRow[]): TriedStan
 /** One operation may run, and a few before it may have been cut short by restarts. */
 const operationsLooked = 8;
 
-/** Whether the last operation that came to its end had the tried values. An earlier failure says nothing of them. */
+/** Whether the last finished operation ran with the tried values. An earlier failure does not count against the trial. */
 function hasRunWith(apps: AppStore, app: string, mappings: readonly MappingRow[]): boolean {
   const tried = apps.values(app).filter(({ name }) => mappings.some(({ appParam }) => appParam === name));
   const ended = apps

@@ -12,7 +12,7 @@ export interface QueuedCandidate {
   readonly fingerprint: string;
   readonly boot: string | null;
   readonly message: VersionMessage;
-  /** Id of the operator's request that accepts this payload with any number. */
+  /** Id of the operator's request that accepts this payload, however far its `seq` jumps. */
   readonly acceptedBy?: string;
   /** The payload could not be stored at first, and operators already received the event about its arrival. */
   readonly receiptTold?: boolean;
@@ -28,12 +28,12 @@ export interface VerifyInput {
   readonly previous: Version | null;
 }
 
-/** What the verifier found out about a candidate, and the circumstances of the moment. */
+/** The result of verifying a candidate, with the clock readings and the rollback floor that its judgement needs. */
 export interface CandidateVerified {
   readonly type: 'candidate.verified';
   readonly hash: string;
   readonly canonicalBytes: number;
-  /** Bytes of the line it is handed on in. */
+  /** Size of the line in which the payload is forwarded. */
   readonly lineBytes: number;
   readonly patch: Offer['patch'];
   readonly signatureValid: boolean;
@@ -43,12 +43,12 @@ export interface CandidateVerified {
   readonly steadyNow?: number;
   /** The highest seq this node held in that grove before it left; 0 when it never did. */
   readonly floorSeq: number;
-  /** The terms that it belongs to. */
+  /** The terms that `floorSeq` belongs to. */
   readonly floorLine?: string;
 }
 
 export interface StoreInput {
-  /** What was in force before; null when nothing was. */
+  /** The version that this payload replaces; null for the node's first payload. */
   readonly previous: Version | null;
   readonly version: Version;
   readonly revokesUs: boolean;
@@ -87,6 +87,6 @@ export interface ApplierInput {
   readonly standing: Standing | null;
   readonly refused: readonly RefusedHash[];
   readonly strictTimestampWindow: boolean;
-  /** Default: the protocol's. */
+  /** Default: the protocol's limits. */
   readonly limits?: PayloadLimits | undefined;
 }

@@ -33,7 +33,7 @@ import { holdingOf, jumpRefusal, jumpSettled, rejectionOf, screen } from './appl
 export interface ApplierContext {
   ownFingerprint: string;
   strictTimestampWindow: boolean;
-  /** Undefined: the protocol's. */
+  /** Undefined: the protocol's limits apply. */
   limits: PayloadLimits | undefined;
   standing: Standing | null;
   pin: JoinPin | null;
@@ -51,7 +51,7 @@ export interface ApplierContext {
   refused: readonly RefusedHash[];
   /** Payloads parked and why (`parkedKey`), so that a sender is told once. */
   parked: readonly string[];
-  /** The operator's wish to take a parked payload, until that is read back. */
+  /** The operator's request to accept a parked payload, until the parked payloads are read from the store. */
   accepting: { readonly requestId: string; readonly seq: number } | null;
   forks: readonly string[];
   degraded: boolean;
@@ -80,7 +80,7 @@ export function initialApplierContext(input: ApplierInput): ApplierContext {
   };
 }
 
-/** Nothing is being judged. */
+/** The context's fields while no candidate is being judged. */
 export const noCandidate = { candidate: null, screened: null, verdict: null, hash: '' };
 
 export function candidateOf(context: ApplierContext): QueuedCandidate {
@@ -88,12 +88,12 @@ export function candidateOf(context: ApplierContext): QueuedCandidate {
   return context.candidate;
 }
 
-/** A peer brought the payload, and operators have not heard of it. */
+/** Whether a peer sent the payload and operators have had no event about its arrival yet. */
 export function isUntoldReceipt({ linkId, receiptTold = false }: QueuedCandidate): boolean {
   return linkId !== null && !receiptTold;
 }
 
-/** The verdict, in the states that follow one on a genuine payload. */
+/** The verdict on a correctly signed, valid payload. Throws in states that have no such verdict. */
 export function judgedOf(context: ApplierContext) {
   const { verdict } = context;
   if (verdict === null || !('version' in verdict)) throw new Error('the verdict is on no genuine payload');
@@ -109,7 +109,7 @@ export function hasNewer(context: ApplierContext): boolean {
   });
 }
 
-/** Members of the payload in force that the one being applied does not list. */
+/** Members of the current payload that the candidate does not list. */
 export function membersRemoved(context: ApplierContext): readonly string[] {
   return missingFrom(context.standing?.members ?? [], memberFingerprints(judgedOf(context).payload));
 }
@@ -141,7 +141,7 @@ export function judge(context: ApplierContext, verified: CandidateVerified): Par
   return { hash, lineBytes, patch, now: steadyNow, verdict: verdictOn(context, verified) };
 }
 
-/** Several guards and an action ask about one event, and validating a large payload takes milliseconds. */
+/** Caches the last verdict: several guards and an action need it, and validating a large payload takes milliseconds. */
 let lastJudged: {
   readonly context: ApplierContext;
   readonly verified: CandidateVerified;
@@ -169,7 +169,7 @@ export function verdictOn(context: ApplierContext, verified: CandidateVerified):
   return verdict;
 }
 
-/** What the tree hears of a genuine payload. */
+/** The event that makes the tree forward a verified payload. */
 export function verifiedOf(context: ApplierContext): PayloadVerified {
   const { linkId, fingerprint, boot } = candidateOf(context);
   const { version } = judgedOf(context);
@@ -184,7 +184,7 @@ export function verifiedOf(context: ApplierContext): PayloadVerified {
   };
 }
 
-/** What the supervisor hears of a stored payload. */
+/** The event that tells the supervisor of a stored payload. */
 export function appliedOf(context: ApplierContext, stored: PayloadStored): PayloadApplied {
   const { standing, membersAdded, membersRemoved, paramsChanged, retries, setAside } = stored;
   return {
@@ -230,7 +230,7 @@ export function refuseInput(context: ApplierContext): KeepInput {
   return { kind: 'refuse', hash: context.hash, reason: context.verdict.reason };
 }
 
-/** A payload may wait for its time first, and for the operator then. */
+/** The key includes the reason, because a payload may be parked twice: first for its future date, then for its jump in `seq`. */
 export function parkedKey(why: string, hash: string): string {
   return `${why} ${hash}`;
 }
@@ -243,7 +243,7 @@ export function isKnownRefusal(
   return refused.some((known) => known.hash === hash && known.untilMs > steadyNow);
 }
 
-/** The refused hashes with one more. Each is remembered for an hour, as in the store. */
+/** Adds the candidate's hash to the refused hashes. Each is remembered for an hour, as in the store. */
 export function withRefused({ refused, hash, now }: ApplierContext): readonly RefusedHash[] {
   const others = refused.filter((known) => known.hash !== hash && known.untilMs > now);
   return [...others, { hash, untilMs: now + refusedPayloadMs }].slice(-refusedPayloadsMax);

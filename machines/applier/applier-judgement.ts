@@ -21,7 +21,7 @@ const nothingPinned: JoinPin = {
 };
 
 // g[impl membership.join-pins]
-/** What we hold, or while joining what we expect. */
+/** The grove, leader and version that candidates are judged against: from the stored payload, or from the invite while joining. */
 export function holdingOf(own: {
   ownFingerprint: string;
   standing: Standing | null;

@@ -106,7 +106,7 @@ export const applierMachine = setup({
       );
     },
     isParked: (arrival) => decisionAt(arrival).kind === 'park',
-    // Only what the leader really signed is remembered by its hash: a liar could name the hash of a good payload.
+    // Remember a refused hash only if the signature is valid: otherwise a peer could get a good payload blocked.
     isRefusedContent: (arrival) => {
       const verdict = decisionAt(arrival);
       return verdict.kind === 'refuse' && verdict.reason !== 'signature_invalid';
@@ -206,7 +206,7 @@ export const applierMachine = setup({
       const others = context.parked.filter((key) => !key.endsWith(verdict.version.hash));
       return { parked: [...others, parkedKey(verdict.why, verdict.version.hash)].slice(-parkedPayloadsMax) };
     }),
-    // A second timer of one id would not replace the first: both would run, for ever.
+    // Cancel before scheduling: XState does not replace a timer with the same id, so both would repeat for ever.
     cancelParked: cancel('parked'),
     scheduleParked: raise({ type: 'parked.due' }, { id: 'parked', delay: 'parkedRetry' }),
     noteRefused: assign(({ context, event }) =>
@@ -319,7 +319,7 @@ export const applierMachine = setup({
     },
     storing: {
       // g[impl gossip.relay-before-store]
-      // The leader's signature stands for the payload: the links do not wait for the disk.
+      // Forward before storing: the leader's signature is verified, so peers need not wait for this node's disk.
       entry: [
         { type: 'forwardPayload', params: ({ context }) => verifiedOf(context) },
         { type: 'storePayload', params: ({ context }) => storeInput(context) },
@@ -347,7 +347,7 @@ export const applierMachine = setup({
           { target: 'storing' },
         ],
       },
-      // A leader stored a payload of its own meanwhile: what waits here is judged anew.
+      // This node has meanwhile stored a payload as the leader, so the waiting candidate is judged again.
       on: {
         'standing.changed': { target: 'idle', actions: ['noteRecovered', 'takeStanding', 'requeue'] },
       },
@@ -400,7 +400,7 @@ function forwardPayload({ self }: { readonly self: AnyActorRef }, verified: Payl
   sendFrom(self, self.system.get(treeName), verified);
 }
 
-/** What a stored payload leaves behind. */
+/** The context after a commit: the new standing replaces the join's pin, and the payload is no longer parked. */
 function afterStored(
   { parked }: ApplierContext,
   { standing }: Pick<PayloadStored, 'standing'>,

@@ -38,7 +38,7 @@ type ActuatorEvent =
   | AppBroke
   | { readonly type: 'app.restart'; readonly app: string };
 
-/** `app.request`s that no app's machine is asked about. */
+/** The kinds of `app.request` that the registry handles without an app's machine. */
 const forRegistry: readonly string[] = ['create', 'unmap'];
 
 const base = setup({

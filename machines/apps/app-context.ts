@@ -16,7 +16,7 @@ import type {
 export interface AppContext {
   readonly app: string;
   readonly installed: boolean;
-  /** Operations begun, and tries that failed before one was, since its newest values were told. */
+  /** Attempts to apply the app's newest values, including those that failed before an operation began. */
   readonly attempts: number;
   /** A grove param changed or a command has to run. */
   readonly work: boolean;
@@ -30,7 +30,7 @@ export interface AppContext {
   readonly course: AppCourse | null;
   /** A change waits this long for its rest or its share of the spread; null when none waits. */
   readonly waitMs: number | null;
-  /** Of the probation, until it is stored. */
+  /** The probation's verdict, until it is stored. */
   readonly verdict: ProbationVerdict | null;
   readonly leftovers: readonly string[];
   /** The newest payload number seen for each param that follows a grove param. */
@@ -38,7 +38,7 @@ export interface AppContext {
 }
 
 export type LeftoversInput = { readonly app: string; readonly leftovers: readonly string[] };
-/** Nothing of a former process runs any more for this app. */
+/** The commands that an earlier process of the node left running for this app have ended. */
 export type LeftoversGone = { readonly type: 'leftovers.gone' };
 
 export interface ChangeInput {
@@ -63,7 +63,7 @@ export type ChangeDone = {
   /** Nothing is stored: the values stay with their mappings, where newer ones replace them. */
   | { readonly type: 'change.postponed'; readonly waitMs: number; readonly events: readonly GroveEvent[] }
   | { readonly type: 'change.refused'; readonly refusal: Refusal }
-  /** Not stored; worth another try. */
+  /** The change could not be stored; a retry may succeed. */
   | {
       readonly type: 'change.failed';
       readonly attempts: number;

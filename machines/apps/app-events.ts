@@ -24,9 +24,9 @@ export type AppAskKind =
 export interface AppOperation {
   readonly id: number;
   readonly kind: 'install' | 'on_change';
-  /** It brings the last good values or files back. */
+  /** The operation restores the last good values or files. */
   readonly isUndo?: boolean;
-  /** It runs the app's `prepare` and nothing else. */
+  /** The operation runs the app's `prepare` and nothing else. */
   readonly isPrepare?: boolean;
   /** The app has `check` or `confirm`, so the operation waits for its turn and its link probe. */
   readonly isGuarded?: boolean;
@@ -40,14 +40,14 @@ export type AppCourse =
   /** Tried values were promoted, which is their good verdict. */
   | { readonly kind: 'promoted' }
   | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
-  /** `forMs` null: until an operator ends it. */
+  /** The app is on hold. `forMs` is null if only an operator ends the hold. */
   | { readonly kind: 'held'; readonly forMs: number | null };
 
 /** The state of an app when its machine starts. */
 export interface AppSeed {
   readonly app: string;
   readonly installed: boolean;
-  /** Operations begun since its newest values were told. */
+  /** Operations begun to apply the app's newest values. */
   readonly attempts: number;
   /** A grove param changed or a command has to run. */
   readonly work: boolean;
@@ -78,7 +78,7 @@ export type AppRequest = {
 export type ParamsChanged = {
   readonly type: 'params.changed';
   readonly seq: number;
-  /** One of them is named like the param of a signed app. */
+  /** A changed param is named like the param of a signed app. */
   readonly mayAssign?: true;
 };
 export type SupervisorToActuator = AppRequest | ParamsChanged;
@@ -95,7 +95,7 @@ export type AppHappened = { readonly type: 'app.happened'; readonly events: read
 export type ActuatorToSupervisor = AppSettled | AppHappened;
 
 // Actuator ⇄ registry.
-/** Look which mappings wait. */
+/** Find the mappings that have a pending value. */
 export type PendingFind = { readonly type: 'pending.find' };
 /** Look an app up again: its machine failed. */
 export type AppLook = { readonly type: 'app.look'; readonly app: string };

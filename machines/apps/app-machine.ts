@@ -43,7 +43,7 @@ const base = setup({
   },
   guards: {
     hasLeftovers: ({ context }) => context.leftovers.length > 0,
-    // What failed has its pause first, also an installation that was cut short.
+    // After a failure, an undo or an interrupted installation waits for its back-off first.
     hasWork: ({ context: { work, waitMs, installAgain, course, failed } }) =>
       work || waitMs !== null || ((installAgain || course?.kind === 'undo') && !failed),
     isOnProbation: ({ context }) => context.course?.kind === 'probation',
@@ -72,7 +72,7 @@ const base = setup({
 
 const { on } = interpreter(base).sendingTo<AppToActuator>(actorOfNode(actuatorName));
 
-/** Nothing runs: an operator may change something, and so may the grove. */
+/** The transitions of states without a running operation: requests of operators and changes of the grove start at once. */
 const free = {
   'app.request': [
     { guard: 'removes', target: 'removing', actions: 'takeRequest' },

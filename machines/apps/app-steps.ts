@@ -95,7 +95,7 @@ export function noteRefused(
 }
 
 // g[impl actuation.full-disk]
-/** A disk that takes nothing counts no tries either: they are counted here, so that the pauses grow. */
+/** A full disk cannot store the retry count, so count in memory to keep the back-off growing. */
 export function noteChangeFailed(
   { request, attempts: before, course: known }: AppContext,
   done: Of<ChangeDone, 'change.failed'>,
@@ -126,7 +126,7 @@ export function noteRecorded(
   }
   if (succeeded)
     return { changes: { ...over, attempts: course === null ? 0 : attempts, installed: true }, effects };
-  // An installation is begun again by an operator only, and an undo does not wait.
+  // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at once.
   return { changes: { ...over, failed: operation?.kind !== 'install' && !held && course === null }, effects };
 }
 
@@ -139,7 +139,7 @@ export function noteVerdict(
       verdict: null,
       course,
       attempts: isGood ? 0 : attempts,
-      // Values that came with a promotion have waited for it.
+      // Values that arrived with a promotion have waited for this verdict, and are applied next.
       work: work || before?.kind === 'promoted',
       // A bad verdict that leads to no undo is about a repair, which is retried.
       failed: failed || (!isGood && course === null),

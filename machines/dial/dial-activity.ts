@@ -10,7 +10,7 @@ export type DialActivity =
   | 'savingTraffic'
   | 'withoutAddresses';
 
-/** Several guards ask about one context, and a hub's book has thousands of rows. */
+/** A cache: several guards ask about one context, and a hub's address book has thousands of rows. */
 const known = new WeakMap<DialContext, DialActivity>();
 
 // g[impl dial.states]

@@ -100,7 +100,7 @@ export const dialAttemptMachine = setup({
       enqueue.assign({ failures: [...context.failures, ...unanswered] });
     }),
     // g[impl dial.cancel]
-    // Reaching a final state stops the children, but does not forget them.
+    // XState stops the children in a final state, but keeps them in the snapshot until `stopChild`.
     stopAll: enqueueActions(({ context, enqueue }) => {
       for (const { address } of context.targets) enqueue.stopChild(childId(address));
     }),

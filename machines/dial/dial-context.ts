@@ -22,7 +22,7 @@ import { dialDelays } from './dial-delays.ts';
 import type { DialLoopToSupervisor } from './dial-events.ts';
 
 export interface DialInput {
-  /** Our own. */
+  /** This node's fingerprint. */
   readonly fingerprint: string;
   /** The grove's members, ourselves included, ascending. */
   readonly members: readonly string[];
@@ -40,7 +40,7 @@ export interface DialInput {
 
 /** Address changes that linked peers will be told together. */
 export interface Untold {
-  /** True: tell everything. False: tell the addresses of `members` only. */
+  /** True: send the full list of addresses. False: send the addresses of `members` only. */
   readonly everything: boolean;
   readonly members: readonly string[];
 }
@@ -55,12 +55,12 @@ export interface DialContext {
   readonly book: Book;
   /** The rows of nodes that are no members, and may be listed by the next version. */
   readonly unlisted: Book;
-  /** The newest first. */
+  /** Old addresses at which a node that is cut off asks for the current payload, newest first. */
   readonly waysIn: readonly WayIn[];
   /** Sweeps over the ways in since the node got lost, and the pause before the next one. */
   readonly sweeps: number;
   readonly sweepMs: number;
-  /** Apart from `random`, so that sweeps do not change whom the node dials. */
+  /** Separate from `random`, so that sweeps do not change which members the node dials. */
   readonly sweepRandom: RandomState;
   /** Ids of the links that are up, by fingerprint of the peer; absent means none. */
   readonly linked: Readonly<Record<string, readonly string[]>>;
@@ -73,7 +73,7 @@ export interface DialContext {
   /** More peers should be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
-  /** Addresses that may still fail; negative when overdrawn. */
+  /** The remaining allowance of failed dials, counted per address; negative when overdrawn. */
   readonly failedDialsLeft: number;
   /** Rounds since `failedDialsLeft` last grew. */
   readonly roundsSinceAllowance: number;
@@ -85,7 +85,7 @@ export interface DialContext {
   readonly wasDialled: boolean;
   /** A probe of a peer is under way. */
   readonly isProbing: boolean;
-  /** The links that this node last told its peers that it has. */
+  /** The link count that this node last sent to its peers. */
   readonly linksTold: number;
   /** Addresses looked at since the last round, by sender. */
   readonly hintsLooked: Readonly<Record<string, number>>;
@@ -94,11 +94,11 @@ export interface DialContext {
   readonly roundsSinceTelling: number;
   /** Rounds until the next trade of a link. A failed trade is repeated in the next round. */
   readonly roundsToTrade: number;
-  /** Null: linked peers know what we do. */
+  /** Null when no address change waits to be sent to linked peers. */
   readonly untold: Untold | null;
   /** While a takeover waits for members: the leader that it replaces. */
   readonly replacing: string | null;
-  /** The latest moment any event told, RFC 3339 UTC. */
+  /** The latest timestamp that an event carried, RFC 3339 UTC. */
   readonly at: string;
 }
 
@@ -110,7 +110,7 @@ export type DialEffect =
   | { readonly do: 'rest'; readonly fingerprint: string; readonly delayMs: number; readonly retry: boolean }
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
-  /** Dial these, or whoever waits, if this is a time to dial. */
+  /** Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked. */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
   | { readonly do: 'save-later' | 'save-never' | 'tell-later' | 'want-round' | 'stop-probe' }
   | { readonly do: 'send'; readonly event: DialLoopToSupervisor };
@@ -153,7 +153,7 @@ export function initialContext(input: DialInput): DialContext {
     linksTold: 1,
     hintsLooked: {},
     unsaved: [],
-    // The first round tells everything, because links that came up before it were greeted without addresses.
+    // The first round sends the full address list, because links that came up before it were greeted without addresses.
     roundsSinceTelling: roundsBetweenTellings,
     roundsToTrade: 0,
     untold: null,

@@ -5,7 +5,7 @@
 import type { DialTimings } from '../../src/protocol/index.ts';
 
 export const dialDelays = {
-  /** Between two rounds, a fifth shorter or longer. */
+  /** Mean time between two rounds, with a jitter of a fifth either way. */
   roundInterval: 30_000,
   /** Between two addresses of one peer, unless the earlier one fails sooner. */
   raceStagger: 250,
@@ -13,15 +13,15 @@ export const dialDelays = {
   attemptTimeout: 15_000,
   /** A peer that completed the handshake has this long to accept the link by its first message. */
   acceptanceTimeout: 10_000,
-  /** Longest rest after one failure; doubles with each further one. */
+  /** Longest back-off after one failure; doubles with each further failure. */
   restBase: 1_000,
-  /** Longest rest of a member that may answer, after any number of failures. */
+  /** Longest back-off for a member that may answer, after any number of failures. */
   restMax: 300_000,
-  /** The same for the members that a node without a link reached last. */
+  /** Longest back-off for the members that a node without a link reached last. */
   restAloneMax: 30_000,
-  /** The same for a member that never answered. */
+  /** Longest back-off for a member that never answered. */
   restSilentMax: 86_400_000,
-  /** Between two rounds while we seem to be revoked. */
+  /** Time between two rounds while peers report that this node is revoked. */
   suspectedInterval: 600_000,
   /** Longest pause between two sweeps over the ways in. */
   sweepInterval: 30_000,

@@ -17,8 +17,7 @@ export interface AddressFailure {
 
 // Supervisor and links → dial loop.
 /**
- * Whom the newest payload lists. `leads`: it makes this node the leader; may be omitted otherwise. `rows`: what is
- * already known about reaching newcomers.
+ * The members of the newest payload. `leads`: this node is the leader; may be omitted otherwise. `rows`: known addresses of new members.
  */
 export type MembershipChanged = {
   readonly type: 'membership.changed';
@@ -69,11 +68,11 @@ export type AddressesChanged = {
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
 };
-/** The machine slept, or its network changed: what failed before may work now. */
+/** The machine slept, or its network changed, so addresses that failed may work now. */
 export type Wake = { readonly type: 'wake' };
 /** Peers report that this node was removed. The loop dials rarely until a peer accepts the node again. */
 export type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
-/** Save what is unsaved now: the node stops. */
+/** Save the changed rows of the address book now, because the node stops or changes groves. */
 export type BookFlush = { readonly type: 'book.flush' };
 /** A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended. */
 export type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
@@ -129,7 +128,7 @@ export type MembersSought = { readonly type: 'members.sought' };
 export type DialLoopToSupervisor = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
 // Address → attempt.
-/** The handshake is done and showed the right fingerprint. The link belongs to whoever takes the attempt's output. */
+/** The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the link. */
 export type AddressConnected = {
   readonly type: 'address.connected';
   readonly linkId: string;
@@ -143,6 +142,6 @@ export type AddressToAttempt = AddressConnected | AddressFailed;
 
 /** The input of the actor that dials one address. Stopping the actor cancels the dial. */
 export interface DialAddressInput extends DialTarget {
-  /** Id of the attempt it belongs to. */
+  /** Id of the attempt that this dial belongs to. */
   readonly attempt: string;
 }

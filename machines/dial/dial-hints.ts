@@ -55,7 +55,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     rows.set(fingerprint, { ...row, addresses: known });
     fresh.add(fingerprint);
   }
-  // A sender that has used up its hints is still heard about itself.
+  // A sender's entry about itself is read even after the sender has used up its allowance of hints.
   const read = entries
     .slice(0, peersEntriesMax)
     .filter(({ fingerprint }) => addressesLeft > 0 || fingerprint === from);
@@ -78,7 +78,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     if (rests) effects.push({ do: 'stop-waiting', fingerprint });
   }
   const book = recordWith(context.book, rows);
-  // Most hints come to nodes that miss nobody.
+  // Most hints reach nodes that have enough links, and so cause no dial.
   if (fresh.size > 0 && missesLinks({ ...context, book }))
     effects.push({ do: 'want', fingerprints: [...fresh] });
   const changed = [...rows.keys()].filter((name) => book[name]?.addresses !== context.book[name]?.addresses);
@@ -87,7 +87,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     isNews(context, { fingerprint, from, misses }, book[fingerprint]),
   );
   const remembered = changed.length === 0 ? nothing : remember(context, changed);
-  // The name of a hub may be the only way back for a node that loses power now.
+  // Save a hub's host name at once: after a power loss it may be the node's only way to reach the grove.
   const hasNewName =
     hasAnswered(book[from]) &&
     judged.accepted.some(({ addresses }) => addresses.some((address) => isNamed({ address })));
@@ -133,7 +133,7 @@ function isNews(
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // The source of a link is told only once the member has named it.
+  // A link's source address is passed on only after the member has named that address as its own.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

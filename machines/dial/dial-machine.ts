@@ -232,7 +232,7 @@ export const dialMachine = base
               savingTraffic: { always: looksAgainAfter('savingTraffic') },
               // No address of an unlinked member is known.
               withoutAddresses: { always: looksAgainAfter('withoutAddresses') },
-              // A member is worth a dial, but nothing has happened that calls for one before the next round.
+              // A member is worth dialling, but no event calls for a dial before the next round.
               awaitingRound: { always: looksAgainAfter('awaitingRound') },
             },
           },

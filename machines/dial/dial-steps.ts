@@ -98,7 +98,7 @@ export { saveBook } from './dial-context.ts';
 export { hintsHeard } from './dial-hints.ts';
 
 // g[impl dial.round]
-/** A round: budgets are refilled, links that lasted count as steady, then whoever is due is dialled. */
+/** A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due. */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceTelling + 1;
   const counted = countRound(context);
@@ -127,7 +127,7 @@ export function haveRound(context: DialContext): DialStep {
 }
 
 // g[impl dial.allowance] g[impl dial.cut-off]
-/** The counters that tell time in rounds. A node that is cut off may fail more often, unless its line is metered. */
+/** Advances the round counters. A node that is cut off refills its allowance of failed dials faster, unless its line is metered. */
 function countRound(context: DialContext) {
   const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
   const next = { ...context, roundsUnheard };
@@ -148,16 +148,16 @@ function roundsToNextTrade(context: DialContext): number {
 }
 
 // g[impl dial.trade]
-/** The node has a way to the leader, so the trade that was to look for one is not needed. */
+/** A report of the leader has arrived, so the node stops trading links in search of a path to the leader. */
 export function leaderHeard(context: DialContext): DialStep {
   const roundsToTrade = isSearching(context) ? roundsBetweenTrades : context.roundsToTrade;
   return { changes: { roundsUnheard: 0, isInDoubt: false, roundsToTrade }, effects: [] };
 }
 
-/** Between rounds: dials some, or whoever waits, as far as links are missing. */
+/** Between rounds, if links are missing: dials the given members, or with null any members that are due. */
 export function dialWanted(context: DialContext, fingerprints: readonly string[] | null): DialStep {
   const plan = planDials(context, fingerprints);
-  // A plan for some members says nothing about the others that wait.
+  // A plan for only some members must not clear `more`: other members may still wait for a dial.
   return carryOut(context, { ...plan, more: plan.more || (fingerprints !== null && context.more) });
 }
 
@@ -258,8 +258,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 
 // g[impl hint.routine]
 /**
- * In a large grove most new links lead to members that this node never met. Its peers do not need each of these addresses
- * at once, unless the member may have moved or links are missing. A hub would tell all its members of each other.
+ * Whether peers need not be told of a new link at once. That holds in a large grove, where most new links lead to members never met before,
+ * unless the member may have moved or links are missing. Otherwise a hub would tell all its members of each other.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -327,8 +327,8 @@ function redial(context: DialContext, { fingerprint, error }: LinkDown, row: Boo
 
 // g[impl dial.told]
 /**
- * Saves the rows at once, because they may be the node's only way to its grove. A running dial starts again, since
- * one of dead addresses takes its full time-out.
+ * Saves the rows at once, because they may be the node's only way to its grove. Restarts a running dial, which would take its full time-out
+ * if the old addresses are dead.
  */
 export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold, 'rows'>): DialStep {
   const told = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
@@ -434,7 +434,7 @@ function followMembers(context: DialContext, event: MembershipChanged, gone: rea
   );
 }
 
-/** The rows there are already that learn a configured address from others. */
+/** Adds the configured addresses of `rows` to the book's existing rows, and returns only the rows that changed. */
 function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
   const merged: Record<string, BookRow> = {};
   for (const { fingerprint, addresses } of rows) {
@@ -451,7 +451,7 @@ function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
 }
 
 // g[impl dial.wake]
-/** What failed before may work now: every rest ends, and back-off starts anew. */
+/** Ends and resets every back-off, because addresses that failed before may work now. */
 export function wake(context: DialContext): DialStep {
   const effects: DialEffect[] = [];
   const rows = Object.entries(context.book).map(([fingerprint, row]): [string, BookRow] => {
@@ -479,7 +479,7 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
       );
 }
 
-/** Puts a plan into effect: rows of those dialled change, links to be given up are reported. */
+/** Carries out a plan: starts its dials, marks their rows as `dialling`, and asks the links actor to retire surplus links. */
 function carryOut(context: DialContext, plan: DialPlan): DialStep {
   const dialled = plan.dials.map(({ fingerprint, trading }): [string, BookRow] => [
     fingerprint,
@@ -499,7 +499,7 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
 }
 
 /**
- * A dial failed: at so many `addresses`, or with 0 because the peer refused the link after the handshake. A peer with an
+ * Records a failed dial. `addresses` counts the failed addresses, and is 0 if the peer refused the link after the handshake. A peer with an
  * inbound link needs no back-off.
  */
 function failed(
@@ -544,7 +544,7 @@ function restMaxOf(context: DialContext, fingerprint: string): number {
 }
 
 // g[impl dial.spread]
-/** The time over which the members of a hub spread their dials; 0 where they are too few to overrun it. */
+/** The time over which the members of a hub spread their dials; 0 if the grove is too small to overload the hub. */
 function spreadMsOf(context: DialContext, row: BookRow | undefined): number {
   const { members, linked } = context;
   const isHub = hasAnswered(row) && Object.keys(linked).length < lastReachedMax;

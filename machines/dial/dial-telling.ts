@@ -34,7 +34,7 @@ export function tellLater({ untold }: DialContext, more: Untold): DialStep {
 }
 
 // g[impl hint.links]
-/** Has the peers told when the node has come to have too few links, or enough. */
+/** Schedules a `peers` message when the link count to report differs from the one last sent. */
 export function tellLinks(context: DialContext): DialStep {
   return context.untold === null && linksToTell(context) !== context.linksTold
     ? tellLater(context, newsOf())

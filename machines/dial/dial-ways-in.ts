@@ -1,4 +1,7 @@
-/** The dial loop's steps for its ways in: it notes them, and asks at them. `src/protocol/dialling/ways-in.ts` has the idea. */
+/**
+ * The dial loop's steps for ways in: old addresses at which a node that is cut off asks for the current payload.
+ * `src/protocol/dialling/ways-in.ts` explains the idea.
+ */
 import {
   addConfigured,
   type Book,

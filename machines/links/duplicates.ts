@@ -55,7 +55,7 @@ export function judgeBoots(context: LinkFacts, { fingerprint, boot, at }: PeerGr
 }
 
 // g[impl gossip.clone]
-/** Two processes use one key: told once, and again when they meet anew after a while. */
+/** Records that two processes use one key. Operators get another event only after `identityConflictMs` without a conflict. */
 export function noteConflict(
   context: LinkFacts,
   { fingerprint, at }: Pick<PeerCloned, 'fingerprint' | 'at'>,
@@ -69,7 +69,7 @@ export function noteConflict(
   };
 }
 
-/** Whether two processes with this key met lately. */
+/** Whether two processes were seen using this key within the last `identityConflictMs`. */
 function isCloned({ conflicts }: LinkFacts, fingerprint: string, at: string): boolean {
   const met = parseTimestamp(conflicts[fingerprint] ?? '');
   return met !== null && (parseTimestamp(at) ?? 0) - met < identityConflictMs;

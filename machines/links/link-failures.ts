@@ -50,7 +50,7 @@ export function linksFailTooOften({ linkFailures }: LinkFacts, fingerprint: stri
 }
 
 // g[impl membership.link-failures]
-/** A link to a peer whose links failed again and again. */
+/** Rejects a link to a peer whose links have failed too often. */
 export function turnAwayFailing(
   _context: LinkFacts,
   { type, linkId, fingerprint }: LinkAccepted | LinkDialled,

@@ -38,7 +38,7 @@ import {
 import type { NodeChanged } from './links-events.ts';
 import { endOf } from './subscribers.ts';
 
-/** Another link: greet the peer on it. While joining, with what the invite says instead of a standing. */
+/** Records a new link and starts its peer actor. A joining node takes the grove's id and the leader from the invite. */
 export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled): LinkStep {
   const { linkId, fingerprint, address } = event;
   const direction = event.type === 'link.accepted' ? ('inbound' as const) : ('outbound' as const);
@@ -112,12 +112,12 @@ function claimOf({ seq, line }: PeerGreeted): Pick<Version, 'seq' | 'line'> {
   return line === undefined ? { seq } : { seq, line };
 }
 
-/** A member of the grove or, on a removed node, a peer that the node goes on asking. Other peers are former members. */
+/** Whether the peer is a member or, on a removed node, one of the members that it still dials. Other peers are former members. */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
 }
 
-/** What follows a greeting between members: others hear of it, the peer hears our addresses. */
+/** After a member's greeting: tells operators, the dial loop and the publisher, and sends the known addresses to the peer. */
 export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   const { linkId, fingerprint, at } = event;
   const record = context.links[linkId];
@@ -143,7 +143,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // Members greet a removed node too. If this one lists the node again, its payload comes next and withdraws every voice.
+  // A greeting withdraws the peer's report of this node's removal, unless the peer is ahead: members greet a removed node too. If the
+  // peer's newer payload lists this node again, that payload clears all such reports.
   if (record.ahead !== undefined || !context.revocationVoices.includes(fingerprint))
     return { changes: {}, effects };
   const revocationVoices = context.revocationVoices.filter((voice) => voice !== fingerprint);
@@ -170,9 +171,7 @@ function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): L
 const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
-/**
- * Members that followed other terms may be at a higher number than the leader, whose next payload is to be above it.
- */
+/** Republishes above the version of a member that followed other terms and so has a higher `seq` than the leader. */
 function goOnAbove(
   { input, standing }: LinkFacts,
   claimed: Pick<Version, 'seq' | 'line'>,
@@ -181,7 +180,7 @@ function goOnAbove(
   const { seq } = claimed;
   if (standing === null || seq <= standing.version.seq || seq - standing.version.seq > seqJumpMax) return [];
   if (isLater({ hash: '', ...claimed }, standing.version)) return [];
-  // A member that makes numbers up must not have the leader publish each time it greets.
+  // Rate limit: a member that claims false versions must not make the leader publish at every greeting.
   const ageMs = (parseTimestamp(at) ?? 0) - (parseTimestamp(standing.createdAt) ?? 0);
   if (ageMs < goOnAboveMs) return [];
   const event: Publish = {
@@ -227,7 +226,7 @@ export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHin
 }
 
 // g[impl dial.metered]
-/** The tree keeps a link that carries payloads. A metered node closes it all the same. */
+/** Offers a surplus link to the tree, which keeps it if it carries payloads. A metered node closes the link in any case. */
 export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkRetire): LinkStep {
   if (input.metered) {
     const event = { type: 'peer.close' as const, code: closeCodes.ok, reason: 'this node keeps one link' };
@@ -284,8 +283,8 @@ export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
 }
 
 /**
- * Ends that call for no redial at once: both sides agreed, or there is another link. Without one the link that was kept
- * leads to another process with our key, and the peer learns that when we come back.
+ * Whether a closed link needs no immediate redial: it closed with `ok`, or as the duplicate of another link. If the peer closed a duplicate
+ * and this node has no other link to it, the peer kept a link to a clone of this node. A redial lets it detect the clone.
  */
 function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['links']): boolean {
   if (by === 'transport') return false;
@@ -306,7 +305,7 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, standing, input } = context;
-  // A node that takes a grove that was handed to it goes on: its grant has the best rank, or was taken back and so loses.
+  // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn and loses anyway.
   const takesHandedOver = publishes && standing?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const voices = context.revocationVoices.filter((voice) => voice !== event.fingerprint);
@@ -333,7 +332,7 @@ export function forgetVoices(
   { revocationVoices, standing, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
-  // This actor has just started, with the voices that were stored for this payload.
+  // A links actor that has just started keeps the reports of removal that were stored with the current payload.
   const isStarting = standing === null && join === null && !publishes;
   if (isStarting || revocationVoices.length === 0 || node.revoked || node.standing === standing)
     return nothing;
@@ -343,7 +342,7 @@ export function forgetVoices(
   };
 }
 
-/** The dial loop's word passes through this actor, so that it reaches the publisher after the greeting of the last member. */
+/** `members.sought` passes through the links actor, so that it reaches the publisher after the greeting of the last member. */
 export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
   return { changes: {}, effects: [{ do: 'publisher', event }] };
 }

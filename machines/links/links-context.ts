@@ -19,13 +19,13 @@ export interface LinkRecord {
   readonly order: number;
   /** The peer's boot number, once it said hello. */
   readonly boot: string | null;
-  /** When it said hello, RFC 3339 UTC. */
+  /** When the peer's first hello arrived, RFC 3339 UTC. */
   readonly greetedAt: string | null;
-  /** The payload that its greeting claimed, if that was later than this node's. */
+  /** The version that the peer's greeting claimed, if it was later than this node's. */
   readonly ahead?: Pick<Version, 'seq' | 'line'>;
   /** Of a former member: the payload that removed it, if this node has that payload. */
   readonly removal?: Version;
-  /** Its greeting said that it may have lost a payload in a crash. */
+  /** The peer's greeting said that the peer may have lost a payload in a crash. */
   readonly recovering?: boolean;
   /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */
   readonly retiring: boolean;
@@ -49,11 +49,11 @@ export interface LinkMemory {
   readonly linksMade: number;
   /** The last boot numbers of each fingerprint, oldest first. */
   readonly boots: { readonly [fingerprint: string]: readonly string[] };
-  /** Fingerprints that two processes use, and when they last met, RFC 3339 UTC. */
+  /** Fingerprints that two processes use, and when each conflict was last seen, RFC 3339 UTC. */
   readonly conflicts: { readonly [fingerprint: string]: string };
-  /** Fingerprints that closed a link saying that we are no member any more. */
+  /** The peers that closed a link with the report that this node was removed. */
   readonly revocationVoices: readonly string[];
-  /** What peers are told about addresses. */
+  /** The addresses that each newly linked peer is sent. */
   readonly peerEntries: readonly PeerEntry[];
   /** The peers of links that failed within the window, once for each failure. */
   readonly linkFailures: readonly string[];
@@ -157,8 +157,8 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 // g[impl removal.no-take-over]
 /**
- * The members whose word of this node's removal still counts under its next payload. A payload of another leader, or of a new line, lists
- * the node anew. A leader's own next version proves nothing, and drops only the word of members that it removes.
+ * The members whose report of this node's removal still counts under the next payload. A payload of another leader, or of a new line, lists
+ * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
  */
 export function voicesAfter(
   { revocationVoices, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,

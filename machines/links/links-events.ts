@@ -2,7 +2,7 @@
 import type { GroveEvent } from '../grove-events.ts';
 import type { LinkMemory, LinkStep, NodeFacts } from './links-context.ts';
 
-/** The actors that keep something for each link, and the endpoint, which enforces the trust gate. */
+/** The actors that keep state for each link, and the endpoint, which enforces the trust gate. */
 export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLoop', 'publisher'] as const;
 export type Subscriber = (typeof subscribers)[number];
 
@@ -10,11 +10,11 @@ export type Subscriber = (typeof subscribers)[number];
 /** The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of members. */
 export type NodeChanged = {
   readonly type: 'node.changed';
-  /** With the stored voices when the node returns to a grove, because the links actor forgot them when the node left. */
+  /** Includes the stored `revocationVoices` when the node returns to a grove, because the links actor cleared them on leaving. */
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationVoices'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };
-/** This actor has just started: tell it of the open links. */
+/** The subscriber has just started, and needs to be told of the open links. */
 export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
 /** The links in the table were those of a links actor that failed: close them. */
 export type LinksInherit = { readonly type: 'links.inherit' };

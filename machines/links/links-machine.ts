@@ -64,7 +64,7 @@ const base = setup({
     changesListing: ({ context, event }) => nodeIn(event).revoked !== context.revoked,
     changesMembers: ({ context, event }) =>
       !context.revoked && expectType(event, 'node.changed').membersRemoved !== undefined,
-    /** As after nearly every publish. */
+    /** The fast path after nearly every publish: the membership is unchanged, and no peer has reported this node's removal. */
     concernsNoLink: ({ context: { revoked, revocationVoices }, event }) => {
       const { node, membersRemoved } = expectType(event, 'node.changed');
       const isAsBefore = node.standing !== null && node.revoked === revoked && membersRemoved === undefined;

@@ -1,4 +1,4 @@
-/** What the subscribers of the links actor are told of a link, and what a new subscriber is told of the open links. */
+/** The events that tell the links actor's subscribers of a greeted or closed link, and a new subscriber of the open links. */
 
 import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
 import {
@@ -51,7 +51,7 @@ function toEnrolments({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
   return { do: 'enrolments', event: { type: 'link.ready', linkId } };
 }
 
-/** Each link is greeted anew, and its peer actor tells what the peer said last. */
+/** For a restarted tree: reports each link as opened, and has its peer actor repeat the peer's last hello. */
 function linksAgain({ links }: LinkFacts): LinkEffect[] {
   return Object.values(links).flatMap(({ linkId, fingerprint }): LinkEffect[] => [
     { do: 'tree', event: { type: 'link.opened', linkId, fingerprint, isKnown: false } },

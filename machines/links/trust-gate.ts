@@ -1,11 +1,11 @@
-/** Who may open a link in each state of the links actor, and which open links close when that changes. */
+/** Which nodes may open a link in each state of the links actor, and which open links close when the state changes. */
 
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import type { Standing, TrustSet } from '../events.ts';
 import { type LinkEffect, type LinkFacts, type LinkStep, nothing, toLinks } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 
-/** Who may open links. Where leaders change, whoever was removed may have been removed by a thief. */
+/** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
 export function trustOf({ members, version, succession }: Standing): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
   return succession === undefined ? trust : { ...trust, admitsFormer: true };

@@ -15,7 +15,7 @@ export interface PeerInput {
   /** Null while joining a grove whose id is not known yet. */
   readonly groveId: string | null;
   readonly leaderFingerprint: string;
-  /** The link is to bring the payload that makes this node a member. */
+  /** This node is joining, and waits on this link for the payload that makes it a member. */
   readonly joins: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface PeerContext extends PeerInput {
   /** The peer's last hello; null before the greeting. */
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
-  /** The link closes in a moment. The first order counts: a second timer of the same id would outlive the actor. */
+  /** The link closes in a moment. Further `peer.retire` events are ignored: a second timer of the same id would outlive the actor. */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };
   readonly end: (LinkEnd & { readonly at: string | null }) | null;
@@ -37,7 +37,7 @@ export type PeerEffect =
   | { readonly do: 'applier'; readonly event: PeerToApplier }
   | { readonly do: 'retire'; readonly code: number; readonly reason: string };
 
-/** What one event leads to: changes of the context, and effects in order. */
+/** The result of one event: changes of the context, and effects in order. */
 export interface PeerStep {
   readonly changes: Partial<PeerContext>;
   readonly effects: readonly PeerEffect[];

@@ -22,7 +22,7 @@ export type CandidateOutcome =
   /** A payload that was refused before. */
   | { readonly kind: 'ignored' }
   | { readonly kind: 'parked'; readonly version: Version; readonly why: 'created_in_future' | 'seq_jump' }
-  /** Genuine, but it does not make a joining node a member. */
+  /** The payload is correctly signed, but does not make a joining node a member. */
   | { readonly kind: 'unfit'; readonly why: 'not-listed' | 'below-floor'; readonly detail: string }
   | { readonly kind: 'refused'; readonly reason: AbortReason; readonly detail: string };
 
@@ -34,7 +34,7 @@ export interface LinkEnd {
 }
 
 // Wire → peer. Messages of the wire protocol are events without conversion.
-/** A peer's greeting, or its announcement of what it holds now. */
+/** A peer's greeting, or a later announcement of its current payload. */
 export type HelloEvent = HelloMessage & { /** When it came, RFC 3339 UTC. */ readonly at: string };
 /** A payload the peer sent, not yet verified. */
 export type VersionEvent = VersionMessage;
@@ -44,9 +44,9 @@ export type PeersEvent = PeersMessage;
 export type AbortEvent = AbortMessage;
 /** A line the protocol does not allow; the wire is closing. */
 export type WireMalformed = { readonly type: 'wire.malformed'; readonly detail: string };
-/** The link is over. */
+/** The link has closed. */
 export type WireClosed = { readonly type: 'wire.closed' /** RFC 3339 UTC. */; readonly at: string } & LinkEnd;
-/** The peer sent a patch of a payload that is not at hand. */
+/** The peer sent a patch whose base payload this node does not have. */
 export type PatchUnreadable = { readonly type: 'patch.unreadable' };
 export type WireToPeer =
   | HelloEvent
@@ -58,12 +58,12 @@ export type WireToPeer =
   | WireClosed;
 
 // Tree → wire. A payload is named by its hash: the wire sends the line that was made once for it.
-/** Send the line of this payload; `base`: its patch of that one. */
+/** Send this payload: whole if `base` is null, otherwise as a patch of the payload with the hash `base`. */
 export type SendVersion = { readonly type: 'version'; readonly base: string | null } & Version;
 export type TreeToWire = HelloMessage | SendVersion;
 
 // Peer → wire.
-/** Finish what is queued, then close. */
+/** Send the queued lines, then close the link. */
 export type WireClose = { readonly type: 'wire.close'; readonly code: number; readonly reason: string };
 /** The wire also takes the tree's messages and the reports. */
 export type PeerToWire =
@@ -100,9 +100,9 @@ export type PeerGreeted = {
   readonly linkId: string;
   readonly fingerprint: string;
   readonly boot: string;
-  /** Of the payload the peer holds. */
+  /** The `seq` of the peer's current payload. */
   readonly seq: number;
-  /** The terms that it belongs to, as in `Version`. */
+  /** The terms that the peer's payload belongs to, as in `Version`. */
   readonly line?: string;
   /** The peer may have lost a newer payload in a crash. */
   readonly recovering?: boolean;
@@ -111,7 +111,7 @@ export type PeerGreeted = {
 };
 /** The peer that a joining node asked has sent a payload. */
 export type PeerAnswered = { readonly type: 'peer.answered'; readonly linkId: string };
-/** Whoever is there proved our own key, and is another process. */
+/** The peer is a clone: another process that has this node's key. */
 export type PeerCloned = {
   readonly type: 'peer.cloned';
   readonly linkId: string;
@@ -143,7 +143,7 @@ export type Candidate = {
   readonly type: 'candidate';
   readonly linkId: string;
   readonly fingerprint: string;
-  /** The process that brought it, by the boot number of its hello. */
+  /** The boot number in the sender's hello, which identifies the sender's process. */
   readonly boot: string | null;
   readonly message: VersionMessage;
 };
@@ -158,7 +158,7 @@ export type PeerToTree = LinkHeard | Extract<TreeEvent, { type: 'patch.unreadabl
 export type TreeToPeer = PeerClose;
 
 // Links → peer.
-/** Send this over the link. */
+/** Send the message over the link. */
 export type PeerSay = { readonly type: 'peer.say'; readonly message: TreeToWire | PeersMessage };
 /** How the payload this link brought was judged. */
 export type CandidateJudged = { readonly type: 'candidate.judged'; readonly linkId: string } & {
@@ -166,7 +166,7 @@ export type CandidateJudged = { readonly type: 'candidate.judged'; readonly link
 };
 /** Close this link after a moment, because the other link to the peer stays. */
 export type PeerRetire = { readonly type: 'peer.retire'; readonly code: number; readonly reason: string };
-/** The peer is no member any more: close with the number that removes it. */
+/** The peer was removed: close the link, and name the version that removed the peer. */
 export type PeerRevoke = { readonly type: 'peer.revoke'; readonly version: Version };
 /** Tell a subscriber of the links what the peer's last hello says. Default: the tree. */
 export type PeerIntroduce = { readonly type: 'peer.introduce'; readonly to?: 'reports' };

@@ -25,7 +25,7 @@ import type {
   WireClosed,
 } from './peer-events.ts';
 
-/** Judges a hello by what this node expects, and by what the peer said before. */
+/** Checks a hello against this node's grove, leader and protocol version, and against the peer's previous hello. */
 export function judgeTheirHello(context: PeerContext, hello: HelloMessage): HelloVerdict {
   const { ownFingerprint, fingerprint, leaderFingerprint, hello: earlier } = context;
   const groveId = context.groveId ?? groveOf(earlier);
@@ -119,14 +119,14 @@ export function submitCandidate(context: PeerContext, message: VersionEvent): Pe
 }
 
 // g[impl gossip.advice]
-/** What became of the payload this link brought: one that is dated in the future is answered, and the link stays. */
+/** Tells the peer if its payload was parked for a date in the future. The link stays open. */
 export function hearVerdict(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
   if (outcome.kind !== 'parked' || outcome.why !== 'created_in_future') return nothing;
   const reason = { other: 'created_in_future' };
   return { changes: {}, effects: [{ do: 'say', event: { type: 'abort', reason } }] };
 }
 
-/** What we were sent is refused for good: the peer is told, and the link ends. */
+/** The peer's payload was refused: sends an `abort` with the reason, and closes the link. */
 export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
   return outcome.kind === 'refused' ? abort(outcome.reason, outcome.detail) : nothing;
 }

@@ -28,7 +28,7 @@ const silentKinds: readonly string[] = [
   'invalid_address',
   'unknown_name',
 ];
-/** Failures that pass by themselves. */
+/** Temporary failures: a later join may succeed. */
 const busyKinds: readonly string[] = ['busy', 'shutting_down'];
 
 // g[impl membership.join-failures]
@@ -93,7 +93,7 @@ export function failureOfDial({ address, kind, code, detail }: AddressFailure): 
   return { address, kind: code === null ? kind : closeCodeName(code), detail };
 }
 
-/** The node behind an address took the link, and the link ended. */
+/** The failure of an address whose node accepted the link, which then closed. */
 export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
   const { aborted, by, code } = event;
   const detail = endText(event);

@@ -32,12 +32,12 @@ export interface SupervisorInput {
   readonly ownFingerprint: string;
   /** The process's boot number, decimal digits below 2^53. */
   readonly boot: string;
-  /** What the store holds; null outside a grove. */
+  /** The standing of the stored payload; null outside a grove. */
   readonly standing: Standing | null;
   readonly revoked: boolean;
   /** Of a node that was removed from a grove whose leader can change: the members of the last payload that listed it. */
   readonly companions?: readonly string[];
-  /** The members that had said that this node was removed, when it stopped. */
+  /** The members that had reported this node's removal before the node last stopped. */
   readonly revocationVoices?: readonly string[];
   /** The address book as it was saved. */
   readonly book: readonly SavedRow[];
@@ -47,7 +47,7 @@ export interface SupervisorInput {
   readonly refused: readonly RefusedHash[];
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
-  /** For the dial loop's generator. */
+  /** Seeds the dial loop's random generator. */
   readonly seed: string;
   /** Now, RFC 3339 UTC. */
   readonly at: string;
@@ -61,7 +61,7 @@ export interface SupervisorInput {
   readonly mayFillUp?: boolean;
   /** The process before this one crashed. */
   readonly wasInterrupted?: boolean;
-  /** Default: the protocol's. */
+  /** Default: the protocol's limits. */
   readonly limits?: PayloadLimits;
 }
 
@@ -70,7 +70,7 @@ export interface Departure {
   readonly actor: RequestActor;
 }
 
-/** One grove takes the place of another, which the store keeps until then. */
+/** A change of groves in progress. The store keeps the old grove until the next one replaces it. */
 export interface GroveChange {
   readonly next: JoinRequest | Found;
   /** Why the next grove was not reached. The operator hears it when the node is back in the kept grove. */
@@ -80,7 +80,7 @@ export interface GroveChange {
 /** The fields of `LinkMemory` are the supervisor's copy as a subscriber. A new links actor begins with it. */
 export interface SupervisorContext extends NodeFacts, LinkMemory {
   readonly input: SupervisorInput;
-  /** What the dial loop last saved of each member. */
+  /** The last address-book row that the dial loop saved for each member. */
   readonly book: readonly SavedRow[];
   /** The request that a departure answers. */
   readonly leaving: Departure | null;
@@ -91,7 +91,7 @@ export interface SupervisorContext extends NodeFacts, LinkMemory {
   readonly accepting: string | null;
   /** Requests about apps handed to the actuator and not answered. */
   readonly appRequests: readonly string[];
-  /** Why nothing can be written; null while all is well. */
+  /** Why the store cannot be written; null while writes succeed. */
   readonly degraded: string | null;
   /** Child failures within the window. */
   readonly restarts: number;
@@ -153,7 +153,7 @@ export type SupervisorEffect =
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
   | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
-  /** A failure of a child, or of a link to the given peer. */
+  /** Starts the timer after which a failure no longer counts: of a child, or of a link to the given peer. */
   | { readonly do: 'forgive-later'; readonly fingerprint?: string }
   | { readonly do: 'emit'; readonly event: SupervisorEmitted };
 

@@ -46,7 +46,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
     );
   // The dial loop knows the members only now, so it has not heard of the link of the join.
   const up: SupervisorEffect[] = [{ do: 'tell-links' }, ...connected, subscribe('dialLoop')];
-  // What the invite names stays worth dialling.
+  // Keep the invite's addresses in the address book for later dials.
   const rows = configuredRows(join.targets);
   const known: SupervisorEffect = {
     do: 'dialLoop',
@@ -59,7 +59,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
   };
 }
 
-/** Every address has failed, or the time is over. A disk that takes no payload is the likelier cause. */
+/** Every address has failed, or the join timed out. If the store cannot be written, reports that as the likelier cause. */
 export function failJoin(context: SupervisorContext, refusal: Refusal): SupervisorStep {
   const { degraded } = context;
   if (degraded === null) return giveUpJoin(context, refusal);

@@ -1,4 +1,4 @@
-/** The supervisor and the network: what it hears from the links actor, whom it lets the dial loop dial, and the address book. */
+/** The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the address book. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, revocationVoicesMin } from '../../src/protocol/index.ts';
 import type { BookSave, MembershipChanged } from '../dial/dial-events.ts';
@@ -7,7 +7,7 @@ import { membersToDial } from '../links/links-context.ts';
 import type { LinksChanged } from '../links/links-events.ts';
 import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supervisor-context.ts';
 
-/** Updates the copy of what the links actor knows, and passes its events on to operators. */
+/** Updates the supervisor's copy of the links actor's state, and passes that actor's events on to operators. */
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;
   const isRunning = join != null && join.requestId === context.join?.requestId;
@@ -61,7 +61,7 @@ export function askCompanions({ companions }: SupervisorContext): SupervisorStep
   };
 }
 
-/** Nobody is dialled any more. */
+/** Stops all dialling by giving the dial loop an empty member list. */
 export function restDialling(_context: SupervisorContext): SupervisorStep {
   return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'membership.changed', members: [] } }] };
 }
@@ -76,7 +76,7 @@ export function dialLeader(context: SupervisorContext): SupervisorStep {
   return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'membership.changed', members } }] };
 }
 
-/** Whom the dial loop may dial, and whether it needs the many links of a leader. */
+/** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
 export function membershipOf({ members, role }: Standing): MembershipChanged {
   const event = { type: 'membership.changed' as const, members };
   return role === 'leader' ? { ...event, leads: true } : event;
@@ -92,7 +92,7 @@ export function restApplier({ standing }: SupervisorContext): SupervisorStep {
   return { changes: {}, effects: [lost, { do: 'applier', event: { type: 'standing.changed', standing } }] };
 }
 
-/** Rows go to the disk, and the latest of each member is kept at hand. */
+/** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */
 export function saveBook({ book, standing, companions }: SupervisorContext, event: BookSave): SupervisorStep {
   const saved = new Set(event.rows.map(({ fingerprint }) => fingerprint));
   const others = book.filter(({ fingerprint }) => !saved.has(fingerprint));

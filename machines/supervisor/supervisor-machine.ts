@@ -30,7 +30,7 @@ import * as trials from './supervisor-trial.ts';
 const newPayload = ['payload.applied', 'payload.published'] as const;
 const decide = '#supervisor.deciding';
 
-/** What a node handles as long as it has a grove, also after its removal. */
+/** The transitions of every state in which the node has a grove, also after its removal. */
 const inGrove = {
   // g[impl terms.replaced] g[impl membership.return]
   'payload.applied': [
@@ -45,7 +45,7 @@ const publisherFails = {
   'xstate.error.actor.publisher': { guard: 'mayRestart', target: decide, actions: 'dropPublisher' },
 } as const;
 
-/** A node that ends replaces no actor and changes no app. */
+/** A stopping or failed node replaces no actor and refuses requests about apps. */
 const ending = { 'xstate.error.actor.*': {}, 'app.request': { actions: 'refuseApp' } } as const;
 
 export const supervisorMachine = base
@@ -86,7 +86,7 @@ export const supervisorMachine = base
         if (!takeOvers.isNext(context.standing, context.input.ownFingerprint)) return;
         enqueue.raise({ type: 'take-over.due' }, { delay: 'takeOverRetry' });
       }),
-      // Behind what the dial loop says to the flush in our mailbox: a final state would drop it.
+      // Queues `book.flushed` behind the dial loop's `book.save`, which would be dropped if the supervisor stopped first.
       awaitFlushed: base.sendTo(({ self }) => self, { type: 'book.flushed' }),
       flushBook: take(() => ({ changes: {}, effects: [{ do: 'dialLoop', event: { type: 'book.flush' } }] })),
 
@@ -299,7 +299,7 @@ export const supervisorMachine = base
               leave: { actions: 'refuseForNow' },
               'request.withdraw': { actions: 'passWithdrawal' },
               'payload.published': { target: decide, actions: 'followPublished' },
-              // While it listened, the node may have received a payload of a term that it had begun before a restore.
+              // While waiting for members, the node may have received a payload of a term that it had begun before a restore.
               'publish.unchanged': { target: decide, actions: 'settleUnchanged' },
               'publish.refused': { guard: 'endsTakeOver', target: decide, actions: 'settleRefused' },
               'links.changed': {

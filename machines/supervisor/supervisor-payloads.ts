@@ -34,7 +34,7 @@ import { boundedBook, membershipOf } from './supervisor-links.ts';
 
 const tellLinks: SupervisorEffect = { do: 'tell-links' };
 
-/** The payload waits for a disk that takes it. */
+/** Tells operators of a received payload that could not be stored yet. */
 export function reportReceived(
   _context: SupervisorContext,
   { fingerprint, seq }: PayloadReceived,
@@ -46,7 +46,7 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
   return { do: 'emit', event: { type: 'grove.payload-received', peer_fp, seq } };
 }
 
-/** A payload is in force: links, trust, dial loop and applier follow it. */
+/** Takes a stored payload from a peer into the context, and updates the tree, the links actor, the dial loop and the publisher. */
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { standing, revokesUs } = event;
   // g[impl terms.removed]
@@ -64,7 +64,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   }
   // A leader that took its payload back from a member publishes on top of it.
   const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
-  // The links actor forgets the voices too, but the next state depends on them now.
+  // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose its next state.
   return {
     changes: { revocationVoices: voicesAfter(context, standing), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -77,12 +77,12 @@ export function reportTaken(context: SupervisorContext, event: PayloadApplied): 
   return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
 }
 
-/** Whom a node that is removed goes on asking for a newer payload. */
+/** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
 function companionsOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
   return revoked ? companions : (standing?.members ?? []);
 }
 
-/** The leader's own next payload: stored, so the links may have it. */
+/** Takes the leader's own new payload into the context. The payload is already stored, so it may be sent to peers. */
 // g[impl leader.send-first]
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { standing, actor } = event;
@@ -105,7 +105,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
   };
 }
 
-/** What the tree hears of the leader's own payload. */
+/** The event that makes the tree broadcast the leader's own payload. */
 export function verifiedOfPublished(
   { input }: SupervisorContext,
   { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
@@ -158,7 +158,7 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 }
 
 // g[impl removal.sent-nothing-else]
-/** After a missed version, a payload without a member may be younger than its removal, and have later values. */
+/** Only the very next version is sent to a removed member: after a gap, the payload may have values set after the removal. */
 function followsDirectly({ standing }: SupervisorContext, event: PayloadApplied | PayloadPublished): boolean {
   return event.setAside === undefined && standing?.version.seq === event.standing.version.seq - 1;
 }
@@ -292,7 +292,7 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
   return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
 }
 
-/** What a request that leads to the payload in force is answered with. */
+/** The answer to a request that succeeded: grove, version, leader and member count of the current payload. */
 function heldValue({ standing }: SupervisorContext): Membership & MemberCount {
   return {
     grove_id: standing?.groveId ?? '',

@@ -87,7 +87,7 @@ export function noteLeaving(
 }
 
 // g[impl membership.leave]
-/** The node has left: it forgets the grove and keeps the floor in the store. */
+/** The node has left and forgets the grove. The store keeps the highest version (the floor) as rollback protection. */
 export function settleLeft(context: SupervisorContext): SupervisorStep {
   const { leaving, standing } = context;
   const effects: SupervisorEffect[] = [
@@ -139,7 +139,7 @@ export function refuseRequest(
 
 export type Unfitting = keyof typeof refusals;
 
-/** Why each state refuses the requests that its chart does not take: `found` and `join`, and all others. */
+/** Each state's refusal of the requests that it does not handle: `toEnter` for `found` and `join`, `others` for the rest. */
 export const unfitting = [
   { state: 'outside', toEnter: 'busy', others: 'outside' },
   { state: 'founding', toEnter: 'busy', others: 'outside' },

@@ -36,7 +36,7 @@ export function startServices(context: SupervisorContext): SupervisorStep {
 }
 
 // g[impl membership.instead]
-/** Goes on with the grove that the store has kept. The children that forgot it begin anew, as after a start. */
+/** Returns to the grove that the store has kept, and restarts the children that forgot the grove when the node left. */
 export function resumeGrove(context: SupervisorContext, event: GroveResume): SupervisorStep {
   const { actor, standing, revoked, companions, book, reports, revocationVoices = [] } = event;
   if (standing === null) return { changes: {}, effects: [] };
@@ -136,7 +136,7 @@ export function dismissPublisher(context: SupervisorContext): SupervisorStep {
   return context.publishes && !leads ? stopPublisher(context) : { changes: {}, effects: [] };
 }
 
-/** Nothing is published any more; changes that wait are answered. */
+/** Stops the publisher, and refuses the changes that it has not answered. */
 export function stopPublisher(context: SupervisorContext): SupervisorStep {
   return {
     changes: { publishes: false, publishing: [] },
@@ -175,7 +175,7 @@ export function replaceChild(context: SupervisorContext, actorId: string): Super
   };
 }
 
-/** Requests that went down with a child are answered by `primed`. */
+/** Clears the pending requests of a failed child. `primed` answers them with an error. */
 function forgotten(name: ServiceName): Partial<SupervisorContext> {
   if (name === 'publisher') return { publishing: [] };
   if (name === 'paramActuator') return { appRequests: [] };

@@ -1,4 +1,4 @@
-/** The words of the supervisor's chart: its children and guards, and what the effects of its steps mean. */
+/** The setup of the supervisor's chart: its children, its guards, and the handlers of its steps' effects. */
 import { type InputFrom, setup } from 'xstate';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import { linksName, orphansOf, peerName, replacedName, reportsName } from '../actor-of-node.ts';
@@ -65,7 +65,7 @@ export const base = setup({
   },
   actors,
   guards: {
-    /** Removed from a grove whose leader can change: it may have been a thief. */
+    /** The node was removed from a grove whose leader can change, so a thief of the leader's key may have removed it. */
     hasCompanions: ({ context }) => context.companions.length > 0,
     isRevoked: ({ context }) => context.standing !== null && context.revoked,
     leads: ({ context }) => context.standing?.role === 'leader',
@@ -157,7 +157,7 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
         params: { standing, revoked, degraded, book, ownFingerprint: input.ownFingerprint },
       });
     },
-    // The node's own report and the word of replaced payloads follow some of the events for operators.
+    // Some events for operators also go to the replaced actor, or update the node's own report.
     emit: (enqueue, { event }, { after }) => {
       enqueue.emit(event);
       if (event.type === 'request.settled' || event.type === 'node.failed') return;
@@ -169,7 +169,7 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
   (before, step) => shared(changes.withChangeOfGroves(before, step)),
 );
 
-/** A step that changes a fact of the notice board posts it first, and the links actor hears when a publisher comes or goes. */
+/** Adds effects before a step's own: post changed facts on the notice board, and tell the links actor if a publisher starts or stops. */
 function shared(step: SupervisorStep): SupervisorStep {
   const changed = step.changes;
   let { effects } = step;

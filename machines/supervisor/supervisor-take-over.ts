@@ -1,4 +1,4 @@
-/** The supervisor and a takeover by this node: when it is refused, and whom it listens to before it publishes. */
+/** The supervisor and a takeover by this node: when it is refused, and how the node waits for members before it publishes. */
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { Publish, Standing } from '../events.ts';
 import {
@@ -15,13 +15,13 @@ export function isTakeOver(event: SupervisorEvent): event is Publish {
   return event.type === 'publish' && event.change.kind === 'take-over';
 }
 
-/** The recovery key and `--although-removed` take the grove whatever the members hold and say. */
+/** With the recovery key or `--although-removed`, a takeover does not wait for members and ignores reports of this node's removal. */
 export function overridesMembers({ change }: Publish): boolean {
   return change.kind === 'take-over' && (change.recovery !== undefined || change.althoughRemoved === true);
 }
 
 // g[impl removal.no-take-over]
-/** One member's word is enough here: the operator can go past it, and a wrong takeover undoes the work of others. */
+/** One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes later changes. */
 export function knowsOfRemoval({ revoked, revocationVoices }: SupervisorContext): boolean {
   return revoked || revocationVoices.length > 0;
 }
@@ -34,7 +34,7 @@ export const removedRefusal: Refusal = {
 };
 
 // g[impl terms.take-over] g[impl terms.listen-first]
-/** The node publishes its first payload as leader: from there on it leads. */
+/** Begins a takeover. The node leads once it has published its first payload. */
 export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
   if (overridesMembers(event)) return begin(event, 'at-once');
   const replacing = context.standing?.leaderFingerprint ?? null;
@@ -60,13 +60,13 @@ export function endSeeking(): SupervisorStep {
   return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'members.seek', replacing: null } }] };
 }
 
-/** Whether the publisher's answer is that to the takeover. Other changes may wait behind it. */
+/** Whether the publisher's answer belongs to the takeover, which is the first of the pending requests. */
 export function answersTakeOver({ publishing }: SupervisorContext, event: SupervisorEvent): boolean {
   return 'requestId' in event && event.requestId === publishing[0];
 }
 
 // g[impl removal.no-take-over]
-/** The node learnt of its removal while it listened. */
+/** Refuses the takeover and the changes behind it, because the node learnt of its removal while it waited for members. */
 export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorStep {
   const effects = publishing.map((requestId) => settle(requestId, { ok: false, reason: removedRefusal }));
   return { changes: { publishing: [] }, effects };

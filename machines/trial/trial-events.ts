@@ -6,12 +6,12 @@ import type { GroveEvent } from '../grove-events.ts';
 
 export interface TrialInput {
   readonly ownFingerprint: string;
-  /** Of the payload in force. */
+  /** The `seq` of the current payload. */
   readonly seq: number;
   readonly trial: StandingTrial | null;
 }
 
-/** The ids of the machine's own requests begin so. */
+/** The prefix of the ids of the trial machine's own requests. */
 export const trialRequestPrefix = 'trial.';
 
 // Supervisor → trial (PublishRefused too).
@@ -35,7 +35,7 @@ export type TrialHappened = { readonly type: 'trial.happened'; readonly event: G
 export type ReportsChanged = { readonly type: 'reports.changed' };
 
 // Watch → trial.
-/** The members of the trial stand otherwise than before. `now` is by the monotonic clock. */
+/** The judgement of the trial's members has changed. `now` is by the monotonic clock. */
 export type TrialJudged = {
   readonly type: 'trial.judged';
   readonly judgement: TrialJudgement;

@@ -153,7 +153,7 @@ export const trialMachine = base
               },
               proved: {
                 initial: 'passed',
-                // The proof lasts while the members do.
+                // The trial stays proved only while its members stay confirmed.
                 on: {
                   'trial.judged': { guard: 'isWaiting', target: 'confirmingAgain', actions: 'noteJudgement' },
                 },

@@ -14,7 +14,7 @@ import {
 
 export interface TrialContext {
   readonly ownFingerprint: string;
-  /** Of the payload in force. */
+  /** The `seq` of the current payload. */
   readonly seq: number;
   readonly trial: StandingTrial | null;
   /** The last judgement. It stays when the trial has ended. */
@@ -180,7 +180,7 @@ export function noteRefusal(_context: TrialContext, { refusal }: PublishRefused)
 }
 
 // g[impl trial.steps]
-/** A wave and a promotion hold for the payload that was judged: while they waited in the publisher, a newer one may have come. */
+/** Requests a step from the publisher. A wave or a promotion sets `expectSeq`, because it is valid only for the judged payload. */
 export function request(context: TrialContext, step: OwnStep): TrialStep {
   const { ownFingerprint, seq, reason, failed, judgement } = context;
   const trial = trialOf(context);
