@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { isFollowable, isName, isWellFormed, nameRule, paramKinds, utf8Length } from '../protocol/index.ts';
-import { showingValue } from '../text/index.ts';
+import { showingValue, withHint } from '../text/index.ts';
 import type { AppConfirm, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   changeWaitMsMax,
@@ -68,7 +68,10 @@ export const nameField = text.refine(isName, showingValue(`must be ${nameRule}`)
 
 export const kindField = z.preprocess(
   lowerCase,
-  z.enum(paramKinds, `must be one of ${paramKinds.join(', ')}`),
+  z.enum(paramKinds, {
+    error: ({ input }) =>
+      withHint(`must be one of ${paramKinds.join(', ')}`, typeof input === 'string' ? input : '', paramKinds),
+  }),
 );
 
 export const descriptionField = text.refine(

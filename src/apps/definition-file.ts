@@ -28,7 +28,10 @@ export function parseDefinitionFile(source: string): DefinitionFile {
   return { ok: false, problems: file.problems };
 }
 
-/** A misspelt field is one mistake, so the field that was meant is not reported as missing too. */
+/**
+ * A misspelt field is one mistake, so the field that was meant is not reported as missing too. If that field is `params`, neither is
+ * each use of a param.
+ */
 function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
   const absentAt = (path: readonly PropertyKey[]) => {
     const map = path.reduce<unknown>((value, key) => Reflect.get(Object(value), key), values.value);
@@ -41,6 +44,9 @@ function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
         keys.flatMap((key) => nearestNames(key, absentAt(path))).map((field) => [...path, field].join('.')),
       ),
   );
+  const isConsequence = (path: readonly PropertyKey[]) =>
+    meant.has(path.join('.')) ||
+    (meant.has('params') && (path[0] === 'follow' || path.at(-1) === 'template'));
   for (const issue of issues) {
     const { path, message } = issue;
     if (issue.code === 'unrecognized_keys')
@@ -48,7 +54,7 @@ function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
         const hint = didYouMean(key, absentAt(path));
         values.report([...path, key], hint === null ? message : `no such field: ${hint}`);
       }
-    else if (!meant.has(path.join('.'))) values.report(path, message, showsValue(issue));
+    else if (!isConsequence(path)) values.report(path, message, showsValue(issue));
   }
 }
 

@@ -21,7 +21,7 @@ export async function withNearestName(
       if (!Object.values(details ?? {}).includes(typed)) continue;
       const position = { command, operands: command.args.slice(0, index), open: null, values: new Map() };
       for (const placeholder of placeholdersAt(position).filter((name) => placeholders.includes(name))) {
-        const hint = didYouMean(typed, await namesFor(placeholder, await client(), position));
+        const hint = await hintAmong(await namesFor(placeholder, await client(), position), typed);
         if (hint !== null)
           return new CtlError(exitCode, code, `${message}; ${hint}`, { cause: refusal, details });
       }
@@ -31,4 +31,13 @@ export async function withNearestName(
     if (!(error instanceof OperatorError)) throw error;
   }
   return refusal;
+}
+
+/** People also type a name as it stands in their file, such as `TZ`, which `apply` made `env-tz`. */
+async function hintAmong(names: readonly string[], typed: string): Promise<string | null> {
+  if (names.includes(typed)) return null;
+  // Loaded only after a refusal, so that commands start without the readers of files.
+  const { paramNameOf } = await import('../settings/index.ts');
+  const applied = paramNameOf(typed);
+  return names.includes(applied) ? `did you mean ${applied}?` : didYouMean(typed, names);
 }

@@ -12,6 +12,8 @@ const commandLine = new RegExp(`^(?:[^\`]*[|&] | *)${program}`);
 const commandInText = `(?<=: | {2}|\\b(?:[Ss]ee|[Rr]un|use|with) )${program}(?:"[^"]*"|'[^']*'|(?![,;.] ).)*\\S?`;
 const blanksAndWord = new RegExp(`( *)(${commandInText}|(?:\`[^\`]*\`|[^ ])+)`, 'g');
 const copiedWhole = /[ /]|grove(?:token)?\d+:|\b[0-9a-f]{64}\b/;
+/** A shortened value is of no use to copy, even if it has a slash, as base64 has. */
+const shortened = /^\S*…\S*$/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour begins with the escape character
 const colour = /\u001b\[\d+m/g;
 const colourOrCharacter = new RegExp(`${colour.source}|.`, 'gu');
@@ -75,8 +77,8 @@ function clausesOf(line: string, columns: number, cutsWords: boolean): readonly 
   const clauses: Word[][] = [[]];
   for (const { 1: blanks = '', 2: text = '', index } of line.matchAll(blanksAndWord)) {
     const room = columns - (index === 0 ? Math.min(blanks.length, columns / 2) : 2);
-    const pieces =
-      !cutsWords || columnsOf(text) <= room || copiedWhole.test(text) ? [text] : piecesOf(text, room);
+    const isCopied = copiedWhole.test(text) && !shortened.test(text);
+    const pieces = !cutsWords || columnsOf(text) <= room || isCopied ? [text] : piecesOf(text, room);
     clauses.at(-1)?.push(...pieces.map((piece) => ({ blanks, text: piece })));
     if (/[.,:;?]$/.test(text)) clauses.push([]);
   }

@@ -15,6 +15,7 @@ export { type FleetState, fleetStates, fleetStateWord, isRetriable } from './fle
 export { plainLabel } from './labels.ts';
 export {
   didYouMean,
+  didYouMeanInstead,
   editDistance,
   nearestNames,
   oneEditAway,

@@ -11,6 +11,13 @@ export function didYouMean(typed: string, known: readonly string[]): string | nu
   return nearest.length === 0 ? null : `did you mean ${nearest.join(' or ')}?`;
 }
 
+/** Like `didYouMean`, for a name that may be new on purpose. Another number, as in `ward-2` beside `ward-1`, is no slip. */
+export function didYouMeanInstead(typed: string, known: readonly string[]): string | null {
+  const unnumbered = (name: string) => name.replaceAll(/\d/g, '');
+  const others = known.filter((name) => name === typed || unnumbered(name) !== unnumbered(typed));
+  return didYouMean(typed, others);
+}
+
 /** `problem`, and after it the question for the nearest name, if there is one. */
 export function withHint(problem: string, typed: string, known: readonly string[]): string {
   const hint = didYouMean(typed, known);

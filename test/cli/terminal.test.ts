@@ -19,6 +19,11 @@ const longValue = `${'many words '.repeat(3)}${'x'.repeat(100)}`;
 const files = {
   'shop.yaml': 'app: shop\nparams: [{name: banner}]\nfollow: {banner: greeting}',
   'folow.yaml': 'app: shop\nparams: [{name: banner}]\nfolow: {banner: greeting}',
+  'parms.yaml':
+    'app: shop\nparms: [{name: banner}]\nfollow: {banner: greeting}\nrender: [{target: /srv/a, template: "{{banner}}"}]',
+  'multilne.yaml': 'app: shop\nparams: [{name: banner, kind: multilne}]',
+  'greting.yaml': 'app: till\nparams: [{name: banner}]\nfollow: {banner: greting}',
+  'one-line.yaml': 'app: time\nparams: [{name: hosts}]\nfollow: {hosts: servers}',
   'nmae.yaml': 'app: shop\nparams: [{nmae: banner}]',
   'baner.yaml': 'app: shop\nparams: [{name: banner}]\nfollow: {baner: greeting}',
   'memebrs.yaml': 'groups: {north: {memebrs: [clinic-1]}}',
@@ -62,6 +67,8 @@ beforeAll(async () => {
     await expectToFit('invite --group north', createEphemeralIdentity().fingerprint, label);
   await expectToFit('set greeting', longValue);
   await expectToFit('set greeting hello --on', longLabel);
+  await expectToFit('set env-tz UTC');
+  await expectToFit('set servers', 'one\ntwo');
   await expectToFit('apps apply shop.yaml');
   await expectToFit('token create --group north');
   await expectToFit('keys authorise', createEphemeralIdentity().fingerprint, longLabel);
@@ -166,6 +173,10 @@ describe('on 80 columns', () => {
     expect(fitColumns(text, 40)).toBe(fitted);
   });
 
+  it('cuts a shortened value that has slashes', () => {
+    expect(tooWide(fitColumns(`logo  ${'iVBOR/w0'.repeat(15)}…`, 80))).toEqual([]);
+  });
+
   it('the width is that of COLUMNS, of the terminal, or 80', () => {
     expect([terminalColumns('200', 120), terminalColumns('x', 120), terminalColumns('', 0)]).toEqual([
       200, 120, 80,
@@ -187,6 +198,9 @@ it.each([
   ['events --folow', '--follow'],
   ['set greeting --wiat', '--wait'],
   ['apps apply folow.yaml', 'follow'],
+  ['get TZ', 'env-tz'],
+  ['apps apply multilne.yaml', 'multiline'],
+  ['apps apply parms.yaml', 'params'],
   ['apps apply nmae.yaml', 'name'],
   ['apps apply baner.yaml', 'banner'],
   ['apply memebrs.yaml', 'members'],
@@ -197,6 +211,25 @@ it.each([
   expect(exitCode).not.toBe(0);
   expect(tooWide(text)).toEqual([]);
   expect(text.replaceAll(/\n +/g, ' ')).toMatch(new RegExp(`^error: .*did you mean ${meant}\\?.*\n$`));
+});
+
+// i[verify ctl.nearest-name]
+it.each([
+  ['token create --group norht', 'did you mean north?'],
+  ['group add nroth clinic-1', 'did you mean north?'],
+  ['apps apply greting.yaml --dry-run', 'did you mean greeting?'],
+  ['apps apply one-line.yaml --dry-run', 'declare it multiline'],
+])('%s is accepted, and says "%s"', async (line, doubt) => {
+  expect(await expectToFit(line)).toContain(doubt);
+});
+
+it('a new group with another number is not taken for a slip', async () => {
+  await expectToFit('group add ward-1 clinic-1');
+  expect(await expectToFit('group add ward-2 clinic-2')).not.toContain('did you mean');
+});
+
+it('a misspelt --kind gets the nearest kind', async () => {
+  expect((await run('set motd hi --kind multilne')).stderr).toContain('did you mean multiline?');
 });
 
 // i[verify ctl.bake-repeated]

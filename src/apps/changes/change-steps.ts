@@ -102,7 +102,11 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   if (!isJournalled) return failure;
   const stuck = yield* putBack(run, entry);
   if (stuck === null) return failure;
-  return { ...failure, message: `${failure.message}; and the earlier files are not back: ${stuck.message}` };
+  return {
+    ...stuck,
+    ...failure,
+    message: `${failure.message}; and the earlier files are not back: ${stuck.message}`,
+  };
 }
 
 // i[impl app.undo]

@@ -303,7 +303,8 @@ export function boundValueProblem(
     return 'is secret, and the param of the app is not: declare it secret';
   if (groveValue.unreadable !== undefined) return groveValue.unreadable;
   const isOneLine = kind === 'text' || kind === 'email';
-  if (isOneLine && groveValue.kind === 'multiline') return `is of kind multiline, and the app's is ${kind}`;
+  if (isOneLine && groveValue.kind === 'multiline')
+    return `is of kind multiline, and the app's is ${kind}: declare it multiline`;
   return appValueProblem(param, groveValue.value);
 }
 

@@ -14,7 +14,7 @@ import {
   valuesOf,
 } from '../../protocol/index.ts';
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
-import { fitColumns, plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
+import { didYouMean, fitColumns, plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
@@ -165,7 +165,10 @@ function addUnset(parent: Command, run: Run): void {
 function kindNamed(text: string): string {
   const kind = text.toLowerCase();
   if (isParamKind(kind)) return kind;
-  throw new InvalidArgumentError(`There are ${groveParamKinds.join(', ')}.`);
+  const hint = didYouMean(kind, groveParamKinds);
+  throw new InvalidArgumentError(
+    `There are ${groveParamKinds.join(', ')}${hint === null ? '.' : `: ${hint}`}`,
+  );
 }
 
 // i[impl ctl.levels]

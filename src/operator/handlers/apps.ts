@@ -2,8 +2,10 @@
 
 import { definitionToJson, parseDefinitionFile, unreadVariables } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import { problemOf } from '../../protocol/index.ts';
+import { boundValueProblem } from '../../apps/rules/index.ts';
+import { memberLabelName, problemOf } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
+import { didYouMeanInstead } from '../../text/index.ts';
 import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
 import type { ResultOf } from '../contract/methods.ts';
@@ -104,7 +106,7 @@ function notFromAfar({ name: app, user }: AppDefinition): Refused {
   return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
 }
 
-/** Beside the result stands what will probably not do what its author meant. */
+/** Adds warnings about the parts of a definition that will probably not work as their author meant. */
 function withWarnings<Value extends object>(
   call: MethodCall,
   outcome: Verdict<Value, Refusal>,
@@ -117,9 +119,31 @@ function withWarnings<Value extends object>(
     ...(call.control.apps.doubts?.(definition) ?? []),
     ...doubts.map((doubt) => describeProblems([doubt], null)),
     ...unreadVariables(definition),
+    ...followDoubts(call, definition),
   ];
   if (!outcome.ok || warnings.length === 0) return outcome;
   return { ok: true, value: { ...outcome.value, warnings } };
+}
+
+// i[impl ctl.nearest-name]
+/** Names each followed param that seems misspelt, or whose value the app cannot take. Secret values are not opened for this. */
+function followDoubts({ control }: MethodCall, { params, follow = {} }: AppDefinition): readonly string[] {
+  const listed = control.params();
+  if (!listed.ok) return [];
+  const names = [memberLabelName, ...listed.value.map(({ name }) => name)];
+  return Object.entries(follow).flatMap(([appParam, groveParam]) => {
+    const param = params.find(({ name }) => name === appParam);
+    const followed = listed.value.find(({ name }) => name === groveParam);
+    if (followed === undefined) {
+      const hint = didYouMeanInstead(groveParam, names);
+      return hint === null
+        ? []
+        : `${appParam} follows ${groveParam}, for which this node has no value: ${hint}`;
+    }
+    const problem =
+      param === undefined || followed.readers !== undefined ? null : boundValueProblem(param, followed);
+    return problem === null ? [] : `${appParam} follows ${groveParam}, whose value ${problem}`;
+  });
 }
 
 // g[impl apps.left-file]

@@ -15,6 +15,7 @@ import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { refuse } from '../errors.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { tokenNotes } from '../secret-readers.ts';
+import { misspeltGroupNotes } from '../settings/groups.ts';
 import { Names } from '../settings/names.ts';
 import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
 
@@ -100,6 +101,7 @@ async function checkGroups(
   const missing = groups.filter((group) => !held.value.groups?.some(({ name }) => name === group));
   const notes = [
     ...missing.map((group) => `There is no group ${group} yet: the first machine with this token makes it.`),
+    ...missing.flatMap((group) => misspeltGroupNotes(held.value, group)),
     ...(usesLevels(held.value) ? [] : olderProgramNotes(older)),
   ];
   return { ok: true, value: { groups, notes } };

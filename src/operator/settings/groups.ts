@@ -2,12 +2,13 @@
 
 import { groupsOf, refuseField } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import { didYouMeanInstead } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { GroupRequest } from '../contract/params.ts';
 import { refuse } from '../errors.ts';
 import { Names } from './names.ts';
-import { publishSettings } from './publish.ts';
+import { publishSettings, withNotes } from './publish.ts';
 import type { Published } from './types.ts';
 import { namedMember } from './views.ts';
 
@@ -19,8 +20,18 @@ export async function addToGroup(call: Caller, request: GroupRequest): Promise<V
   const names = new Names(held.value);
   const members = names.members(request.members ?? []);
   if (!members.ok) return members;
-  const groups = [{ name: names.spellGroup(request.group), add: members.value, remove: [] }];
-  return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  const name = names.spellGroup(request.group);
+  const groups = [{ name, add: members.value, remove: [] }];
+  const published = await publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  return withNotes(published, misspeltGroupNotes(held.value, name));
+}
+
+// i[impl ctl.nearest-name]
+/** A misspelt name makes a new group, whose members lack the values of the group that was meant. */
+export function misspeltGroupNotes({ groups = [] }: Payload, group: string): readonly string[] {
+  const known = groups.map(({ name }) => name);
+  const hint = didYouMeanInstead(group, known);
+  return hint === null ? [] : [`The group ${group} is new: ${hint}`];
 }
 
 // i[impl settings.group-remove]
