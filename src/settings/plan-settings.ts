@@ -139,7 +139,8 @@ class Planner {
     if (this.#secrets.size > 0) this.#request.groups ??= [];
     const isEmpty = this.#request.set.length + groups.length === 0;
     if (this.#options.prune && !isEmpty) this.#addPruning();
-    const hasPlain = [...this.#values.values()].some((value) => !isSealed(value));
+    const tried = this.#payload.trial?.set ?? [];
+    const hasPlain = [...this.#values.values(), ...tried].some((value) => !isSealed(value));
     const doubts = warnings.map((doubt) => (this.#secretLines.has(doubt.line) ? unquoted(doubt) : doubt));
     return {
       request: this.#request,

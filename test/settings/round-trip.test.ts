@@ -89,6 +89,10 @@ const ambiguous: Grove = {
   hasTrial: false,
 };
 
+/** Its only value is on trial, so it exports an empty file, which may remove nothing. */
+const onlyTried: Grove = { members: [], groups: [], values: [], hasTrial: true };
+const emptyFile = 'set: {}\n';
+
 // i[verify settings.export] i[verify settings.file-prune]
 it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
   'any grove exports a file that --prune applies without a change, and that undoes later changes (seed %i)',
@@ -101,7 +105,10 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
       const apply = (stdin: string) =>
         ctl(['--data-dir', leader.dataDir, 'grove', 'apply', '-', '--prune'], { stdin });
       const text = await leader.run('grove', 'export');
-      if (wanted.hasTrial) expect((await apply(text)).stdout).toContain('was aborted');
+      if (wanted.hasTrial && text === emptyFile) {
+        expect((await apply(text)).stderr).toContain('pruning would remove them all');
+        await leader.run('trial', 'abort');
+      } else if (wanted.hasTrial) expect((await apply(text)).stdout).toContain('was aborted');
       const before = await request('/grove/payload', {});
       for (const file of [text, await leader.run('--json', 'grove', 'export')])
         expect(await apply(file)).toEqual({
@@ -115,7 +122,7 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
       exported.push(text);
 
       // A file that says nothing would pass so far, if pruning did nothing either.
-      if (text === 'set: {}\n') return;
+      if (text === emptyFile) return;
       const values = await leader.json('grove', 'export');
       const unset = Object.keys(values.set);
       await request('/grove/params/apply', { set: [{ name: 'later', value: 'x' }], unset });
@@ -125,8 +132,8 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
     });
     await fc.assert(property, {
       seed,
-      numRuns: isLongRun ? 12 : 5,
-      examples: [[ambiguous]],
+      numRuns: isLongRun ? 13 : 6,
+      examples: [[ambiguous], [onlyTried]],
       endOnFailure: true,
     });
     for (const part of [/^groups:/m, /^members:/m, /members: \[\]/]) expect(exported.join('')).toMatch(part);
