@@ -50,6 +50,22 @@ it.each([
 );
 
 // t[verify carrier.long-datagrams]
+it('gives up such a connection also when its retransmissions are seconds apart', async () => {
+  const { relay, ends } = await connectedOverRelay();
+  // At first the probes are lost too, so QUIC doubles its wait each time. Only keep-alives pass.
+  let passingBytesMax = 45;
+  let droppedAt = performance.now();
+  relay.dropsClientDatagram = ({ length }) => {
+    if (length <= passingBytesMax) return false;
+    if (performance.now() - droppedAt > 2_200) passingBytesMax = 600;
+    droppedAt = performance.now();
+    return true;
+  };
+  openStream(ends.dialler).write(text('x'.repeat(1_000_000)));
+  expect(await closed(ends.dialler)).toMatchObject({ code: 0, reason: 'long-packets-dropped' });
+});
+
+// t[verify carrier.long-datagrams]
 it('keeps a connection that loses bursts of datagrams of any length', async () => {
   const { relay, ends } = await connectedOverRelay();
   let count = 0;

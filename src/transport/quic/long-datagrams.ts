@@ -50,7 +50,9 @@ export class LongDatagrams {
 
   sent(bytes: number): void {
     this.owesProbe = false;
-    if (bytes > shortBytesMax) this.#isUnacknowledged = true;
+    if (bytes <= shortBytesMax) return;
+    this.#isUnacknowledged = true;
+    this.#awaitsAnswer = true;
     if (this.#stall !== null && bytes >= this.#limits.datagramBytesMax - spareBytesMax)
       this.#stall.fullBytes += bytes;
   }

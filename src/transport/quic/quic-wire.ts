@@ -38,6 +38,9 @@ const packet = Buffer.alloc(65_535);
 /** Header, connection id, tag and the head of a stream frame. */
 const datagramOverheadBytes = 50;
 
+/** Quiche reads the clock a little earlier than this wire does, and rounds to milliseconds. */
+const sameMomentMs = 5;
+
 export class QuicWire implements Wire {
   readonly carrier = 'quic';
   readonly address: string;
@@ -162,7 +165,7 @@ export class QuicWire implements Wire {
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.owesProbe ? packet.subarray(0, probeBytes) : this.#room);
       if (made === null) {
-        this.#long.flushed(() => this.isDelivered());
+        this.#long.flushed(() => this.#isSurelyDelivered());
         return false;
       }
       // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished it.
@@ -196,6 +199,15 @@ export class QuicWire implements Wire {
   isDelivered(): boolean {
     const timeout = this.#native.timeout();
     return timeout === null || timeout > this.#options.limits.idleTimeoutMs / 4;
+  }
+
+  /**
+   * After many losses the retransmission timer is seconds away too, and `isDelivered` takes it for the idle timer.
+   * This stricter test recognises the idle timer by its exact moment, and says no when in doubt.
+   */
+  #isSurelyDelivered(): boolean {
+    const timeout = this.#native.timeout();
+    return timeout === null || Math.abs(timeout - this.#silenceLeftMs()) <= sameMomentMs;
   }
 
   close(code: number, reason: Uint8Array): void {
