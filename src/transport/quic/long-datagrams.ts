@@ -5,8 +5,12 @@
  * open, while no payload arrives. QUIC cannot adapt, because its datagrams already have the least size that it allows.
  *
  * Retransmissions alone do not show the cause: a line that is down loses them too. So repeated retransmissions begin with a short
- * datagram. If the peer answers again and again, and its acknowledgements show that nearly all full datagrams were lost, the path
- * drops long datagrams. Pieces of a payload that slip through in shorter datagrams do not count as progress.
+ * datagram, and the peer's answer to it shows what was lost.
+ *
+ * Quiche counts lost bytes, but does not say which datagrams arrived. So a tally compares the sent bytes with the lost ones while long
+ * data is unacknowledged. A congested or lossy line loses many datagrams too, but the others arrive, and then the tally starts again.
+ * A tally that grows large without such progress means that the path drops long datagrams. Pieces of a payload that slip through in
+ * short datagrams do not count as progress.
  */
 import type { TransportLimits } from '../limits.ts';
 
@@ -16,28 +20,36 @@ const shortBytesMax = 500;
 const spareBytesMax = 20;
 /** Room for a header and a few bytes of data. */
 export const probeBytes = 100;
-/** Evidence for giving up: acknowledgements that showed new losses, and the lost bytes in units of a full datagram. */
-const evidenceMin = { answers: 5, lostDatagrams: 12 };
+/** Evidence for giving up: acknowledgements that showed new losses, and the sent bytes in units of a full datagram. */
+const evidenceMin = { answers: 5, datagrams: 32 };
 /** Full datagrams that can be under way, neither acknowledged nor known as lost, while the congestion window is smallest. */
 const underWayMax = 6;
 
-/** The time since a retransmission time-out in which no full datagram is known to have arrived. */
-interface Stall {
-  readonly sinceMs: number;
-  /** What the connection had lost before the stall. */
-  readonly lostBefore: number;
-  fullBytes: number;
-  lostBytes: number;
-  answers: number;
+/** What has happened since long datagrams were last known to arrive. */
+class Tally {
+  /** Sent in long datagrams, whether full or not. */
+  sentBytes = 0;
+  lostBytes = 0;
+  /** Bytes of full datagrams that no loss accounts for. They have arrived, or are under way. */
+  survivingBytes = 0;
+  /** Acknowledgements that showed new losses. */
+  answers = 0;
+  firstAnswerMs: number | null = null;
+  hasTimedOut = false;
+
+  get isMostlyLost(): boolean {
+    return this.lostBytes * 2 >= this.sentBytes;
+  }
 }
 
 // t[impl carrier.long-datagrams]
 export class LongDatagrams {
   readonly #limits: TransportLimits;
   readonly #lostBytes: () => number;
-  #isUnacknowledged = false;
+  #countedLostBytes = 0;
   #awaitsAnswer = false;
-  #stall: Stall | null = null;
+  /** Null while all long datagrams are acknowledged. */
+  #tally: Tally | null = null;
   /** The next datagram has to be a short one. */
   owesProbe = false;
   areDropped = false;
@@ -51,45 +63,52 @@ export class LongDatagrams {
   sent(bytes: number): void {
     this.owesProbe = false;
     if (bytes <= shortBytesMax) return;
-    this.#isUnacknowledged = true;
     this.#awaitsAnswer = true;
-    if (this.#stall !== null && bytes >= this.#limits.datagramBytesMax - spareBytesMax)
-      this.#stall.fullBytes += bytes;
+    this.#tally ??= new Tally();
+    this.#tally.sentBytes += bytes;
+    if (bytes >= this.#limits.datagramBytesMax - spareBytesMax) this.#tally.survivingBytes += bytes;
   }
 
   /** The first time-out is an ordinary loss, and gets an ordinary retransmission. */
-  timedOut(nowMs: number): void {
-    if (!this.#isUnacknowledged) return;
+  timedOut(): void {
+    if (this.#tally === null) return;
     this.#awaitsAnswer = true;
-    this.owesProbe = this.#stall !== null;
-    this.#stall ??= { sinceMs: nowMs, lostBefore: this.#lostBytes(), fullBytes: 0, lostBytes: 0, answers: 0 };
+    this.owesProbe = this.#tally.hasTimedOut;
+    this.#tally.hasTimedOut = true;
   }
 
   /** A datagram of the peer was read. */
   heard(nowMs: number): void {
     this.#awaitsAnswer = false;
-    const stall = this.#stall;
-    if (stall === null) return;
-    const { datagramBytesMax, idleTimeoutMs } = this.#limits;
-    const lostBytes = this.#lostBytes() - stall.lostBefore;
-    const showsLoss = lostBytes > stall.lostBytes;
-    stall.lostBytes = lostBytes;
-    if (stall.fullBytes - lostBytes > underWayMax * datagramBytesMax) this.#stall = null;
-    else if (showsLoss) {
-      stall.answers += 1;
-      // The first answer reports a whole window from before the stall. Only later datagrams say what the path carries now.
-      if (stall.answers === 1) stall.fullBytes = Math.max(stall.fullBytes, lostBytes);
-      const isEvident =
-        stall.answers >= evidenceMin.answers && lostBytes >= evidenceMin.lostDatagrams * datagramBytesMax;
-      this.areDropped = isEvident && nowMs - stall.sinceMs >= idleTimeoutMs / 3;
-    }
+    const tally = this.#tally;
+    if (tally === null) return;
+    const lostBytes = this.#lostBytes() - this.#countedLostBytes;
+    // This may be a keep-alive, which says nothing about the datagrams that are under way.
+    if (lostBytes === 0) return;
+    this.#countedLostBytes += lostBytes;
+    // The bounds keep losses of datagrams from before the tally from hiding later progress.
+    tally.lostBytes = Math.min(tally.sentBytes, tally.lostBytes + lostBytes);
+    tally.survivingBytes = Math.max(0, tally.survivingBytes - lostBytes);
+    // Probes split the data into more datagrams, which harms a line that is merely lossy.
+    if (!tally.isMostlyLost) tally.hasTimedOut = false;
+    tally.answers += 1;
+    tally.firstAnswerMs ??= nowMs;
+    this.#judge(tally, nowMs - tally.firstAnswerMs);
   }
 
   /** The connection has sent all that it may. `isDelivered` says whether the peer has acknowledged all data. */
   flushed(isDelivered: () => boolean): void {
     this.owesProbe = false;
-    if (!this.#isUnacknowledged || this.#awaitsAnswer || !isDelivered()) return;
-    this.#isUnacknowledged = false;
-    this.#stall = null;
+    if (this.#tally !== null && !this.#awaitsAnswer && isDelivered()) this.#tally = null;
+  }
+
+  #judge({ sentBytes, isMostlyLost, survivingBytes, answers }: Tally, ageMs: number): void {
+    const { datagramBytesMax, idleTimeoutMs } = this.#limits;
+    const hasSentEnough = sentBytes >= evidenceMin.datagrams * datagramBytesMax;
+    const fullOnesArrive = survivingBytes > underWayMax * datagramBytesMax;
+    // Steady messages may never fill a datagram.
+    const mostArrive = hasSentEnough && !isMostlyLost;
+    if (fullOnesArrive || mostArrive) this.#tally = new Tally();
+    else this.areDropped = hasSentEnough && answers >= evidenceMin.answers && ageMs >= idleTimeoutMs / 3;
   }
 }

@@ -248,7 +248,7 @@ export class QuicWire implements Wire {
   timeoutOver(): void {
     this.#isSilent = this.#silenceLeftMs() <= 0;
     this.#acknowledgement.hasWords();
-    this.#long.timedOut(this.#options.timers.monotonicMs());
+    this.#long.timedOut();
     this.#native.onTimeout();
   }
 

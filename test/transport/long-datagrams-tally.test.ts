@@ -1,0 +1,49 @@
+/** Which histories of sent and lost datagrams count as a path that drops long ones. On a real line each takes minutes. */
+import { expect, it } from 'vitest';
+import { transportLimits } from '../../src/transport/limits.ts';
+import { LongDatagrams } from '../../src/transport/quic/long-datagrams.ts';
+
+const full = transportLimits.datagramBytesMax;
+
+/** One second of a connection: it sends datagrams of these lengths, and the peer's answer shows so many lost bytes. */
+interface Round {
+  readonly sends: readonly number[];
+  readonly loses: number;
+  readonly timesOut?: boolean;
+}
+
+function times<Item>(count: number, item: Item): Item[] {
+  return Array.from({ length: count }, () => item);
+}
+
+function givesUp(rounds: readonly Round[]): boolean {
+  let lostBytes = 0;
+  const long = new LongDatagrams(transportLimits, () => lostBytes);
+  return rounds.some(({ sends, loses, timesOut = true }, second) => {
+    for (const bytes of sends) long.sent(bytes);
+    if (timesOut) long.timedOut();
+    lostBytes += loses;
+    long.heard(second * 1_000);
+    return long.areDropped;
+  });
+}
+
+// t[verify carrier.long-datagrams]
+it('gives up when answers to short datagrams prevent every time-out', () => {
+  expect(givesUp(times(20, { sends: [full, full, 80], loses: 2 * full, timesOut: false }))).toBe(true);
+});
+
+it('gives up when the losses begin in the middle of a long transfer', () => {
+  const before = times(100, { sends: times(10, full), loses: 0, timesOut: false });
+  expect(givesUp([...before, ...times(20, { sends: [full, full], loses: 2 * full })])).toBe(true);
+});
+
+it('keeps a lossy line whose messages never fill a datagram', () => {
+  expect(givesUp(times(100, { sends: times(5, 900), loses: 900 }))).toBe(false);
+});
+
+it('keeps a slow line that reports the losses of an overflowing queue one by one', () => {
+  const burst = { sends: times(40, full), loses: 0 };
+  const recovery = times(20, { sends: [full], loses: 1.5 * full });
+  expect(givesUp([burst, ...recovery, ...times(50, { sends: times(3, full), loses: full })])).toBe(false);
+});
