@@ -250,14 +250,14 @@ function judged(course: Course, now: number, floor: number): Course {
 function sendsOn(course: Course): Course {
   const { current } = course.memory;
   if (current === null) return course;
-  return stores({ ...course, says: [...course.says, `verified ${current.name}`] });
+  return stores({ ...course, says: [...course.says, `verified ${payloadOf(current)}`] });
 }
 
 function stores(course: Course): Course {
   const { current, held } = course.memory;
   if (current === null) return course;
   const next = knows(course, { current: { ...current, stage: 'storing' } });
-  return { ...next, starts: [`store ${current.name} over ${nameOfHash(held?.hash ?? '')}`] };
+  return { ...next, starts: [`store ${payloadOf(current)} over ${nameOfHash(held?.hash ?? '')}`] };
 }
 
 function stored(course: Course, version: Version): Course {
@@ -270,7 +270,7 @@ function stored(course: Course, version: Version): Course {
   const isNews = !current.parked && !current.told;
   const reported = reportFork({
     ...recovered,
-    says: [...recovered.says, `applied ${current.name}${isNews ? ', brought by a link' : ''}`],
+    says: [...recovered.says, `applied ${payloadOf(current)}${isNews ? ', brought by a link' : ''}`],
   });
   const known = knows(reported, {
     held: version,
@@ -330,9 +330,9 @@ function recover(course: Course): Course {
 /** Each payload of a fork is reported once. */
 function reportFork(course: Course): Course {
   const { current, forks, held } = course.memory;
-  if (current === null || !current.fork || forks.includes(current.name)) return course;
+  if (current === null || !current.fork || forks.includes(payloadOf(current))) return course;
   const ours = nameOfHash(held?.hash ?? '');
-  const known = knows(course, { forks: [...forks, ours, current.name] });
+  const known = knows(course, { forks: [...forks, ours, payloadOf(current)] });
   return { ...known, says: [...course.says, 'fork'] };
 }
 
@@ -340,7 +340,7 @@ function keepsAside(course: Course, stage: 'evidence' | 'parking' | 'refusing', 
   const { current } = course.memory;
   if (current === null) return course;
   const fork = stage === 'evidence';
-  const starts = [`keep ${stage} ${current.name}`];
+  const starts = [`keep ${stage} ${payloadOf(current)}`];
   return { ...knows(course, { current: { ...current, stage, fork, why } }), starts };
 }
 
@@ -362,6 +362,11 @@ function answers(course: Course, outcome: string, reason: string | null = null):
   if (current.parked || outcome === 'applied') return done;
   const rejected = reason === null ? [] : [`rejected ${reason}`];
   return { ...done, says: [...course.says, ...rejected, `judged ${outcome}`] };
+}
+
+/** Two candidates that differ only in their signature carry the same payload. */
+function payloadOf({ name }: Waiting): string {
+  return nameOfHash(offerOf(name).hash);
 }
 
 function knows(course: Course, changes: Partial<ApplierMemory>): Course {
