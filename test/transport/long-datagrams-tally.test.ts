@@ -42,6 +42,10 @@ it('keeps a lossy line whose messages never fill a datagram', () => {
   expect(givesUp(times(100, { sends: times(5, 900), loses: 900 }))).toBe(false);
 });
 
+it('keeps a lossy line that carries many short messages and a few long ones', () => {
+  expect(givesUp(times(100, { sends: [900, ...times(20, 300)], loses: 600 }))).toBe(false);
+});
+
 it('keeps a slow line that reports the losses of an overflowing queue one by one', () => {
   const burst = { sends: times(40, full), loses: 0 };
   const recovery = times(20, { sends: [full], loses: 1.5 * full });

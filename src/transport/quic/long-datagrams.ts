@@ -20,16 +20,18 @@ const shortBytesMax = 500;
 const spareBytesMax = 20;
 /** Room for a header and a few bytes of data. */
 export const probeBytes = 100;
-/** Evidence for giving up: acknowledgements that showed new losses, and the sent bytes in units of a full datagram. */
+/** Evidence for giving up: acknowledgements that showed new losses, and the bytes of long datagrams in units of a full one. */
 const evidenceMin = { answers: 5, datagrams: 32 };
 /** Full datagrams that can be under way, neither acknowledged nor known as lost, while the congestion window is smallest. */
 const underWayMax = 6;
 
 /** What has happened since long datagrams were last known to arrive. */
 class Tally {
-  /** Sent in long datagrams, whether full or not. */
+  /** Sent and lost in datagrams of any length. */
   sentBytes = 0;
   lostBytes = 0;
+  /** Sent in long datagrams, whether full or not. */
+  longBytes = 0;
   /** Bytes of full datagrams that no loss accounts for. They have arrived, or are under way. */
   survivingBytes = 0;
   /** Acknowledgements that showed new losses. */
@@ -62,9 +64,12 @@ export class LongDatagrams {
 
   sent(bytes: number): void {
     this.owesProbe = false;
-    if (bytes <= shortBytesMax) return;
-    this.#awaitsAnswer = true;
-    this.#tally ??= new Tally();
+    if (bytes > shortBytesMax) {
+      this.#awaitsAnswer = true;
+      this.#tally ??= new Tally();
+      this.#tally.longBytes += bytes;
+    }
+    if (this.#tally === null) return;
     this.#tally.sentBytes += bytes;
     if (bytes >= this.#limits.datagramBytesMax - spareBytesMax) this.#tally.survivingBytes += bytes;
   }
@@ -102,9 +107,9 @@ export class LongDatagrams {
     if (this.#tally !== null && !this.#awaitsAnswer && isDelivered()) this.#tally = null;
   }
 
-  #judge({ sentBytes, isMostlyLost, survivingBytes, answers }: Tally, ageMs: number): void {
+  #judge({ longBytes, isMostlyLost, survivingBytes, answers }: Tally, ageMs: number): void {
     const { datagramBytesMax, idleTimeoutMs } = this.#limits;
-    const hasSentEnough = sentBytes >= evidenceMin.datagrams * datagramBytesMax;
+    const hasSentEnough = longBytes >= evidenceMin.datagrams * datagramBytesMax;
     const fullOnesArrive = survivingBytes > underWayMax * datagramBytesMax;
     // Steady messages may never fill a datagram.
     const mostArrive = hasSentEnough && !isMostlyLost;
