@@ -1,7 +1,7 @@
 /** The smallest plans of faults that random plans have found. Those of `everything-briefly` run in the network of their seed. */
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
-import { everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
+import { everything, everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { unwellServices } from '../../src/simulation/scenarios/services.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
@@ -75,6 +75,12 @@ it('a wait in a grove that was founded again does not count on a linked node of 
 
 it('a site whose service dies while its hub restarts is heard again, and holds up the next wait', () => {
   const { world, violations } = playScenario(unwellServices, { seed: 80 });
+  world.close();
+  expect(violations).toEqual([]);
+});
+
+it('a restored leader with a full disk may relay a payload that it had published before', () => {
+  const { world, violations } = playScenario(everything, { seed: 15, nodes: 6 });
   world.close();
   expect(violations).toEqual([]);
 });

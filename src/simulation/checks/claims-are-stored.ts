@@ -1,5 +1,5 @@
 /**
- * Checks that a hello claims only payloads on the sender's disk, and that a leader stores a payload before sending
+ * Checks that a hello claims only payloads on the sender's disk, and that a leader stores a payload before it first sends
  * it. At the end of a run each process and its disk hold the same payload.
  */
 import type { GroveMessage } from '../../protocol/types.ts';
@@ -8,10 +8,16 @@ import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
 
 export function claimsAreStored(): Check {
+  // A restored leader gets its own later payloads back, and relays them before it stores them, as every member does.
+  const sentSignatures = new Set<string>();
   return {
     name: 'claims-are-stored',
     sent: (world, node, message) => {
       if (node.lies !== null) return;
+      if (message.type === 'version') {
+        if (sentSignatures.has(message.signature)) return;
+        sentSignatures.add(message.signature);
+      }
       const isOfLeader = message.type === 'version' && node.context?.standing?.role === 'leader';
       const detail = isOfLeader ? unstored(node, message) : claim(node, message);
       if (detail !== null) world.violate('claims-are-stored', node, detail);
