@@ -33,7 +33,7 @@ it('gives up when answers to short datagrams prevent every time-out', () => {
   expect(givesUp(times(20, { sends: [full, full, 80], loses: 2 * full, timesOut: false }))).toBe(true);
 });
 
-it('gives up when the losses begin in the middle of a long transfer', () => {
+it('gives up a path that starts to drop full datagrams after it has carried a megabyte', () => {
   const before = times(100, { sends: times(10, full), loses: 0, timesOut: false });
   expect(givesUp([...before, ...times(20, { sends: [full, full], loses: 2 * full })])).toBe(true);
 });

@@ -50,7 +50,7 @@ it.each([
 );
 
 // t[verify carrier.long-datagrams]
-it('gives up such a connection also when its retransmissions are seconds apart', async () => {
+it('gives up a connection that loses long datagrams, also when its retransmissions are seconds apart', async () => {
   const { relay, ends } = await connectedOverRelay();
   // At first the probes are lost too, so QUIC doubles its wait each time. Only keep-alives pass.
   let passingBytesMax = 45;

@@ -8,7 +8,7 @@ import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
 
 export function claimsAreStored(): Check {
-  // A restored leader gets its own later payloads back, and relays them before it stores them, as every member does.
+  // After a restore, members send the leader the payloads that its backup lacks. The rule `gossip.relay-before-store` applies to those.
   const sentSignatures = new Set<string>();
   return {
     name: 'claims-are-stored',

@@ -25,14 +25,14 @@ const evidenceMin = { answers: 5, datagrams: 32 };
 /** Full datagrams that can be under way, neither acknowledged nor known as lost, while the congestion window is smallest. */
 const underWayMax = 6;
 
-/** What has happened since long datagrams were last known to arrive. */
+/** Counts sent bytes, lost bytes and acknowledgements since the connection last made progress with long datagrams. */
 class Tally {
   /** Sent and lost in datagrams of any length. */
   sentBytes = 0;
   lostBytes = 0;
   /** Sent in long datagrams, whether full or not. */
   longBytes = 0;
-  /** Bytes of full datagrams that no loss accounts for. They have arrived, or are under way. */
+  /** Bytes sent in full datagrams, less the lost bytes. This includes datagrams that still await an acknowledgement. */
   survivingBytes = 0;
   /** Acknowledgements that showed new losses. */
   answers = 0;
@@ -88,7 +88,7 @@ export class LongDatagrams {
     const tally = this.#tally;
     if (tally === null) return;
     const lostBytes = this.#lostBytes() - this.#countedLostBytes;
-    // This may be a keep-alive, which says nothing about the datagrams that are under way.
+    // Only a new loss proves that the peer sent an acknowledgement. A keep-alive must not count as progress.
     if (lostBytes === 0) return;
     this.#countedLostBytes += lostBytes;
     // The bounds keep losses of datagrams from before the tally from hiding later progress.
