@@ -10,6 +10,7 @@ interface Round {
   readonly sends: readonly number[];
   readonly loses: number;
   readonly timesOut?: boolean;
+  readonly isDelivered?: boolean;
 }
 
 function times<Item>(count: number, item: Item): Item[] {
@@ -19,11 +20,12 @@ function times<Item>(count: number, item: Item): Item[] {
 function givesUp(rounds: readonly Round[]): boolean {
   let lostBytes = 0;
   const long = new LongDatagrams(transportLimits, () => lostBytes);
-  return rounds.some(({ sends, loses, timesOut = true }, second) => {
+  return rounds.some(({ sends, loses, timesOut = true, isDelivered = false }, second) => {
     for (const bytes of sends) long.sent(bytes);
     if (timesOut) long.timedOut();
     lostBytes += loses;
     long.heard(second * 1_000);
+    long.flushed(() => isDelivered);
     return long.areDropped;
   });
 }
@@ -44,6 +46,12 @@ it('keeps a lossy line whose messages never fill a datagram', () => {
 
 it('keeps a lossy line that carries many short messages and a few long ones', () => {
   expect(givesUp(times(100, { sends: [900, ...times(20, 300)], loses: 600 }))).toBe(false);
+});
+
+it('keeps a line with many outages if the peer acknowledges all data after each', () => {
+  const outage = { sends: times(8, 900), loses: 7 * 900 };
+  expect(givesUp(times(50, { ...outage, isDelivered: true }))).toBe(false);
+  expect(givesUp(times(50, outage))).toBe(true);
 });
 
 it('keeps a slow line that reports the losses of an overflowing queue one by one', () => {
