@@ -3,6 +3,7 @@ import type {
   AppActions,
   AppChanges,
   Clock,
+  CompleteStore,
   DefinitionVerifier,
   GroveStore,
   HookRunner,
@@ -28,6 +29,14 @@ export interface GrovePorts {
   readonly secrets: SecretBox;
   /** Absent: the node refuses every signed app. */
   readonly verifier?: DefinitionVerifier;
+}
+
+/** The ports inside a node: `completePorts` has given them every optional member. */
+export interface NodePorts extends Required<GrovePorts> {
+  readonly transport: Required<LinkTransport>;
+  readonly store: CompleteStore;
+  readonly host: Required<Host>;
+  readonly changes: Required<AppChanges>;
 }
 
 /** Counts events that are too frequent to be reported one by one. */

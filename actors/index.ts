@@ -3,9 +3,10 @@
 export type { RefusedFile } from './apps/app-list.ts';
 export { reportedApps } from './apps/app-summary.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';
+export { completeStore } from './complete-ports.ts';
 export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
-export type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+export type { GroveCounters, GroveLog, GrovePorts, NodePorts } from './grove-ports.ts';
 export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
@@ -16,12 +17,13 @@ export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
-export { notesIn } from './stored-notes.ts';
 export {
   type AppAsked,
   createGroveSystem,
   type GroveSystem,
   type GroveSystemOptions,
+  type NodeSystem,
+  nodeSystemOf,
   type OperatorRequest,
 } from './system.ts';
 export { disownTrial, trialMachineOf } from './trial/trial-state.ts';

@@ -4,7 +4,7 @@ import type { KnownReport, PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
 import type { AppResources } from './apps/app-resources.ts';
 import type { Reporter } from './gossip/reporter.ts';
-import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+import type { GroveCounters, GroveLog, NodePorts } from './grove-ports.ts';
 import type { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import type { LinkTable } from './links/link-table.ts';
 import type { PayloadShelf } from './payloads/payload-shelf.ts';
@@ -18,7 +18,7 @@ export interface SecretInput {
 }
 
 export interface NodeResources extends AppResources {
-  readonly ports: GrovePorts;
+  readonly ports: NodePorts;
   readonly work: PayloadWork;
   readonly links: LinkTable;
   readonly enrolments: WiredEnrolmentLines;
@@ -35,7 +35,7 @@ export interface NodeResources extends AppResources {
   readonly secretInputs: Map<string, SecretInput>;
   /** The public key in the newest report of a member; null without a report. */
   readonly reportedKey: (fingerprint: string) => string | null;
-  readonly reportOf?: (fingerprint: string) => KnownReport | undefined;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
 
   /** The node is on a metered line. */
   readonly metered: boolean;
@@ -46,5 +46,5 @@ export interface NodeResources extends AppResources {
 /** The resources and the ports that one actor is given. */
 export type Needs<
   Resource extends Exclude<keyof NodeResources, 'ports'>,
-  Port extends keyof GrovePorts,
-> = Pick<NodeResources, Resource> & { readonly ports: Pick<GrovePorts, Port> };
+  Port extends keyof NodePorts,
+> = Pick<NodeResources, Resource> & { readonly ports: Pick<NodePorts, Port> };

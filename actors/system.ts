@@ -11,7 +11,14 @@ import type { SupervisorInput } from '../machines/supervisor/supervisor-context.
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore } from '../src/ports/index.ts';
-import { formatTimestamp, isLater, parseTimestamp, refusedPayloadMs } from '../src/protocol/index.ts';
+import {
+  assert,
+  completed,
+  formatTimestamp,
+  isLater,
+  parseTimestamp,
+  refusedPayloadMs,
+} from '../src/protocol/index.ts';
 import type {
   Change,
   Member,
@@ -28,6 +35,7 @@ import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
 import { reasonSeals } from './apps/reason-seals.ts';
 import type { RoutineChecks } from './apps/routine-checks.ts';
+import { completePorts } from './complete-ports.ts';
 import { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
@@ -101,7 +109,7 @@ export interface GroveSystem {
   /** Questions about apps that change nothing. */
   readonly survey: AppSurvey;
   /** The results of the apps' regular health checks. */
-  readonly routineChecks?: Pick<RoutineChecks, 'healthOf' | 'unhealthy'> | undefined;
+  readonly routineChecks?: Pick<RoutineChecks, 'healthOf' | 'unhealthy'>;
   /** Puts the refused definition files into the node's report. Null: the files are not read yet. */
   reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
   /** Links that are up. */
@@ -133,8 +141,12 @@ export interface GroveSystem {
   stop(): Promise<void>;
 }
 
-export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
-  const { ports, log, inspect } = options;
+/** The system that `createGroveSystem` makes. Members that came after 0.2.0 are optional in `GroveSystem`. */
+export type NodeSystem = Required<GroveSystem> & { readonly survey: Required<AppSurvey> };
+
+export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
+  const { log, inspect } = options;
+  const ports = completePorts(options.ports);
   const work = options.work ?? plainWork;
   const shelf = createPayloadShelf(ports.store, ports.signer, work);
   const links = createLinkTable();
@@ -157,7 +169,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => ({ input, standing: notices().supervisor.standing, ...notices().links }),
   });
-  const input = supervisorInput(options, { shelf, work, reporter });
+  const input = supervisorInput(options, { ports, shelf, work, reporter });
   const stored = input.standing === null ? null : shelf.get(input.standing.version);
   if (stored !== null) restoreOwnRows(ports, stored.payload);
   reporter.beginWith(input.standing);
@@ -193,7 +205,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
       apps.health.wake();
     }
     events.append(event);
-    apps.routineChecks?.hear(event);
+    apps.routineChecks.hear(event);
   });
   supervisor.subscribe({
     error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),
@@ -228,7 +240,7 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     desk.close();
   });
 
-  return {
+  const system: NodeSystem = {
     get standing() {
       return supervisor.getSnapshot().context.standing;
     },
@@ -267,6 +279,17 @@ export function createGroveSystem(options: GroveSystemOptions): GroveSystem {
     shutDown: end,
     stop: () => new Promise((resolve) => end(resolve)),
   };
+  systems.set(supervisor, system);
+  return system;
+}
+
+const systems = new WeakMap<GroveSystem['supervisor'], NodeSystem>();
+
+/** Completes a program's wrapper around a system from the system itself. */
+export function nodeSystemOf(given: GroveSystem): NodeSystem {
+  const made = systems.get(given.supervisor);
+  assert(made !== undefined, 'a system comes from createGroveSystem');
+  return completed(given, made, { survey: completed(given.survey, made.survey) });
 }
 
 /** Returns an idempotent function that stops the supervisor. `closed` runs once, before the `done` of any caller. */
@@ -306,12 +329,12 @@ function lostVersion(store: GroveStore, shelf: PayloadShelf, held: Version): Ver
 /** The supervisor's input at the start: the stored grove, the options, and a random seed. */
 function supervisorInput(
   options: GroveSystemOptions,
-  { shelf, work, reporter }: Pick<NodeResources, 'shelf' | 'work' | 'reporter'>,
+  { ports, shelf, work, reporter }: Pick<NodeResources, 'ports' | 'shelf' | 'work' | 'reporter'>,
 ): SupervisorInput {
-  const { store, random, signer, clock, transport } = options.ports;
+  const { store, random, signer, clock, transport } = ports;
   const at = formatTimestamp(clock.now());
   return {
-    ...storedGrove({ ports: options.ports, shelf, work, reporter }),
+    ...storedGrove({ ports, shelf, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
     wasInterrupted: store.wasInterrupted,

@@ -1,5 +1,5 @@
 /** Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails. */
-import type { AppRow, AppStore, Assignment, ListingRow } from '../../src/ports/index.ts';
+import type { AppRow, Assignment, CompleteAppStore, ListingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
   isName,
@@ -29,7 +29,7 @@ export interface LiveApps {
   /** The signed apps that this member tries. */
   readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
-  readonly checks: Pick<RoutineChecks, 'healthOf' | 'unhealthy'> | undefined;
+  readonly checks: Pick<RoutineChecks, 'healthOf' | 'unhealthy'>;
   seal(app: string, reason: string): string | null;
 }
 
@@ -53,13 +53,13 @@ const stateByCode: { readonly [code: string]: ListedState } = {
 
 // g[impl report.app-list]
 export function listApps(
-  apps: AppStore,
+  apps: CompleteAppStore,
   { troubles, waiting, assigned }: Findings,
   live: LiveApps,
 ): Omit<ListedApps, 'hostname'> {
   const troubleOf = new Map(troubles.toReversed().map((trouble) => [trouble.app, trouble]));
   const first = [...new Set([...troubles.map(({ app }) => app), ...waiting])].slice(0, listedAppsMax);
-  const rows = new Map(apps.listing?.rows(first, listedAppsMax).map((row) => [row.app, row]));
+  const rows = new Map(apps.listing.rows(first, listedAppsMax).map((row) => [row.app, row]));
   const listed = [...new Set([...first, ...rows.keys()])].map((app, index): ListedApp => {
     const [row, trouble] = [rows.get(app), troubleOf.get(app)];
     const assignment = assigned.find((one) => one.app === app);
@@ -75,7 +75,7 @@ export function listApps(
     return {
       app,
       state,
-      health: live.checks?.healthOf(app) ?? 'unwatched',
+      health: live.checks.healthOf(app),
       seq: isCurrent ? live.seq : earlierSeq(row, trouble),
       follows: (row?.follows ?? []).filter(isName).slice(0, troubleParamsMax).map(nameDigest).join(''),
       ...(digest !== undefined && { digest }),
@@ -99,7 +99,7 @@ function earlierSeq(row: ListingRow | undefined, trouble: AppTrouble | undefined
 }
 
 /** The digest of the signed definition that runs in place of the assigned one. */
-function otherDigest(apps: AppStore, assignment: Assignment | undefined): string | undefined {
+function otherDigest(apps: CompleteAppStore, assignment: Assignment | undefined): string | undefined {
   const row = assignment && apps.app(assignment.app);
   if (!assignment || !row) return undefined;
   const { signed } = runningDefinition(row);
@@ -108,7 +108,7 @@ function otherDigest(apps: AppStore, assignment: Assignment | undefined): string
 
 // g[impl report.reason]
 function reasonOf(
-  apps: AppStore,
+  apps: CompleteAppStore,
   { app, code }: AppTrouble,
   assignment: Assignment | undefined,
   live: LiveApps,
@@ -119,7 +119,7 @@ function reasonOf(
   const row = apps.app(app);
   if (row?.definition.tell_leader !== true) return null;
   if (code !== 'app-unhealthy') return row.lastError && (failedOutput(apps, row).trim() || row.lastError);
-  const found = live.checks?.unhealthy().find((one) => one.app === app);
+  const found = live.checks.unhealthy().find((one) => one.app === app);
   return found === undefined ? null : found.output.trim() || found.message;
 }
 
@@ -130,7 +130,7 @@ const operationsLooked = 8;
 const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
 
 /** Empty when the failure was that of no command. */
-function failedOutput(apps: AppStore, { definition, failedStep }: AppRow): string {
+function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow): string {
   if (stepsWithoutOutput.includes(failedStep)) return '';
   const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
   const last = apps

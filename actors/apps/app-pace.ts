@@ -16,7 +16,7 @@ import {
   spreadShareMs,
 } from '../../src/apps/rules/index.ts';
 import { parseTimestamp } from '../../src/protocol/index.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import { Slots } from './slots.ts';
 
 /** Times are monotonic milliseconds. */
@@ -50,13 +50,13 @@ export interface AppNotes extends FormerNotes {
 }
 
 export class AppPace {
-  readonly #ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>;
+  readonly #ports: Pick<NodePorts, 'clock' | 'store' | 'signer'>;
   readonly #notes = new Map<string, AppNotes>();
   readonly #turn = new Slots(1);
   /** The turn that each app holds or waits for, by the app's name. */
   readonly #turns = new Map<string, { isOwn: boolean; granted: () => void; release: () => void }>();
 
-  constructor(ports: Pick<GrovePorts, 'clock' | 'store' | 'signer'>) {
+  constructor(ports: Pick<NodePorts, 'clock' | 'store' | 'signer'>) {
     this.#ports = ports;
   }
 

@@ -3,7 +3,7 @@
 import type { AppAsk, AppFailure } from '../../src/apps/rules/index.ts';
 import type { ChangeOutcome } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
 import { AppPace } from './app-pace.ts';
@@ -43,12 +43,12 @@ export interface AppResources {
   readonly outcomes: OperationOutcomes;
   readonly files: FileWatch;
   readonly health: HealthWatch;
-  readonly routineChecks?: RoutineChecks;
+  readonly routineChecks: RoutineChecks;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
 }
 
-export function createAppResources(ports: GrovePorts, log: GroveLog, links: LinkTable): AppResources {
+export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkTable): AppResources {
   const pace = new AppPace(ports);
   return {
     asks: new Map(),

@@ -1,7 +1,7 @@
 /** How the apps of a node stand, as names, numbers and codes that every member may read. A reason is sealed for the leader. */
 
 import { missingValues } from '../../src/apps/rules/index.ts';
-import type { AppStore, GroveStore, MappingRow } from '../../src/ports/index.ts';
+import type { CompleteAppStore, CompleteStore, MappingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
   type ListedApps,
@@ -36,15 +36,15 @@ const onHold = 'on-hold';
 // g[impl report.apps] g[impl actuation.touched-only]
 /** Runs after every payload, so it reads the definitions of waiting apps only. */
 export function reportedApps(
-  { apps, parked }: Pick<GroveStore, 'apps' | 'parked'>,
+  { apps, parked }: Pick<CompleteStore, 'apps' | 'parked'>,
   live?: LiveApps,
 ): AppsSummary {
   const refusedFiles = live?.refusedFiles ?? [];
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
-  if (apps.appsCount() === 0 && !apps.assignments?.hasAssigned() && refusedFiles.length === 0)
+  if (apps.appsCount() === 0 && !apps.assignments.hasAssigned() && refusedFiles.length === 0)
     return { ...withoutApps, problems: unique(setAside) };
   const followers = apps.followingApps();
-  const assigned = apps.assignments?.all() ?? [];
+  const assigned = apps.assignments.all();
   const following = new Set([...followers, ...assigned].map(({ app }) => app));
   // g[impl signed.waiting]
   const awaited = assigned
@@ -64,7 +64,7 @@ export function reportedApps(
       'mapping-incompatible',
       apps.misfits().filter(({ app }) => !awaited.includes(app)),
     ),
-    ...(live?.checks?.unhealthy() ?? []).map(({ app }) => ({ app, code: 'app-unhealthy' })),
+    ...(live?.checks.unhealthy() ?? []).map(({ app }) => ({ app, code: 'app-unhealthy' })),
   ];
   const failing = new Set(failures.map(({ app }) => app));
   const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
@@ -72,7 +72,7 @@ export function reportedApps(
     .differingApps()
     .flatMap((app): AppTrouble[] => (failing.has(app) ? [] : [{ app, code: 'file-differs' }]));
   const uninstalled = new Set(followers.flatMap(({ app, installed }) => (installed ? [] : [app])));
-  const mayLackValue = apps.listing?.needingOwnValues([...untold]) ?? untold;
+  const mayLackValue = apps.listing.needingOwnValues([...untold]);
   const unready: AppTrouble[] = [];
   const changing: string[] = [];
   for (const app of [...new Set([...uninstalled, ...untold])].sort()) {
@@ -87,8 +87,8 @@ export function reportedApps(
   const waiting = new Set([...untold, ...unready.map(({ app }) => app)].filter((app) => !failing.has(app)));
   const followed = [...following].filter((app) => !failing.has(app) && !waiting.has(app)).length;
   const troubled = [...failing, ...differing.map(({ app }) => app)];
-  const checked = [...(apps.checkedParams?.() ?? []), ...checkedAssignments(apps, assigned)];
-  const required = apps.requiredParams?.() ?? [];
+  const checked = [...apps.checkedParams(), ...checkedAssignments(apps, assigned)];
+  const required = apps.requiredParams();
   const troubles = [...failures, ...differing, ...unready];
   const waitsMs = Math.max(
     takesMsOf(apps, assigned),
@@ -107,14 +107,14 @@ export function reportedApps(
     ...(required.length > 0 && { required }),
     ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
     ...(waiting.size > 0 && { waitingFollows: followedBy(apps, [...waiting]) }),
-    takesSeconds: Math.ceil((waitsMs + (apps.listing?.slowStepsMs(changing) ?? 0)) / 1_000),
+    takesSeconds: Math.ceil((waitsMs + apps.listing.slowStepsMs(changing)) / 1_000),
   };
 }
 
 // g[impl report.refused-file]
 /** The params that failing apps follow. Without this list, the leader assumes that they follow every param. */
 function failingFollows(
-  apps: AppStore,
+  apps: CompleteAppStore,
   troubled: readonly string[],
   files: readonly RefusedFile[],
 ): Pick<AppsSummary, 'failingFollows'> {
@@ -125,8 +125,8 @@ function failingFollows(
   return { failingFollows: [...new Set([...followedBy(apps, troubled), ...named])] };
 }
 
-function followedBy(apps: AppStore, names: readonly string[]): readonly string[] {
-  const assigned = (apps.assignments?.all() ?? []).filter(({ app }) => names.includes(app));
+function followedBy(apps: CompleteAppStore, names: readonly string[]): readonly string[] {
+  const assigned = apps.assignments.all().filter(({ app }) => names.includes(app));
   return [
     ...new Set([
       ...names.flatMap((app) => apps.mappingsOf(app)).map(({ groveParam }) => groveParam),
@@ -139,7 +139,7 @@ function followedBy(apps: AppStore, names: readonly string[]): readonly string[]
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
-function untoldParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
+function untoldParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'params'> {
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps
     .values(app)
@@ -151,8 +151,8 @@ function untoldParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
 }
 
 /** The params for a trouble. A signed definition that has not worked yet comes first. */
-function withDefinition(apps: AppStore, app: string, params: readonly string[]): readonly string[] {
-  const row = apps.assignments?.of(app)?.is === 'taken' ? apps.app(app) : null;
+function withDefinition(apps: CompleteAppStore, app: string, params: readonly string[]): readonly string[] {
+  const row = apps.assignments.of(app)?.is === 'taken' ? apps.app(app) : null;
   const isUntold =
     row !== null &&
     (row.owed === 'definition' || !row.hasGoodValues || (row.lastGood ?? row).revision < row.revision);
@@ -166,11 +166,14 @@ function byApp(code: string, mappings: readonly MappingRow[]): readonly AppTroub
 }
 
 // g[impl report.undone]
-export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']>): readonly AppTrouble[] {
+export function failedApps(
+  apps: CompleteAppStore,
+  safety: ReturnType<CompleteAppStore['safety']>,
+): readonly AppTrouble[] {
   // A failure says nothing about the signed definition that is about to replace the failed one.
   const failed = apps
     .failingApps()
-    .filter(({ app, step }) => step === 'undo' || !isAwaited(apps.assignments?.of(app)));
+    .filter(({ app, step }) => step === 'undo' || !isAwaited(apps.assignments.of(app)));
   if (failed.length === 0) return [];
   const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
   const running = apps.running();
@@ -197,7 +200,7 @@ export function failedApps(apps: AppStore, safety: ReturnType<AppStore['safety']
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */
-export function lacksOwnValue(apps: AppStore, app: string): boolean {
+export function lacksOwnValue(apps: CompleteAppStore, app: string): boolean {
   const definition = apps.app(app)?.definition;
   if (definition === undefined) return false;
   const { params } = definition;

@@ -23,7 +23,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';
 import { runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
@@ -70,7 +70,7 @@ export interface AppSurvey {
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }
 
-export function createAppSurvey(ports: GrovePorts): AppSurvey {
+export function createAppSurvey(ports: NodePorts): Required<AppSurvey> {
   return {
     difference: (row) => differenceOf(ports, row),
     preview: (definition) => previewOf(ports, definition),
@@ -86,7 +86,7 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
   };
 }
 
-function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
+function emptyRequired(ports: NodePorts, row: AppRow): readonly string[] {
   const names = row.definition.params.filter(({ required }) => required).map(({ name }) => name);
   if (names.length === 0) return [];
   const { values } = readApp({ ports }, row);
@@ -94,7 +94,7 @@ function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
 }
 
 // i[impl app.runs-with] g[impl apps.secret-hidden]
-function runsWith(ports: GrovePorts, row: AppRow): AppValues {
+function runsWith(ports: NodePorts, row: AppRow): AppValues {
   if (!row.installed) return {};
   const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);
   const running = runningValues({ ports }, row) ?? {};
@@ -104,7 +104,7 @@ function runsWith(ports: GrovePorts, row: AppRow): AppValues {
 }
 
 // g[impl apps.diff]
-async function differenceOf(ports: GrovePorts, row: AppRow): Promise<AppDifference> {
+async function differenceOf(ports: NodePorts, row: AppRow): Promise<AppDifference> {
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
   const { files, unit } = await compare(ports, held);
@@ -119,10 +119,7 @@ function systemctlWords({ action, unit }: AppRestart): string {
 }
 
 // g[impl apps.preview]
-async function previewOf(
-  ports: GrovePorts,
-  definition: AppDefinition,
-): Promise<Verdict<AppPreview, Refusal>> {
+async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>> {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -153,7 +150,7 @@ async function previewOf(
 }
 
 async function previewNew(
-  ports: GrovePorts,
+  ports: NodePorts,
   definition: AppDefinition,
 ): Promise<Verdict<AppPreview, Refusal>> {
   const follows = Object.entries(definition.follow ?? {});
@@ -214,7 +211,7 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
  * definition in force, which a new one may drop while the file still has them.
  */
 async function compare(
-  ports: GrovePorts,
+  ports: NodePorts,
   held: HeldApp,
   earlierSecrets: readonly string[] = [],
 ): Promise<Pick<AppDifference, 'files' | 'unit'>> {

@@ -1,6 +1,6 @@
 /** What the report of a member says about the signed apps that the grove assigns to it. */
 import { needsPrepare, restMs } from '../../src/apps/rules/index.ts';
-import type { AppStore, Assignment } from '../../src/ports/index.ts';
+import type { Assignment, CompleteAppStore } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp } from '../../src/protocol/index.ts';
 
 export function refusedApps(assigned: readonly Assignment[]): readonly AppTrouble[] {
@@ -10,12 +10,15 @@ export function refusedApps(assigned: readonly Assignment[]): readonly AppTroubl
 }
 
 /** The params of the signed apps that have a health check. */
-export function checkedAssignments(apps: AppStore, assigned: readonly Assignment[]): readonly string[] {
+export function checkedAssignments(
+  apps: CompleteAppStore,
+  assigned: readonly Assignment[],
+): readonly string[] {
   return assigned.flatMap(({ app }) => (apps.app(app)?.definition.confirm?.command ? [paramOfApp(app)] : []));
 }
 
 /** The longest time until an accepted definition is judged. `AppSafetyRow.takesMs` covers taken definitions. */
-export function takesMsOf(apps: AppStore, assigned: readonly Assignment[]): number {
+export function takesMsOf(apps: CompleteAppStore, assigned: readonly Assignment[]): number {
   let [longestMs, preparesMs] = [0, 0];
   for (const { app, definition } of assigned.filter((one) => one.is === 'accepted')) {
     const { spread_ms = 0, confirm, prepare } = definition;

@@ -57,7 +57,7 @@ type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
-  Partial<Pick<NodeResources, 'reporter' | 'routineChecks'>>;
+  Pick<NodeResources, 'reporter' | 'routineChecks'>;
 
 export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
@@ -89,17 +89,17 @@ export function changeAppActor(parts: ChangeNeeds) {
 
 /** Whether an assigned definition can be taken depends on the node's other definitions. */
 function offerAgain({ ports }: Needs<never, 'store'>, self: AnyActorRef): void {
-  if (ports.store.apps.assignments?.hasAssigned())
+  if (ports.store.apps.assignments.hasAssigned())
     sendFrom(self, self.system.get(actuatorName), { type: 'offers.due' } satisfies OffersDue);
 }
 
 /** While an accepted definition waited, another app may have taken one of its files. Returns whether it is refused now. */
 function refuseOutdated(parts: ChangeNeeds, app: string): boolean {
   const { assignments } = parts.ports.store.apps;
-  const assignment = assignments?.hasAssigned() ? assignments.of(app) : null;
+  const assignment = assignments.hasAssigned() ? assignments.of(app) : null;
   if (assignment?.is !== 'accepted') return false;
   const begun = redefineApp(parts, storedApp(parts.ports, app), assignment.definition);
-  if (!begun.ok) assignments?.noteAnswer(assignment, cannotBeTaken(begun.reason));
+  if (!begun.ok) assignments.noteAnswer(assignment, cannotBeTaken(begun.reason));
   return !begun.ok;
 }
 
@@ -181,7 +181,7 @@ function consider(
         plan: planned.value,
         installAgain,
         bringsDefinition: assigned !== null,
-        isUnhealthy: parts.routineChecks?.healthOf(app) === 'unhealthy',
+        isUnhealthy: parts.routineChecks.healthOf(app) === 'unhealthy',
         triedParams: isWithheld
           ? row.triedParams
           : triedParamsAfter(parts, row, held, planned.value, assignment),
@@ -257,7 +257,7 @@ function triedParamsAfter(
   plan: AppPlan,
   assignment: Assignment | null,
 ): readonly string[] {
-  const names = reporter?.ownTrial()?.names;
+  const names = reporter.ownTrial()?.names;
   if (names === undefined && row.triedParams.length === 0) return [];
   const progress = [...plan.progress, ...ports.store.apps.mappingsOf(row.definition.name)];
   const params = [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(
@@ -653,7 +653,7 @@ function removeApp(
   const mappings = apps.mappingsOf(app);
   const { definition } = storedApp(ports, app);
   if (why === 'asked') apps.removeApp(app);
-  else apps.assignments?.end(app);
+  else apps.assignments.end(app);
   pace.forget(app);
   ports.changes.forget(
     { id: 'forget', definition },

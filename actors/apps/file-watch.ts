@@ -17,14 +17,14 @@ import {
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { AppPace } from './app-pace.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
 
 interface FileWatchParts {
-  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
+  readonly ports: Pick<NodePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
   /** @deprecated Not used. */
   readonly pace?: AppPace;
   readonly log: GroveLog;

@@ -15,7 +15,7 @@ import {
   valuesOf,
 } from '../../src/protocol/index.ts';
 import type { Param, Payload, SealedValue } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { ownKeyOf } from '../payloads/secret-sealer.ts';
 
@@ -42,7 +42,7 @@ export function groveValueOf<Row extends Param>(
 
 // g[impl secret.unreadable]
 /** The secrets that this node cannot open: `db-token`, `tls-key on north`. */
-export function unreadableSecrets(ports: Pick<GrovePorts, 'signer'>, payload: Payload): readonly string[] {
+export function unreadableSecrets(ports: Pick<NodePorts, 'signer'>, payload: Payload): readonly string[] {
   const unreadable = [...secretsOf(payload), ...levelSecrets(payload)].filter(
     (secret) => secretText(ports, payload, secret) === null,
   );
@@ -51,7 +51,7 @@ export function unreadableSecrets(ports: Pick<GrovePorts, 'signer'>, payload: Pa
 
 /** Null when this node cannot open the secret. */
 export function secretText(
-  { signer }: Pick<GrovePorts, 'signer'>,
+  { signer }: Pick<NodePorts, 'signer'>,
   payload: Payload,
   secret: SealedValue,
 ): string | null {
@@ -61,7 +61,7 @@ export function secretText(
 
 /** This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the secret. */
 export function untriedText(
-  ports: Pick<GrovePorts, 'signer'>,
+  ports: Pick<NodePorts, 'signer'>,
   { trial: _trial, ...payload }: Payload,
   param: string,
 ): string | null {

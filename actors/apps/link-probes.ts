@@ -13,7 +13,7 @@ import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rule
 import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { noticesOf } from '../notice-board.ts';
 
@@ -34,7 +34,7 @@ const answerTimeoutMs = 8_000;
 
 // g[impl change.link]
 export class LinkProbes {
-  readonly #ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>;
+  readonly #ports: Pick<NodePorts, 'transport' | 'store' | 'clock'>;
   readonly #links: LinkTable;
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
@@ -42,7 +42,7 @@ export class LinkProbes {
   /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
   #wasDialled = false;
 
-  constructor(ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
+  constructor(ports: Pick<NodePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
     this.#ports = ports;
     this.#links = links;
   }
@@ -173,7 +173,7 @@ export class LinkProbes {
   /** Probes the first place, and all others when that one fails or is slow. Answers with the quickest that was reached. */
   #reach(places: readonly Place[], done: (place: Place | null) => void): Cancel {
     const { transport, clock } = this.#ports;
-    const waiting = transport.probe === undefined ? [] : [...places];
+    const waiting = [...places];
     let unanswered = waiting.length;
     let isOver = false;
     const cancel = () => {
@@ -185,7 +185,7 @@ export class LinkProbes {
       done(place);
     };
     const start = ({ address, fingerprint }: Place) =>
-      transport.probe?.({ address, fingerprint }, (isReached) => {
+      transport.probe({ address, fingerprint }, (isReached) => {
         if (isOver) return;
         unanswered -= 1;
         if (isReached) end({ address, fingerprint });

@@ -1,10 +1,10 @@
 /** Lists the result of a health check with the operation whose values it judged. */
 import type { ChangeOutcome } from '../../src/ports/index.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 export interface CheckNeeds {
-  readonly ports: Pick<GrovePorts, 'store'>;
+  readonly ports: Pick<NodePorts, 'store'>;
   readonly log?: GroveLog;
 }
 
@@ -15,7 +15,7 @@ export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: 
   whenStoreFails(
     () => {
       const [operation] = apps.operations(app, 1);
-      if (operation !== undefined && checks !== undefined) apps.noteChecks?.(operation.id, checks);
+      if (operation !== undefined && checks !== undefined) apps.noteChecks(operation.id, checks);
     },
     (detail) => log?.warn('the result of a health check could not be stored', { app, detail }),
   );

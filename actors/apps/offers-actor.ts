@@ -15,7 +15,7 @@ import {
   prepareMark,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, AssignedText, AssignmentStore, Offer, OfferAnswer } from '../../src/ports/index.ts';
-import { assert, formatTimestamp } from '../../src/protocol/index.ts';
+import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { sealValues, storedApp } from './app-values.ts';
@@ -27,11 +27,6 @@ import { creationEvents, creationProblem, seedOf } from './registry-actor.ts';
 type OffersNeeds = Needs<'files' | 'log', 'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'>;
 type Round = OffersNeeds & { readonly assignments: AssignmentStore };
 
-const noVerifier: OfferAnswer = {
-  ok: false,
-  reason: { code: 'app-no-signers', message: 'cannot run: this node verifies no signatures' },
-};
-
 // g[impl signed.offered]
 export function offerDefinitionsActor({
   ports,
@@ -41,7 +36,6 @@ export function offerDefinitionsActor({
 }: OffersNeeds & Needs<'reporter', never>) {
   return fromCallback<{ type: string }, Record<never, never>>(({ sendBack, self, system }) => {
     const { assignments } = ports.store.apps;
-    assert(assignments !== undefined, 'a store with assigned apps keeps the answers to them');
     const round = { ports, files, log, assignments };
     const tell = (event: OffersToActuator) => sendBack(event);
     const asked = new Set<string>();
@@ -72,8 +66,7 @@ export function offerDefinitionsActor({
           offerNext();
         });
       asked.add(app);
-      if (ports.verifier === undefined) answered(noVerifier);
-      else if (local !== null && !canFollowGrove(local)) answered(localAppWins);
+      if (local !== null && !canFollowGrove(local)) answered(localAppWins);
       else
         cancels.push(
           ports.verifier.offer({ app, value, local: local?.definition ?? null, keepsLocal }, answered),

@@ -25,7 +25,7 @@ import type {
   RunningTask,
 } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
@@ -63,7 +63,7 @@ export function prepareOperationActor({
   pace,
   probes,
 }: Needs<'outcomes' | 'pace' | 'probes', 'store'> & {
-  readonly ports: Partial<Pick<GrovePorts, 'secrets'>>;
+  readonly ports: Partial<Pick<NodePorts, 'secrets'>>;
 }) {
   // A program that was written for 0.2.0 passes no `secrets`, and each of its runs is judged as a change.
   const reader = ports.secrets && { ports: { store: ports.store, secrets: ports.secrets } };
@@ -272,8 +272,7 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   assert(newest?.id === id, 'an operation runs after it was stored');
   const held = readApp({ ports }, row);
   const task = { id: taskId(id), definition, knownSecrets: knownSecrets({ ports }, held) };
-  if (newest.reason === 'prepare')
-    return ports.changes.prepare?.(task, handler) ?? 'this node cannot run prepare';
+  if (newest.reason === 'prepare') return ports.changes.prepare(task, handler);
   const lost = lostSecret(held);
   if (lost !== null) return lost;
   const news = { ...newsOf(held, newest), ...task };

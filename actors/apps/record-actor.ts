@@ -61,7 +61,7 @@ function record(needs: RecordNeeds, { app, operation }: RunInput, outcome: Opera
   // The store derives the state after a plain run itself, and need not flush: after a power cut the operation just runs again.
   const isPlain =
     before.phase.is === 'settled' && step.phase.is === 'settled' && (run === 'change' || run === 'install');
-  if (outcome.checks !== undefined) apps.noteChecks?.(operation.id, outcome.checks);
+  if (outcome.checks !== undefined) apps.noteChecks(operation.id, outcome.checks);
   const state = failure === null ? 'succeeded' : 'failed';
   apps.finishOperation({
     id: operation.id,

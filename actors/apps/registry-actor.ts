@@ -74,9 +74,9 @@ export function registryActor(parts: RegistryNeeds) {
     const { assignments } = parts.ports.store.apps;
     // g[impl signed.signers-change]
     const offerAgain = () => {
-      if (assignments?.hasAssigned()) tell({ type: 'offers.due' });
+      if (assignments.hasAssigned()) tell({ type: 'offers.due' });
     };
-    const unwatchSigners = parts.ports.verifier?.watchSigners(() => {
+    const unwatchSigners = parts.ports.verifier.watchSigners(() => {
       offerAgain();
       report();
     });
@@ -84,7 +84,7 @@ export function registryActor(parts: RegistryNeeds) {
     let awaited: readonly string[] = [];
 
     function findAssigned(): void {
-      const found = assignments?.all().filter(isAwaited) ?? [];
+      const found = assignments.all().filter(isAwaited);
       for (const app of awaited) unwoken.set(app, []);
       for (const { app, is } of found) if (is === 'withdrawn') unwoken.set(app, []);
       awaited = found.map(({ app }) => app);
@@ -106,7 +106,7 @@ export function registryActor(parts: RegistryNeeds) {
             wakeApp,
             trialEnded: offerAgain,
           });
-          parts.routineChecks?.begin({
+          parts.routineChecks.begin({
             wakeApp,
             changed: (happened) => {
               if (happened.length > 0) tell({ type: 'app.happened', events: happened });
@@ -126,7 +126,7 @@ export function registryActor(parts: RegistryNeeds) {
       switch (event.type) {
         case 'pending.find':
           findAssigned();
-          for (const app of parts.ports.store.apps.dueRetries?.() ?? []) unwoken.set(app, []);
+          for (const app of parts.ports.store.apps.dueRetries()) unwoken.set(app, []);
           for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
           wake();
           break;
@@ -160,7 +160,7 @@ export function registryActor(parts: RegistryNeeds) {
       if (newest !== self) return;
       parts.files.end();
       parts.health.end();
-      parts.routineChecks?.end();
+      parts.routineChecks.end();
     };
   });
 }

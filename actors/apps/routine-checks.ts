@@ -25,7 +25,7 @@ import type {
   RunningTask,
 } from '../../src/ports/index.ts';
 import type { AppHealth } from '../../src/protocol/index.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { knownSecrets, readApp } from './app-values.ts';
@@ -33,7 +33,7 @@ import { lastGoodOf } from './last-good.ts';
 import { noteChecks } from './note-checks.ts';
 
 interface CheckParts {
-  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
+  readonly ports: Pick<NodePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
   readonly log: GroveLog;
 }
 
@@ -82,7 +82,7 @@ export class RoutineChecks {
     const { apps } = this.#parts.ports.store;
     this.#listener = listener;
     if (apps.appsCount() === 0) return;
-    for (const { app, health } of apps.listing?.watched() ?? []) this.#watch(app, health);
+    for (const { app, health } of apps.listing.watched()) this.#watch(app, health);
     this.#plan();
   }
 
@@ -142,7 +142,7 @@ export class RoutineChecks {
     const everyMs = row === null ? undefined : runningDefinition(row).confirm?.every_ms;
     cancel(this.#watched.get(app));
     if (everyMs !== undefined) this.#watch(app, null).dueMs = 0;
-    else if (this.#watched.delete(app)) apps.listing?.noteHealth(app, null);
+    else if (this.#watched.delete(app)) apps.listing.noteHealth(app, null);
     return everyMs;
   }
 
@@ -235,7 +235,7 @@ export class RoutineChecks {
     watched.failures = found.is === 'healthy' ? 0 : watched.failures + 1;
     if (found.is === before?.is || (found.is === 'unhealthy' && watched.failures < failuresMax)) return;
     watched.health = found;
-    this.#guarded(() => this.#parts.ports.store.apps.listing?.noteHealth(app, found));
+    this.#guarded(() => this.#parts.ports.store.apps.listing.noteHealth(app, found));
     if (found.is === 'unhealthy')
       this.#listener?.changed([{ type: 'AppUnhealthy', app, reason: found.message }]);
     else this.#listener?.changed(before === null ? [] : [{ type: 'AppHealthy', app }]);

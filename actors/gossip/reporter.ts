@@ -20,17 +20,15 @@ import type { RefusedFile } from '../apps/app-list.ts';
 import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
 import type { RoutineChecks } from '../apps/routine-checks.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { notesIn } from '../stored-notes.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
-  readonly ports: Pick<GrovePorts, 'clock' | 'store' | 'signer' | 'verifier'> &
-    Partial<Pick<GrovePorts, 'host'>>;
-  readonly routineChecks?: RoutineChecks | undefined;
-  readonly sealReason?: SealReason;
+  readonly ports: Pick<NodePorts, 'clock' | 'store' | 'signer' | 'verifier' | 'host'>;
+  readonly routineChecks: RoutineChecks;
+  readonly sealReason: SealReason;
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -162,7 +160,7 @@ export class Reporter {
       tried: trial?.apps,
       refusedFiles: this.refusedFiles ?? [],
       checks: routineChecks,
-      seal: (app, reason) => (leaderKey === null ? null : (sealReason?.(app, reason, leaderKey) ?? null)),
+      seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),
     });
     if (this.refusedFiles !== null) return summary;
     // g[impl report.refused-file]
@@ -187,7 +185,7 @@ export class Reporter {
     const followsRemoved =
       payload?.terms !== undefined &&
       whenStoreFails(
-        () => notesIn(ports.store).removedLeader != null,
+        () => ports.store.notes().removedLeader != null,
         () => false,
       );
     const ofNode = [
@@ -205,15 +203,15 @@ export class Reporter {
         program,
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
-        ...(ports.verifier?.hasSigners() && { hasSigners: true }),
+        ...(ports.verifier.hasSigners() && { hasSigners: true }),
         listed: {
           apps: [],
           cutCount: 0,
           ...list,
           seq: version.seq,
-          hostname: ports.host?.name?.() ?? null,
+          hostname: ports.host.name(),
           // The leader's own report goes over every link, and nobody needs its addresses.
-          addresses: this.#standing?.role === 'leader' ? [] : (ports.host?.addresses?.() ?? []),
+          addresses: this.#standing?.role === 'leader' ? [] : ports.host.addresses(),
         },
         ...ofApps,
       },

@@ -14,7 +14,7 @@ import {
   type VerifiedReport,
 } from '../../src/protocol/index.ts';
 import type { LostMember, Report } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';
@@ -164,7 +164,7 @@ export function saveReports({ ports, log, reporter }: Needs<'log' | 'reporter', 
 
 /** Reads the stored reports, and dates them before this start, even if the wall clock is behind their stored dates. */
 export function storedReports(
-  { store }: Pick<GrovePorts, 'store'>,
+  { store }: Pick<NodePorts, 'store'>,
   { beforeStart }: Pick<Reporter, 'beforeStart'>,
 ): RelayState['known'] {
   const rows = store.reports().map(({ fingerprint, report, heardAt, since }): [string, KnownReport] => {

@@ -28,7 +28,6 @@ export function proberActor({ ports: { transport } }: Needs<never, 'transport'>)
   return fromCallback<{ type: string }, DialTarget>(({ input, sendBack }) => {
     const tell = (isReached: boolean) =>
       sendBack({ type: 'address.probed', ...input, isReached } satisfies AddressProbed);
-    if (transport.probe === undefined) tell(false);
-    else transport.probe(input, tell);
+    transport.probe(input, tell);
   });
 }

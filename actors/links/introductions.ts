@@ -29,7 +29,6 @@ export function introductionActor({
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
-      if (transport.askIntroduction === undefined) return end(null, 0);
       return transport.askIntroduction(address, ({ fingerprint, line, bytes }) => {
         if (fingerprint !== null && line !== null) submit(fingerprint, line);
         end(fingerprint, bytes);
@@ -50,7 +49,7 @@ export function offerIntroductions({
     const held = membership?.revokedAtSeq === null ? shelf.get(membership.current) : null;
     return held !== null && isListed(memberFingerprints(held.payload), fingerprint) ? held.line : null;
   };
-  const stop = transport.offerIntroductions?.((fingerprint) =>
+  return transport.offerIntroductions((fingerprint) =>
     whenStoreFails(
       () => lineFor(fingerprint),
       (detail) => {
@@ -59,5 +58,4 @@ export function offerIntroductions({
       },
     ),
   );
-  return () => stop?.();
 }

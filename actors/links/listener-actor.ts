@@ -8,7 +8,7 @@ import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
-import type { Needs, NodeResources } from '../node-resources.ts';
+import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
@@ -19,7 +19,7 @@ export function listenerActor({
   links,
   log,
   shelf,
-}: Needs<'links' | 'log', 'transport' | 'store' | 'clock' | 'host'> & Partial<Pick<NodeResources, 'shelf'>>) {
+}: Needs<'links' | 'log' | 'shelf', 'transport' | 'store' | 'clock' | 'host'>) {
   return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const { transport, store } = ports;
     const tell = (event: WorldChanged) => sendBack(event);
@@ -39,7 +39,7 @@ export function listenerActor({
         ...(removal === null ? {} : { removal }),
       });
     });
-    const stopOffering = shelf === undefined ? null : offerIntroductions({ ports, shelf, log });
+    const stopOffering = offerIntroductions({ ports, shelf, log });
     const stopWatching = watchWorld(ports, (what) => {
       tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
       // A forward step of the clock looks like sleep, so both count as a moved clock.
@@ -49,7 +49,7 @@ export function listenerActor({
 
     const stop = () => {
       stopListening();
-      stopOffering?.();
+      stopOffering();
       stopWatching();
     };
 

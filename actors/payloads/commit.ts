@@ -16,7 +16,6 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Payload, Retry, Version, Writable } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
-import { notesIn } from '../stored-notes.ts';
 import { leaderNotes } from './leader-notes.ts';
 import { ownRetries } from './own-retries.ts';
 import { nextRows } from './own-values.ts';
@@ -119,7 +118,7 @@ function prepare(
   commit.notes = {
     ...leaderNotes(needs.ports.store, before?.payload ?? null, payload, membersRemoved.length > 0),
     ...(membersRemoved.length > 0 && {
-      lastRemoved: [...(notesIn(needs.ports.store).lastRemoved ?? []), ...diff.membersRemoved].slice(
+      lastRemoved: [...(needs.ports.store.notes().lastRemoved ?? []), ...diff.membersRemoved].slice(
         -lastRemovedMax,
       ),
     }),

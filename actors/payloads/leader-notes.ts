@@ -1,5 +1,5 @@
 /** What a node notes about leaders when it stores a payload: who made the recovery key, and whether a removed key leads. */
-import type { GroveNotes, GroveStore } from '../../src/ports/index.ts';
+import type { CompleteStore, GroveNotes } from '../../src/ports/index.ts';
 import {
   lineOf,
   payloadView,
@@ -8,12 +8,11 @@ import {
   removedLeaderAfter,
 } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
-import { notesIn } from '../stored-notes.ts';
 import { storedVersions } from './last-listing.ts';
 
 /** The notes that change when `next` replaces `held`. */
 export function leaderNotes(
-  store: GroveStore,
+  store: CompleteStore,
   held: Payload | null,
   next: Payload,
   removesMembers: boolean,
@@ -22,7 +21,7 @@ export function leaderNotes(
   const ofKey = isKeyNew ? { recoveryKeyOrigin: recoveryKeyOrigin(held, next) } : {};
   if (held === null || next.terms === undefined || (lineOf(held) === lineOf(next) && !removesMembers))
     return ofKey;
-  const { removedLeader: alarm = null } = notesIn(store);
+  const { removedLeader: alarm = null } = store.notes();
   const removedLeader = removedLeaderAfter(held, next, {
     alarm,
     removedAtSeq: (key) => store.formerMembers().find(({ fingerprint }) => fingerprint === key)?.removedAtSeq,
@@ -32,14 +31,14 @@ export function leaderNotes(
 }
 
 /** Null in a grove without a recovery key. */
-export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOrigin | null {
+export function storedKeyOrigin(store: CompleteStore, held: Payload): RecoveryKeyOrigin | null {
   return held.recovery_key === undefined
     ? null
-    : (notesIn(store).recoveryKeyOrigin ?? originInHistory(store, held));
+    : (store.notes().recoveryKeyOrigin ?? originInHistory(store, held));
 }
 
 /** Finds the recovery key's origin in the history, because earlier releases did not note it when the key was made. */
-function originInHistory(store: GroveStore, held: Payload): RecoveryKeyOrigin {
+function originInHistory(store: CompleteStore, held: Payload): RecoveryKeyOrigin {
   let oldest = held;
   for (const { signed } of storedVersions(store)) {
     const payload = payloadView(signed.payload);

@@ -3,8 +3,7 @@ import { hasSomethingToRetry } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
 import { askedBy, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
-import { notesIn } from '../stored-notes.ts';
+import type { NodePorts } from '../grove-ports.ts';
 
 export interface OwnRetries {
   readonly retries: readonly Retry[];
@@ -18,7 +17,7 @@ const rememberedMax = 4 * retriesMax;
 // g[impl retry.once]
 /** Null without a new request for this node. Requests from before a node joined are not for it. */
 export function ownRetries(
-  { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
+  { store, signer: { fingerprint } }: Pick<NodePorts, 'store' | 'signer'>,
   previous: Payload | null,
   next: Payload,
 ): OwnRetries | null {
@@ -27,7 +26,7 @@ export function ownRetries(
   const arrived = next.retries.filter((retry) => !held.has(retryId(retry)));
   if (arrived.length === 0 || !next.members.some(({ fp }) => fp === fingerprint)) return null;
   // A restored leader, or a standby that was behind, brings back requests that a later one had replaced.
-  const taken = notesIn(store).retriesTaken ?? [];
+  const taken = store.notes().retriesTaken ?? [];
   const retries = arrived.filter(
     (retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint),
   );

@@ -4,7 +4,7 @@
  */
 import { type PreparedKeys, planKeys } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** One step takes some 20 ms. */
@@ -12,7 +12,7 @@ const stepMembers = 100;
 
 /** Null when the change needs few keys, and on nodes that do not lead. */
 export function prepareKeys(
-  ports: GrovePorts,
+  ports: NodePorts,
   current: Payload | null,
   change: Change,
 ): Promise<PreparedKeys> | null {

@@ -24,7 +24,6 @@ import type { Change, Payload, Refusal, Verdict, Version } from '../../src/proto
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { notesIn } from '../stored-notes.ts';
 import { trialNotesAfter } from '../trial/trial-memory.ts';
 import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
@@ -66,7 +65,7 @@ export function publishChange(needs: PublishNeeds) {
       leavesOut: base.leavesOut === true || isKeyExposed,
       sealer: { prepared: keys, ...leaderSealer(ports, base.payload, needs.reportedKey) },
       secretValues: [value].flat(),
-      formerLabels: request.change.kind === 'enrol' ? (ports.store.formerLabels?.() ?? []) : [],
+      formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });
     if (!draft.ok) return { type: 'draft.refused', refusal: draft.reason };
@@ -123,7 +122,7 @@ export function publishChange(needs: PublishNeeds) {
 
 /** Refuses a draft that gives a secret to a member by accident. Otherwise: the notes that begin or end a roll call with this payload. */
 function guardSecrets(
-  { ports: { store, clock }, reportOf = () => undefined }: PublishNeeds,
+  { ports: { store, clock }, reportOf }: PublishNeeds,
   { change, force }: PublishRequest,
   before: Payload | null,
   drafted: Payload,
@@ -138,7 +137,7 @@ function guardSecrets(
   if (leak !== null) return { ok: false, reason: leak };
   const givesSecrets =
     change.kind === 'secret' || (change.kind === 'settings' && (change.secrets ?? []).length > 0);
-  const rollCall = givesSecrets && newSecrets(before, drafted).length > 0 ? notesIn(store).rollCall : null;
+  const rollCall = givesSecrets && newSecrets(before, drafted).length > 0 ? store.notes().rollCall : null;
   if (rollCall == null) return { ok: true, value: {} };
   const judged = force
     ? 'over'

@@ -6,9 +6,9 @@ import {
   type SecretSealer,
 } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
-import type { GrovePorts } from '../grove-ports.ts';
+import type { NodePorts } from '../grove-ports.ts';
 
-export function ownKeyOf({ signer }: Pick<GrovePorts, 'signer'>): OwnKey {
+export function ownKeyOf({ signer }: Pick<NodePorts, 'signer'>): OwnKey {
   return {
     publicKey: signer.publicKey,
     fingerprint: signer.fingerprint,
@@ -23,7 +23,7 @@ export function ownKeyOf({ signer }: Pick<GrovePorts, 'signer'>): OwnKey {
  * handshakes. `reportedKey`: the key in a report that may not be stored yet, which takes some seconds.
  */
 export function createSealer(
-  ports: Pick<GrovePorts, 'store' | 'signer' | 'random'>,
+  ports: Pick<NodePorts, 'store' | 'signer' | 'random'>,
   current: Pick<Payload, 'terms'> | null,
   proved: readonly string[] = [],
   reportedKey: (fingerprint: string) => string | null = () => null,
@@ -52,7 +52,7 @@ export function createSealer(
 // g[impl undone.no-keys]
 /** The sealer for the payload that follows `current`. It wraps no key for a member whose removal was undone. */
 export function leaderSealer(
-  ports: Pick<GrovePorts, 'store' | 'signer' | 'random'>,
+  ports: Pick<NodePorts, 'store' | 'signer' | 'random'>,
   current: Payload | null,
   reportedKey?: (fingerprint: string) => string | null,
 ): SecretSealer {

@@ -137,7 +137,7 @@ export function bookkeeperActor({ ports, log }: Needs<'log', 'store'>) {
     receive((event) => {
       const failure = whenStoreFails<string | null>(
         () => {
-          if (event.type === 'voices.save') ports.store.keepNotes?.({ revocationVoices: event.voices });
+          if (event.type === 'voices.save') ports.store.keepNotes({ revocationVoices: event.voices });
           else ports.store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           return null;
         },

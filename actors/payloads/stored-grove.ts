@@ -4,7 +4,6 @@ import type { GroveResume } from '../../machines/events.ts';
 import type { PeerRow } from '../../src/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
 import type { Needs } from '../node-resources.ts';
-import { notesIn } from '../stored-notes.ts';
 import { standingOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
 
@@ -28,7 +27,7 @@ export function storedGrove({
     standing,
     revoked: isRevoked,
     companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
-    revocationVoices: notesIn(store).revocationVoices ?? [],
+    revocationVoices: store.notes().revocationVoices ?? [],
     book: store.peers().flatMap(knownRow),
     reports: storedReports(ports, reporter),
   };

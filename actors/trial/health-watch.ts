@@ -13,12 +13,12 @@ import {
 import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
 import { knownSecrets, readApp, stampOf } from '../apps/app-values.ts';
 import { noteChecks } from '../apps/note-checks.ts';
-import type { GroveLog, GrovePorts } from '../grove-ports.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
-  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
+  readonly ports: Pick<NodePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
   readonly log: GroveLog;
 }
 

@@ -18,11 +18,10 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Payload, Trial, Value } from '../../src/protocol/types.ts';
 import { secretText } from '../apps/grove-value.ts';
-import type { GrovePorts } from '../grove-ports.ts';
-import { notesIn } from '../stored-notes.ts';
+import type { NodePorts } from '../grove-ports.ts';
 
 type ReportOf = (fingerprint: string) => KnownReport | undefined;
-type MemoryPorts = Pick<GrovePorts, 'store' | 'signer'>;
+type MemoryPorts = Pick<NodePorts, 'store' | 'signer'>;
 
 /** The notes that change in the transaction of `after`. */
 export function trialNotesAfter(
@@ -30,11 +29,11 @@ export function trialNotesAfter(
   { change }: PublishRequest,
   before: Payload | null,
   after: Payload,
-  reportOf: ReportOf = () => undefined,
+  reportOf: ReportOf,
 ): GroveNotes {
   if (change.kind === 'found' || before === null || (before.trial ?? after.trial) === undefined) return {};
   const publish = { change, before, after, digestOf: digestIn(ports, before) };
-  const trials = nextTrialNotes(notesIn(ports.store).trials ?? noTrialNotes, publish);
+  const trials = nextTrialNotes(ports.store.notes().trials ?? noTrialNotes, publish);
   if (trials === null) return {};
   const hasFailed = change.kind === 'trial' && change.failed !== undefined;
   return {
@@ -60,7 +59,7 @@ function reasonsIn({ id, members }: Trial, reportOf: ReportOf): readonly TesterR
 /** The failures of the values that `after` puts in force. */
 export function failedValuesIn(ports: MemoryPorts, before: Payload, after: Payload): readonly FailedValue[] {
   const values = digestedValues(differenceOf(allValues(before), allValues(after)), digestIn(ports, after));
-  const { failed } = notesIn(ports.store).trials ?? noTrialNotes;
+  const { failed } = ports.store.notes().trials ?? noTrialNotes;
   return failed.filter((known) => values.some((value) => isSameFailure(value, known)));
 }
 

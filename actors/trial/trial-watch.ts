@@ -3,7 +3,7 @@
 import { fromCallback } from 'xstate';
 import { supervisorName, watchOfTrial } from '../../machines/index.ts';
 import type { ReportsChanged, TrialJudged } from '../../machines/trial/trial-events.ts';
-import type { Clock, NotesStore } from '../../src/ports/index.ts';
+import type { Clock } from '../../src/ports/index.ts';
 import {
   type Bake,
   judgeTrial,
@@ -14,7 +14,6 @@ import {
 import { type JudgingNode, postedVerdicts } from '../gossip/member-verdicts.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { notesIn } from '../stored-notes.ts';
 
 /** Reports that arrive within this time are judged together. */
 const settleMs = 100;
@@ -22,10 +21,10 @@ const settleMs = 100;
 const lookMs = 2_000;
 
 export function watchTrialActor({
-  ports: { clock, store = {} },
+  ports: { clock, store },
   shelf,
   reporter,
-}: Needs<'shelf' | 'reporter', 'clock'> & { readonly ports: { readonly store?: Partial<NotesStore> } }) {
+}: Needs<'shelf' | 'reporter', 'clock' | 'store'>) {
   return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const node = { supervisor: system.get(supervisorName), shelf, reporter };
     let told = '';
@@ -47,7 +46,7 @@ export function watchTrialActor({
       const running = runningTrialOf(node, clock);
       if (running === null) return;
       const judged = judgeWatchedTrial(
-        { ...running, plan: planOf(notesIn(store).trials, running.trial) },
+        { ...running, plan: planOf(store.notes().trials, running.trial) },
         bake,
       );
       const { judgement } = judged;

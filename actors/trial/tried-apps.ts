@@ -1,6 +1,6 @@
 /** On a member of a trial: summarises the state of only those apps whose values the trial changes. */
 
-import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
+import type { AppRow, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, type TriedApps, troubleParamsMax } from '../../src/protocol/index.ts';
 import { failedApps, lacksOwnValue } from '../apps/app-summary.ts';
 import { isAwaited } from '../apps/assigned-change.ts';
@@ -44,11 +44,11 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
 // g[impl signed.tried]
 /** Null when the app has taken the tried definition and has not failed, so that it is judged like any other. */
 function progressOfDefinition(
-  apps: AppStore,
+  apps: CompleteAppStore,
   app: string,
   failure: AppTrouble | undefined,
 ): TriedStanding | null {
-  const assignment = apps.assignments?.of(app) ?? null;
+  const assignment = apps.assignments.of(app);
   // The trial removes the app, and it has ended.
   if (assignment === null) return { is: 'followed' };
   if (isAwaited(assignment))
@@ -107,7 +107,7 @@ function misfitOf(needs: TriedNeeds, mappings: readonly MappingRow[]): TriedStan
 const operationsLooked = 8;
 
 /** Whether the last finished operation ran with the tried values. An earlier failure does not count against the trial. */
-function hasRunWith(apps: AppStore, app: string, mappings: readonly MappingRow[]): boolean {
+function hasRunWith(apps: CompleteAppStore, app: string, mappings: readonly MappingRow[]): boolean {
   const tried = apps.values(app).filter(({ name }) => mappings.some(({ appParam }) => appParam === name));
   const ended = apps
     .operations(app, operationsLooked)

@@ -2,7 +2,7 @@
 import { afterRestore } from '../apps/rules/index.ts';
 
 import { keysFileName, parseKeysFile } from '../operator/index.ts';
-import type { GroveStore } from '../ports/index.ts';
+import type { CompleteStore } from '../ports/index.ts';
 import { formatTimestamp, payloadView } from '../protocol/index.ts';
 import { openStore } from '../store/index.ts';
 import type { ArchivedFile } from './archive.ts';
@@ -60,11 +60,11 @@ export function revive(
 
 // g[impl secret.roll-call]
 /** The reports in the backup say nothing about the time since, so a leader waits for newer ones before it seals a secret. */
-function beginRollCall(store: GroveStore): void {
+function beginRollCall(store: CompleteStore): void {
   const membership = store.membership();
   if (membership?.role !== 'leader') return;
   const { seq, members, leader_fp } = payloadView(membership.signed.payload);
   const stored = new Map(store.reports().map(({ fingerprint, report }) => [fingerprint, report.count]));
   const counts = members.filter(({ fp }) => fp !== leader_fp).map(({ fp }) => [fp, stored.get(fp) ?? -1]);
-  store.keepNotes?.({ rollCall: { after: 'restore', seq, counts: Object.fromEntries(counts) } });
+  store.keepNotes({ rollCall: { after: 'restore', seq, counts: Object.fromEntries(counts) } });
 }

@@ -5,7 +5,13 @@
 
 import { hostname } from 'node:os';
 import type { InspectionEvent } from 'xstate';
-import { createGroveSystem, type GrovePorts, type GroveSystem, shareKeys } from '../../actors/index.ts';
+import {
+  createGroveSystem,
+  type GrovePorts,
+  type GroveSystem,
+  type NodeSystem,
+  shareKeys,
+} from '../../actors/index.ts';
 import { refuseUnsafeLinks } from '../files/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
@@ -476,7 +482,7 @@ function createSystem(
   observers: readonly ((event: InspectionEvent) => void)[],
   ports: GrovePorts,
   listensOnLoopback: boolean,
-): GroveSystem {
+): NodeSystem {
   const { log } = options;
   const inspect = (event: InspectionEvent) => {
     for (const observe of observers) observe(event);

@@ -36,7 +36,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
     }
   }
   if (withdrawn.length > 0) enrolment.server.open();
-  const makers = removed.filter(({ fingerprint }) => control.recoveryKey?.wasMadeUnder(fingerprint));
+  const makers = removed.filter(({ fingerprint }) => control.recoveryKey.wasMadeUnder(fingerprint));
   for (const { label } of makers)
     notes.push(
       `The recovery key was made while ${label} led. If you did not make it, or left a copy on that machine, ${label} can take the grove for good, and only \`grove found-again\` ends that.`,

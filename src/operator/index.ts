@@ -8,6 +8,7 @@ export {
   type EventSubscription,
   type OperatorClient,
 } from './client.ts';
+export { type CompleteControl, completeControl } from './complete-control.ts';
 export {
   type ClosableOperatorClient,
   type ConnectOperatorOptions,

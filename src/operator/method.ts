@@ -3,9 +3,9 @@
 import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
+import type { CompleteControl } from './complete-control.ts';
 import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
 import type { Surroundings } from './contract/results.ts';
-import type { NodeControl } from './control.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
 import type { EventsWanted } from './event-stream.ts';
@@ -18,7 +18,7 @@ export type { Surroundings };
 
 /** The parts of the node that methods use. */
 export interface MethodNode {
-  readonly control: NodeControl;
+  readonly control: CompleteControl;
   readonly keys: AuthorisedKeys;
   readonly endpoint: Endpoint;
   readonly enrolment: { readonly desk: EnrolmentDesk; readonly server: EnrolmentServer };

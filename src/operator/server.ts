@@ -9,6 +9,7 @@ import type { Json, RequestActor } from '../protocol/types.ts';
 import type { Connection, Endpoint, Registration, Stream } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { type Body, type BodyFailure, openBody } from './body.ts';
+import { completeControl } from './complete-control.ts';
 import type { NodeControl } from './control.ts';
 import { EnrolmentDesk } from './enrolment/desk.ts';
 import type { Passing } from './enrolment/passing-leader.ts';
@@ -86,6 +87,7 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
   const timers = options.timers ?? systemTimers;
   const session: Session = {
     options,
+    control: completeControl(options.control),
     limits,
     timers,
     enrolment: openEnrolment(options, timers),
@@ -106,7 +108,7 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
   });
   options.keys.onFileChange(() => {
     registration.recheck();
-    recheckTrialKey(options);
+    recheckTrialKey(nodeOf(session));
   });
   return {
     requestsInFlight: () => session.inFlight,
@@ -136,6 +138,7 @@ function openEnrolment(options: OperatorServerOptions, timers: Timers): MethodNo
 }
 
 interface Session {
+  readonly control: MethodNode['control'];
   readonly enrolment: MethodNode['enrolment'];
   readonly options: OperatorServerOptions;
   readonly limits: OperatorLimits;
@@ -277,8 +280,8 @@ function feedFor({ connection }: Client, keys: AuthorisedKeys, role: Role): Feed
   };
 }
 
-function nodeOf({ options, enrolment }: Session): MethodNode {
-  const { control, keys, endpoint, version, hostname } = options;
+function nodeOf({ options, control, enrolment }: Session): MethodNode {
+  const { keys, endpoint, version, hostname } = options;
   return {
     control,
     keys,

@@ -65,6 +65,8 @@ export interface TrialControl {
   trialOutputs?(trial: TrialStatus): NonNullable<TrialStatus['outputs']>;
   /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
   firstWave?(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
+  /** False: its trials have one wave. */
+  readonly canWiden?: boolean;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */
   nextWave?(wave?: Wave): Widening | null;
   /** The params of which some value has failed on trial. */

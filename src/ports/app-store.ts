@@ -316,3 +316,5 @@ export interface AppStore {
   groveId(): string | null;
   groveParam(name: string): (Param & { readonly seq: number }) | null;
 }
+
+export type CompleteAppStore = Required<AppStore>;

@@ -14,7 +14,7 @@ import type {
   SignedPayload,
   Version,
 } from '../protocol/types.ts';
-import type { AppStore } from './app-store.ts';
+import type { AppStore, CompleteAppStore } from './app-store.ts';
 import type { GroveNotes, NotesStore } from './grove-notes.ts';
 import type { ReplacedStore } from './replaced-store.ts';
 
@@ -321,3 +321,6 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
 
   close(): void;
 }
+
+/** A store as the inside of a node sees it. */
+export type CompleteStore = Omit<Required<GroveStore>, 'apps'> & { readonly apps: CompleteAppStore };

@@ -2,6 +2,7 @@
 
 export type * from './answer-parts.ts';
 export * from './assert.ts';
+export { completed } from './completed.ts';
 export * from './crypto/ed25519.ts';
 export * from './crypto/hash.ts';
 export * from './crypto/hpke.ts';

@@ -13,7 +13,7 @@ import type {
   AppFileRow,
   AppParamRow,
   AppRow,
-  AppStore,
+  CompleteAppStore,
   FilesState,
   NewAppRow,
 } from '../ports/app-store.ts';
@@ -73,7 +73,7 @@ export function appsTable(
   connections: Connections,
   mappings: MappingsTable,
   assigned: () => readonly AssignedText[] = () => [],
-): AppStore {
+): CompleteAppStore {
   const { durable, relaxed } = connections;
   const insert = durable.prepare(
     `INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, last_error, created_at, signed_value)
@@ -143,7 +143,7 @@ export function appsTable(
   };
 }
 
-function readApps(connection: Writer): Pick<AppStore, AppReads> {
+function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
     revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, inherited,
     phase_json, hold_json, last_good_json, tried_params_json, prepared`;
@@ -277,7 +277,7 @@ function redefinitionWriter(connection: Writer): (change: AppChange) => void {
 type FileMethods = 'files' | 'saveFile' | 'noteFiles' | 'forgetFilesSeen';
 
 // g[impl apps.files-kept]
-function filesTable(connection: Writer): Pick<AppStore, FileMethods> {
+function filesTable(connection: Writer): Pick<CompleteAppStore, FileMethods> {
   const files = connection.prepare<AppFileRow>(
     'SELECT target, seal, made_from AS madeFrom FROM app_files WHERE app_name = ? ORDER BY target',
   );

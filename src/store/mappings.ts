@@ -4,7 +4,7 @@ import { mappingsMax } from '../apps/rules/index.ts';
 import type {
   AppChange,
   AppRedefinition,
-  AppStore,
+  CompleteAppStore,
   MappingRow,
   PendingMapping,
   PendingNotice,
@@ -30,11 +30,11 @@ type MappingReads =
   | 'groveId'
   | 'groveParam';
 
-export interface MappingsTable extends Pick<AppStore, MappingReads> {
+export interface MappingsTable extends Pick<CompleteAppStore, MappingReads> {
   /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
   markChanged(names: readonly string[], seq: number): void;
   /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
-  markJoined?(seq: number): void;
+  markJoined(seq: number): void;
   /** Called when the node leaves its grove. The mappings stay, with no progress in the next grove. */
   clear(): void;
 }

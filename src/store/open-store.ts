@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnrolmentStore } from '../ports/enrolment-store.ts';
-import type { GroveRepair, GroveStore } from '../ports/store.ts';
+import type { CompleteStore, GroveRepair } from '../ports/store.ts';
 import { retriesWriter } from './app-safety.ts';
 import { appsTable } from './apps.ts';
 import { auditTable } from './audit.ts';
@@ -60,7 +60,7 @@ export interface OpenStoreOptions {
   readonly isUsed?: boolean;
 }
 
-export type NodeStore = GroveStore & {
+export type NodeStore = CompleteStore & {
   readonly operatorKeys: OperatorKeyStore;
   readonly enrolments: EnrolmentStore;
   /** The whole database as it is now: a backup, to open another one in memory from. */

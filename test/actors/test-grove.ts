@@ -2,7 +2,7 @@
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
-import { createGroveSystem, type GroveSystem, type SettledRequest } from '../../actors/index.ts';
+import { createGroveSystem, type NodeSystem, type SettledRequest } from '../../actors/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
@@ -148,7 +148,7 @@ export class TestNode {
   readonly transport: MemoryTransport;
   readonly hooks: SimulatedHooks;
   readonly secrets = new SimulatedSecrets();
-  readonly system: GroveSystem;
+  readonly system: NodeSystem;
   readonly startedMs: number;
   /** Every event since the start. */
   readonly events: StoredEvent[] = [];

@@ -5,7 +5,7 @@ import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-r
 
 export type { AppChangesParts };
 
-export interface ClosableChanges extends AppChanges {
+export interface ClosableChanges extends Required<AppChanges> {
   /** Cancels every task, and calls `done` when unchecked files are back. */
   close(done: () => void): void;
 }

@@ -1,7 +1,7 @@
 /** Answers operator requests about apps: reads from the store, and passes changes to the actors. */
 
 import { nanoid } from 'nanoid';
-import type { GroveSystem, SettledRequest } from '../../../actors/index.ts';
+import type { NodeSystem, SettledRequest } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
 import { type AppValues, isUnderWay, undoneIn } from '../../apps/rules/index.ts';
@@ -19,8 +19,8 @@ import type {
   AppRow,
   CheckResult,
   Clock,
+  CompleteStore,
   FilesState,
-  GroveStore,
   MappingRow,
   OperationKind,
   OperationRow,
@@ -30,8 +30,8 @@ import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { ownSources, type Sources } from './own-values.ts';
 
 export interface AppsControlParts {
-  readonly system: GroveSystem;
-  readonly store: GroveStore;
+  readonly system: NodeSystem;
+  readonly store: CompleteStore;
   readonly clock: Clock;
   readonly ownFingerprint: string;
   /** Copies of what people had written into files of apps. Absent: there are none. */
@@ -57,11 +57,11 @@ const pauseMs = 200;
 /** Operations that are read back for one app. */
 const operationsMax = 64;
 
-export function createAppsControl(parts: AppsControlParts): AppsControl {
+export function createAppsControl(parts: AppsControlParts): Required<AppsControl> {
   const { system, store, clock, kept } = parts;
   const { apps } = store;
 
-  const healthOf = (app: string) => ({ health: system.routineChecks?.healthOf(app) ?? 'unwatched' });
+  const healthOf = (app: string) => ({ health: system.routineChecks.healthOf(app) });
 
   // g[impl apps.busy]
   async function request(app: string, ask: AppAsk, actor: RequestActor): Promise<SettledRequest> {
@@ -87,6 +87,7 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
   }
 
   return {
+    doubts: () => [],
     diff: (app) => ofApp(app, async (row) => ({ ok: true, value: await system.survey.difference(row) })),
     preview: (definition) => system.survey.preview(definition),
     overwritten: (app) =>
@@ -121,7 +122,7 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
         : {
             ok: true,
             value: {
-              ...viewOf(store, row, ownSources(parts), system.survey.runsWith?.(row) ?? {}),
+              ...viewOf(store, row, ownSources(parts), system.survey.runsWith(row)),
               ...healthOf(app),
             },
           };
@@ -133,7 +134,7 @@ export function createAppsControl(parts: AppsControlParts): AppsControl {
     ask: async (app, ask, actor) => {
       // g[impl signed.own-values]
       const hasEnded =
-        ask.what === 'remove' && apps.app(app) === null && apps.assignments?.dropLeftValues(app);
+        ask.what === 'remove' && apps.app(app) === null && apps.assignments.dropLeftValues(app);
       const outcome: SettledRequest = hasEnded ? { ok: true, value: {} } : await request(app, ask, actor);
       // i[impl apps.audit]
       if (outcome.ok) {
@@ -195,7 +196,7 @@ function stateOf(
   return lastError === null ? 'idle' : 'retrying';
 }
 
-function viewOf({ apps }: GroveStore, row: AppRow, sources: Sources, runsWith: AppValues): AppView {
+function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith: AppValues): AppView {
   const { definition, generation, attempts, lastError, difference, createdAt } = row;
   const app = definition.name;
   const values = new Map(apps.values(app).map(({ name, value }) => [name, value]));
@@ -253,7 +254,7 @@ function checkView({ name, passed, exitCode, output }: CheckResult) {
   return { name, state: passed ? 'passed' : 'failed', exit_code: exitCode, output: output || null } as const;
 }
 
-function mappingsOf({ apps }: GroveStore, sources: Sources): readonly MappingView[] {
+function mappingsOf({ apps }: CompleteStore, sources: Sources): readonly MappingView[] {
   const known = new Map<string, AppStanding | null>();
   const running = apps.running();
   return apps.mappings().map((mapping) => {
@@ -282,7 +283,7 @@ interface AppStanding {
   readonly generations: ReadonlyMap<string, number>;
 }
 
-function standingOf(apps: GroveStore['apps'], app: string, runs: boolean): AppStanding | null {
+function standingOf(apps: CompleteStore['apps'], app: string, runs: boolean): AppStanding | null {
   const row = apps.app(app);
   if (row === null) return null;
   return {

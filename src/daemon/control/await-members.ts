@@ -1,5 +1,5 @@
 /** Lets a new secret wait a moment for the roll call after a takeover or a restore, so that a script need not repeat its command. */
-import { notesIn, unheardMembers } from '../../../actors/index.ts';
+import { unheardMembers } from '../../../actors/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, currentPayload, knownReports } from './grove-view.ts';
 
@@ -14,7 +14,7 @@ export async function awaitMembers(parts: ControlSources): Promise<void> {
   const { store, clock, ownFingerprint } = parts;
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += lookEveryMs) {
     if (parts.system.supervisor.getSnapshot().status !== 'active') return;
-    const [{ rollCall }, payload] = [notesIn(store), currentPayload(parts)];
+    const [{ rollCall }, payload] = [store.notes(), currentPayload(parts)];
     if (rollCall == null || payload?.leader_fp !== ownFingerprint) return;
     const [{ known }, links] = [knownReports(parts), connectedPeers(parts)];
     const sources = { store, reportOf: (fp: string) => known.get(fp), nowMs: clock.monotonicMs() };

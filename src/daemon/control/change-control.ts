@@ -40,7 +40,7 @@ const unfollowedMax = 10;
 type Stored = { readonly hash: string; readonly payload: Payload };
 type Sources = ControlSources & { newestUpTo(seq: number): Stored | null };
 
-export function changeControl(parts: ControlSources): ChangeControl {
+export function changeControl(parts: ControlSources): Required<ChangeControl> {
   const sources = { ...parts, newestUpTo: versionReader(parts) };
   return {
     progress: (seq, places) => progressOf(sources, seq, places),
@@ -221,7 +221,7 @@ async function revokedNames(parts: ControlSources): Promise<readonly string[]> {
         lastHolders.set(change.label.toLowerCase(), change.fingerprint);
   }
   const labels = new Set([
-    ...(parts.store.formerLabels?.() ?? []).map((label) => label.toLowerCase()),
+    ...parts.store.formerLabels().map((label) => label.toLowerCase()),
     ...lastHolders.keys(),
   ]);
   return [

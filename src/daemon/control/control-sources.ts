@@ -1,11 +1,17 @@
 /** The parts of a node that operator requests read from. */
-import type { GroveSystem } from '../../../actors/index.ts';
+import type { GroveSystem, NodeSystem } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
 import type { Problem } from '../../operator/index.ts';
-import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
+import type { Clock, CompleteStore, GroveStore, LinkTransport } from '../../ports/index.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
-export interface ControlSources {
+/** Inside the control, the system and the store have every member. */
+export interface ControlSources extends GivenSources {
+  readonly system: NodeSystem;
+  readonly store: CompleteStore;
+}
+
+export interface GivenSources {
   readonly system: GroveSystem;
   readonly store: GroveStore;
   readonly clock: Clock;

@@ -1,11 +1,17 @@
 /** Implements the operator interface of this node with its store and its running actors. */
 
 import { nanoid } from 'nanoid';
-import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
+import {
+  completeStore,
+  type GroveSystem,
+  namedVersion,
+  nodeSystemOf,
+  type SettledRequest,
+} from '../../../actors/index.ts';
 import type {
+  CompleteControl,
   GroveCommand,
   GroveStatus,
-  NodeControl,
   PeerStatus,
   Problem,
   ResultOf,
@@ -30,7 +36,7 @@ import { createAppsControl } from './apps-control.ts';
 import { awaitMembers } from './await-members.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
-import type { ControlSources } from './control-sources.ts';
+import type { ControlSources, GivenSources } from './control-sources.ts';
 import { fleetControl } from './fleet-control.ts';
 import {
   connectedPeers,
@@ -53,7 +59,8 @@ const notMember: { readonly ok: false; readonly reason: Refusal } = {
   reason: { code: 'not_found', message: 'this node is in no grove: run `grove init` or `grove join` first' },
 };
 
-export function createNodeControl(parts: ControlSources): NodeControl {
+export function createNodeControl(given: GivenSources): CompleteControl {
+  const parts = { ...given, system: nodeSystemOf(given.system), store: completeStore(given.store) };
   const { system, store, clock } = parts;
   const named = new NamedRequests(system);
 

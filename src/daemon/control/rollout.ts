@@ -2,7 +2,7 @@
  * Puts the verdicts on the members into the answer for `status`, `grove rollout`, `grove members`, `--wait`, the page
  * and the metrics. It adds words and dates, and judges nobody.
  */
-import { notesIn, verdictsOf } from '../../../actors/index.ts';
+import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
   cannotRetry,
@@ -295,7 +295,7 @@ function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene, among?: Re
 function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStanding[] {
   const { parts, offsetMs, say: moment } = scene;
   const revoked: MemberStanding[] = [];
-  const noted = removals.length === 0 ? [] : notesIn(parts.store).lastRemoved;
+  const noted = removals.length === 0 ? [] : parts.store.notes().lastRemoved;
   for (const { fingerprint, removedAtSeq, removedMs } of removals) {
     const label =
       noted?.findLast(({ fp }) => fp === fingerprint)?.label ??

@@ -1,5 +1,5 @@
 /** Answers the operator interface about trials, from the members' reports and the leader's notes. */
-import { disownTrial, notesIn, verdictsOf } from '../../../actors/index.ts';
+import { disownTrial, verdictsOf } from '../../../actors/index.ts';
 import type { TrialControl } from '../../operator/index.ts';
 import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -17,22 +17,23 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
     trialOutputs: (trial) => outputsOfTrial(parts, trial),
     firstWave: (before, after, wanted) =>
       firstWave({ members: members(), payload: before, changed: changedPlaces(before, after) }, wanted),
+    canWiden: true,
     nextWave: (wave) => {
       const payload = currentPayload(parts);
       if (payload?.trial === undefined) return null;
       const { trial } = payload;
       const choosing = { members: members(), payload, changed: triedPlaces(payload, trial) };
       if (wave === undefined)
-        return nextWave(choosing, trial.members, planOf(notesIn(store).trials, trial).ahead);
+        return nextWave(choosing, trial.members, planOf(store.notes().trials, trial).ahead);
       const unplanned = nextWave(choosing, trial.members, [wave]);
       return unplanned === null ? null : { ...unplanned, plannedCount: 0 };
     },
-    failedParams: () => (notesIn(store).trials?.failed ?? []).map(({ name }) => name),
-    failedValues: (before, after) => system.failedValues?.(before, after) ?? [],
+    failedParams: () => (store.notes().trials?.failed ?? []).map(({ name }) => name),
+    failedValues: (before, after) => system.failedValues(before, after),
     recheckTrialKey: (mayPublish) => {
       const trial = currentPayload(parts)?.trial;
       if (trial === undefined || trial.id === disowned) return;
-      const { begunBy } = planOf(notesIn(store).trials, trial);
+      const { begunBy } = planOf(store.notes().trials, trial);
       if (begunBy === null || mayPublish(begunBy)) return;
       disowned = trial.id;
       disownTrial(system.supervisor.system, 'the key that began it was revoked, or may no longer publish');

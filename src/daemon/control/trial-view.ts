@@ -1,5 +1,5 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
-import { type GroveSystem, judgementOf, notesIn, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
+import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
 import { abortedByChange, abortedWithoutReason } from '../../../machines/index.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../operator/index.ts';
 import {
@@ -140,7 +140,7 @@ function plannedCourse(
   { store }: Pick<TrialSources, 'store'>,
   trial: Trial,
 ): Pick<TrialStatus, 'promotes' | 'waves'> {
-  const { promotes, begun, ahead } = planOf(notesIn(store).trials, trial);
+  const { promotes, begun, ahead } = planOf(store.notes().trials, trial);
   const waves = [
     ...begun.map(
       ({ name, membersCount: members_count }, index) =>
@@ -211,7 +211,7 @@ export function outputsOfTrial(
   { store, system }: TrialSources,
   { id, members }: TrialStatus,
 ): NonNullable<TrialStatus['outputs']> {
-  return (notesIn(store).trials?.reasons ?? []).flatMap(({ trial, fingerprint, ...listed }) => {
+  return (store.notes().trials?.reasons ?? []).flatMap(({ trial, fingerprint, ...listed }) => {
     const label = members.find((member) => member.fingerprint === fingerprint)?.label;
     const output = trial === id ? system.reporter.openReason(fingerprint, listed) : null;
     return label === undefined || output === null ? [] : [{ fingerprint, label, app: listed.app, output }];

@@ -22,9 +22,7 @@ const labelsMax = 5;
 export function emptyValuesAdvice(parts: ControlSources, payload: Payload): readonly Advice[] {
   const { store, system, ownFingerprint } = parts;
   const own = (store.apps.appsCount() === 0 ? [] : store.apps.apps()).flatMap((row) =>
-    (system.survey.emptyRequired?.(row) ?? []).map((name) =>
-      problemOf('param-empty', name, row.definition.name),
-    ),
+    system.survey.emptyRequired(row).map((name) => problemOf('param-empty', name, row.definition.name)),
   );
   const ofOthers =
     payload.leader_fp === ownFingerprint
@@ -46,7 +44,7 @@ export function requiredOnMembers(
   const labelsByName = new Map<string, string[]>();
   for (const { fp, label } of payload.members) {
     const report = known.get(fp)?.report;
-    const own = fp === parts.ownFingerprint ? parts.store.apps.requiredParams?.() : undefined;
+    const own = fp === parts.ownFingerprint ? parts.store.apps.requiredParams() : undefined;
     const digests = report && detailsOf(report).required;
     if (own === undefined && digests === undefined) continue;
     const names = namesByLikeness.get(likenessOf(fp)) ?? emptyNames(valuesOf(payload, fp));

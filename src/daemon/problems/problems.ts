@@ -98,12 +98,14 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const holds = rows.flatMap(({ definition: { name }, hold }) =>
     hold === null ? [] : [problemOf('app-held', { app: name, until: hold.until })],
   );
-  const refused = (apps.assignments?.all() ?? []).flatMap((one) =>
-    one.is === 'refused' ? [problemOf(one.refusal.code, { app: one.app, error: one.refusal.message })] : [],
-  );
-  const unhealthy = (parts.system.routineChecks?.unhealthy() ?? []).map(({ app, message }) =>
-    problemOf('app-unhealthy', { app, error: message }),
-  );
+  const refused = apps.assignments
+    .all()
+    .flatMap((one) =>
+      one.is === 'refused' ? [problemOf(one.refusal.code, { app: one.app, error: one.refusal.message })] : [],
+    );
+  const unhealthy = parts.system.routineChecks
+    .unhealthy()
+    .map(({ app, message }) => problemOf('app-unhealthy', { app, error: message }));
   return [refused, failing, unhealthy, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap(
     (some) => some.slice(0, appProblemsMax),
   );

@@ -1,6 +1,5 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
-import { notesIn } from '../../../actors/index.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
 import { problemOf, shortFingerprint } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
@@ -44,7 +43,7 @@ function removedKeys(parts: ControlSources): readonly Problem[] {
 
 // g[impl removal.key-leads]
 function removedLeader({ store }: ControlSources): readonly Problem[] {
-  const { removedLeader: alarm } = notesIn(store);
+  const { removedLeader: alarm } = store.notes();
   if (alarm == null) return [];
   const { fingerprint, label, removedAtSeq: seq, ...how } = alarm;
   return [problemOf('removed-key-leads', { name: label ?? shortFingerprint(fingerprint), seq, ...how })];

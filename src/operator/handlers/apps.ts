@@ -116,7 +116,7 @@ function withWarnings<Value extends object>(
 ): Verdict<Value & Warned, Refusal> {
   const warnings = [
     ...more,
-    ...(call.control.apps.doubts?.(definition) ?? []),
+    ...call.control.apps.doubts(definition),
     ...doubts.map((doubt) => describeProblems([doubt], null)),
     ...unreadVariables(definition),
     ...followDoubts(call, definition),

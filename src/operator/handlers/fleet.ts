@@ -14,7 +14,7 @@ export function showsOutput({ role }: MethodCall): boolean {
 
 export const fleetMethods = [
   implement('/grove/apps', async (call, wanted) => {
-    const fleet = (await call.control.fleet?.apps(wanted, showsOutput(call))) ?? unavailable;
+    const fleet = await call.control.fleet.apps(wanted, showsOutput(call));
     if (!fleet.ok) return { ok: false, reason: namingTheLeader(call, fleet.reason) };
     if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
     return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
@@ -25,7 +25,7 @@ export const fleetMethods = [
     const found = findMember(control, member);
     if (!found.ok) return found;
     const { fingerprint } = found.value;
-    const apps = await control.fleet?.member(fingerprint, showsOutput(call));
+    const apps = await control.fleet.member(fingerprint, showsOutput(call));
     const [standing] = control.standings(new Set([fingerprint]));
     const peers = control.peers();
     if (!peers.ok) return peers;

@@ -20,7 +20,7 @@ import { Names } from '../settings/names.ts';
 export const settingsFileMethods = [
   implement('/grove/members/revoked', async ({ control }) => ({
     ok: true,
-    value: { names: (await control.changes?.revokedNames()) ?? [] },
+    value: { names: await control.changes.revokedNames() },
   })),
   implement('/grove/export', ({ control, enrolment }, { seq, hash }) => {
     const version = control.version(hash ?? seq);
@@ -43,7 +43,7 @@ export const settingsFileMethods = [
     if (!version.ok) return version;
     const level = new Names(version.value).level(on);
     if (!level.ok) return level;
-    const revoked = namesStrangers(parsed, version.value) ? await call.control.changes?.revokedNames() : [];
+    const revoked = namesStrangers(parsed, version.value) ? await call.control.changes.revokedNames() : [];
     const plan = planSettings(parsed, version.value, {
       ...level.value,
       revoked,

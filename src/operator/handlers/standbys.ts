@@ -81,7 +81,7 @@ async function aboutMember(
     (isForced ? null : await refuseUnheard(call, asked, found.value)) ??
     (await refuseOlderProgram(call, asked, found.value, isForced));
   const changed = refusal ?? (await change(call, asked, options, numbered));
-  const kept = grantsLead(asked) ? call.control.recoveryKey?.kept() : null;
+  const kept = grantsLead(asked) ? call.control.recoveryKey.kept() : null;
   if (!changed.ok || kept == null) return changed;
   const note = `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`grove recovery-key create FILE\` here to move it out.`;
   return { ok: true, value: { ...changed.value, notes: [...(changed.value.notes ?? []), note] } };

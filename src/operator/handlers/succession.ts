@@ -57,7 +57,7 @@ export const successionMethods = [
   ),
   // g[impl terms.key-before-grant]
   implement('/grove/recovery-key/read', ({ control, actor }) => {
-    const seed = control.recoveryKey?.kept()?.seed ?? null;
+    const seed = control.recoveryKey.kept()?.seed ?? null;
     if (seed !== null)
       control.record({ method: '/grove/recovery-key/read', summary: 'read the recovery key', actor });
     return { ok: true, value: { seed } };
@@ -65,12 +65,12 @@ export const successionMethods = [
   implement('/grove/recovery-key/forget', ({ control, actor }, { seed }) => {
     const held = control.version();
     if (!held.ok) return held;
-    if ((control.recoveryKey?.kept()?.seed ?? seed) !== seed)
+    if ((control.recoveryKey.kept()?.seed ?? seed) !== seed)
       return refuse(
         'requirements_invalid',
         'this is not the recovery key that the node keeps: save that key first',
       );
-    control.recoveryKey?.forget();
+    control.recoveryKey.forget();
     control.record({ method: '/grove/recovery-key/forget', summary: 'moved the recovery key out', actor });
     return { ok: true, value: { seq: held.value.seq } };
   }),

@@ -41,7 +41,7 @@ export const tokenMethods = [
         ...tokenNotes(call.control, groups),
         ...(keys.length === 0 ? signerNotes(call) : []),
       ];
-      await call.control.hubsNamedAddresses?.();
+      await call.control.hubsNamedAddresses();
       const created = desk.create({
         usesMax: uses,
         expiresSeconds: expires_secs,

@@ -1,4 +1,5 @@
 /** What a change does that its operator may not expect: values that change with a group, new names that no app follows, and empty values. */
+
 import {
   allValues,
   changedNames,
@@ -12,7 +13,7 @@ import {
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Value } from '../../protocol/types.ts';
 import { naturalOrder, secretIn } from '../../text/index.ts';
-import type { NodeControl } from '../control.ts';
+import type { CompleteControl } from '../complete-control.ts';
 import type { Published } from './types.ts';
 
 /** Notes about one change, and the members and the params in one note. */
@@ -21,7 +22,7 @@ const valueCharactersMax = 48;
 
 // i[impl settings.unfollowed]
 export function unfollowedNames(
-  { changes: control }: NodeControl,
+  { changes: control }: CompleteControl,
   before: Payload,
   changes: readonly HistoryChange[],
 ): Pick<Published, 'unfollowed'> {
@@ -35,27 +36,27 @@ export function unfollowedNames(
   const apps = changes.flatMap((one) =>
     one.change === 'param-set' && one.kind === 'app' ? [[one.name, one.new_value ?? ''] as const] : [],
   );
-  const unfollowed = control?.unfollowed([...names].filter((name) => !willFollow(apps, name))) ?? [];
+  const unfollowed = control.unfollowed([...names].filter((name) => !willFollow(apps, name)));
   return unfollowed.length === 0 ? {} : { unfollowed };
 }
 
 // i[impl settings.empty-required]
 export function emptyRequired(
-  { changes: control }: NodeControl,
+  { changes: control }: CompleteControl,
   after: Payload,
   changes: readonly HistoryChange[],
 ): Pick<Published, 'empty_required'> {
   const names = changes.flatMap((one) =>
     one.change === 'param-set' && one.new_value === '' ? [one.name] : [],
   );
-  const warnings = names.length === 0 ? [] : (control?.emptyRequired?.(after, names) ?? []);
+  const warnings = names.length === 0 ? [] : control.emptyRequired(after, names);
   return warnings.length === 0 ? {} : { empty_required: warnings };
 }
 
 // i[impl settings.group-effects]
 /** The values that change for each member whose groups change. Members with the same changes share a note. */
 export function regroupedNotes(
-  control: NodeControl,
+  control: CompleteControl,
   before: Payload,
   after: Payload,
   changes: readonly HistoryChange[],
@@ -81,7 +82,7 @@ export function regroupedNotes(
     : notes;
 }
 
-function changedValuesText(control: NodeControl, before: Payload, after: Payload, fp: string): string {
+function changedValuesText(control: CompleteControl, before: Payload, after: Payload, fp: string): string {
   if (groupsOf(before, fp).join() === groupsOf(after, fp).join()) return '';
   const [earlier, later] = [readableValues(before, fp), readableValues(after, fp)];
   const open = (payload: Payload, value: Value | undefined) =>

@@ -3,6 +3,7 @@
 import type * as z from 'zod';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import { type CompleteControl, completeControl } from '../complete-control.ts';
 import {
   contract,
   type MethodName,
@@ -83,10 +84,11 @@ export interface GroveSettings {
 }
 
 // i[impl settings.embedded]
-export function settingsOf(control: NodeControl): Required<GroveSettings> {
+export function settingsOf(given: NodeControl): Required<GroveSettings> {
+  const control = completeControl(given);
   function reading<Name extends MethodName>(
     name: Name,
-    read: (control: NodeControl, request: ParamsOf<Name>) => Answer<Name>,
+    read: (control: CompleteControl, request: ParamsOf<Name>) => Answer<Name>,
   ) {
     const parse = parserOf(name);
     return (request: unknown = {}) => {

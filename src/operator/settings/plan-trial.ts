@@ -6,7 +6,6 @@ import {
   describePlace,
   describePlaces,
   type FailedValue,
-  type FirstWave,
   refuseField,
   refuseWithSteps,
   run,
@@ -96,9 +95,7 @@ export function planTrial(
     const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
     return { ok: false, reason: namingTheLeader(call, reason) };
   }
-  const wave = firstWaveOf(call, previewed, first);
-  if (!wave.ok) return wave;
-  const { members, unfollowed, untested } = wave.value;
+  const { members, unfollowed, untested } = call.control.firstWave(held, after, first);
   const notes =
     unfollowed.length === 0
       ? []
@@ -143,20 +140,6 @@ export function planTrial(
   );
 }
 
-/** A control that was written for 0.2.0 only chooses members, and does not say which changes they cover. */
-function firstWaveOf(
-  { control }: Caller,
-  { held, after }: Previewed,
-  wanted: readonly string[] | number,
-): Verdict<FirstWave, Refusal> {
-  if (control.firstWave !== undefined) return { ok: true, value: control.firstWave(held, after, wanted) };
-  const chosen =
-    typeof wanted === 'number'
-      ? control.chooseTrialMembers(held, after, wanted)
-      : { ok: true as const, value: wanted };
-  return chosen.ok ? { ok: true, value: { members: chosen.value, unfollowed: [], untested: [] } } : chosen;
-}
-
 // g[impl trial.remembered]
 /** A preview only names the failure, because a job previews its file before it tries the file. */
 export function planUntried(
@@ -165,7 +148,7 @@ export function planUntried(
   { force, dry_run }: TryOptions,
   notes: readonly string[] = [],
 ): Settled {
-  const failures = control.failedValues?.(held, after) ?? [];
+  const failures = control.failedValues(held, after);
   const [first] = failures;
   if (first === undefined || force === true || dry_run === true)
     return settled(change, [...notes, ...failures.map((failed) => `This ${failureText(failed)}.`)]);

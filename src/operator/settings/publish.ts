@@ -83,7 +83,7 @@ function namesFailedParam(
   { control }: Caller,
   { set = [], secrets = [], unset = [] }: SettingsEdit,
 ): boolean {
-  const failed = new Set(control.failedParams?.());
+  const failed = new Set(control.failedParams());
   return [...set, ...secrets, ...unset].some(({ name }) => failed.has(name));
 }
 
@@ -188,7 +188,7 @@ function describe(
     ...(readers.notes ?? []),
     ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
-  const concerns = control.changes?.concerns(before, after, changes) ?? [];
+  const concerns = control.changes.concerns(before, after, changes);
   const told = {
     changes,
     ...unfollowedNames(control, before, changes),

@@ -2,15 +2,14 @@
 
 import { type ChangeProgress, groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
 import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
+import type { CompleteControl } from '../complete-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
-import type { NodeControl } from '../control.ts';
-import { refuse } from '../errors.ts';
 import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';
 
-export function readGroups(control: NodeControl): Verdict<readonly GroupStatus[], Refusal> {
+export function readGroups(control: CompleteControl): Verdict<readonly GroupStatus[], Refusal> {
   const held = control.version();
   return held.ok ? { ok: true, value: listGroups(held.value) } : held;
 }
@@ -18,7 +17,7 @@ export function readGroups(control: NodeControl): Verdict<readonly GroupStatus[]
 // i[impl settings.groups]
 /** `groups` is absent for a member without any. */
 export function readMembers(
-  control: NodeControl,
+  control: CompleteControl,
 ): Verdict<readonly (NamedMember & { readonly groups?: readonly string[] })[], Refusal> {
   const held = control.version();
   if (!held.ok) return held;
@@ -31,7 +30,7 @@ export function readMembers(
 }
 
 export function readValues(
-  control: NodeControl,
+  control: CompleteControl,
   { name, seq, hash }: ValuesRequest,
 ): Verdict<readonly ValueStatus[], Refusal> {
   const version = control.version(hash ?? seq);
@@ -41,7 +40,7 @@ export function readValues(
 // i[impl settings.params-on]
 /** Without `on`: this node's values. */
 export function readParams(
-  control: NodeControl,
+  control: CompleteControl,
   { on: named }: ParamsRequest,
 ): Verdict<readonly LevelParam[], Refusal> {
   const own = control.params();
@@ -67,10 +66,9 @@ export function readParams(
 }
 
 export async function readProgress(
-  control: NodeControl,
+  control: CompleteControl,
   { seq, values }: ParamsOf<'/grove/rollout/change'>,
 ): Promise<Verdict<ChangeProgress, Refusal>> {
-  if (control.changes === undefined) return refuse('unknown_method', 'this node judges only the whole grove');
   if (values === undefined) return control.changes.progress(seq);
   const version = control.version(seq);
   if (!version.ok) return version;

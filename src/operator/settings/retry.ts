@@ -11,8 +11,6 @@ import { Names } from './names.ts';
 import { type PublishOptions, withNotes } from './publish.ts';
 import type { NamedMember, Published, Retried } from './types.ts';
 
-const nobody: RetriedMembers = { failing: [], held: [], unable: [] };
-
 // i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
 export async function retryApps(
@@ -26,13 +24,13 @@ export async function retryApps(
   const unknown = app === undefined || options.force === true ? null : await refuseUnknownApp(call, app);
   if (unknown !== null) return unknown;
   const scope = { ...(app !== undefined && { app }), ...level.value };
-  const members = (await call.control.changes?.retried(scope)) ?? nobody;
+  const members = await call.control.changes.retried(scope);
   return publishRetry(call, held.value, scope, members, options);
 }
 
 /** Refuses a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
 export async function refuseUnknownApp({ control }: Caller, app: string): Promise<Refused | null> {
-  const fleet = await control.fleet?.apps({ members_limit: 0, members_offset: 0 }, false);
+  const fleet = await control.fleet.apps({ members_limit: 0, members_offset: 0 }, false);
   if (fleet?.ok !== true) return null;
   const { apps, gaps } = fleet.value;
   const mayExist = apps.some((one) => one.app === app || 'refused' in one.states);
@@ -61,7 +59,7 @@ export async function retryValue(
   const isUnchanged = set.changes.length === 0;
   if (!isUnchanged && !(set.seq > held.seq && isOnOtherLevel(place, held))) return answer;
   const scope = { param: name, ...(on !== undefined && { on }) };
-  const members = (await call.control.changes?.retried(scope, held)) ?? nobody;
+  const members = await call.control.changes.retried(scope, held);
   const { failing } = members;
   // A hold may have ended since the member's report, so the member decides.
   if (failing.length + members.held.length === 0 || options.dry_run === true) {

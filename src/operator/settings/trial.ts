@@ -19,7 +19,7 @@ export async function readTrial(
   if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
   const trial = status.value;
   if (trial?.state !== 'aborted' || call.role === 'read') return { ok: true, value: { trial } };
-  const outputs = call.control.trialOutputs?.(trial) ?? [];
+  const outputs = call.control.trialOutputs(trial);
   return { ok: true, value: { trial: outputs.length === 0 ? trial : { ...trial, outputs } } };
 }
 
@@ -87,7 +87,7 @@ function wideningOf(
 ): Verdict<Widening | null, Refusal> {
   if (verdict === 'failed')
     return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
-  if (control.nextWave === undefined)
+  if (!control.canWiden)
     return refuse('requirements_invalid', 'this node cannot widen a trial: promote or abort it', {
       trial: id,
     });
@@ -104,7 +104,7 @@ function wideningOf(
 // g[impl trial.key-revoked]
 /** Called after every change of the operators' keys. A stolen key's change must not be promoted after the key is out. */
 export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 'keys'>): void {
-  control.recheckTrialKey?.((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
+  control.recheckTrialKey((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
 }
 
 // i[impl settings.during-trial]

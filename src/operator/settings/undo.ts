@@ -5,11 +5,13 @@
  * versions instead: the one before, the one to undo, and the one in force. A value goes back only if that version changed it and it is
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
+
 import { byPlace, describePlace, placeKey, placeOf, refuseField } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
+import type { CompleteControl } from '../complete-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
-import type { HistoryEntry, NodeControl } from '../control.ts';
+import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
@@ -56,7 +58,7 @@ export async function undoVersion(call: Caller, request: UndoRequest): Promise<V
 }
 
 async function meantVersion(
-  control: NodeControl,
+  control: CompleteControl,
   held: Payload,
   { seq, failed_on }: UndoRequest,
 ): Promise<Verdict<number, Refusal>> {
@@ -68,7 +70,7 @@ async function meantVersion(
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
   const member = new Names(held).member(failed_on);
   if (!member.ok) return member;
-  const failed = (await control.changes?.failedOn(member.value)) ?? null;
+  const failed = await control.changes.failedOn(member.value);
   return failed === null
     ? refuse('not_found', 'no stored change is known to fail on this member')
     : { ok: true, value: failed };
@@ -235,7 +237,7 @@ function undoGroups(
 
 /** Newest first, without the versions that were set aside. */
 async function entriesOf(
-  control: NodeControl,
+  control: CompleteControl,
   limit: number,
   beforeSeq?: number,
 ): Promise<readonly HistoryEntry[]> {

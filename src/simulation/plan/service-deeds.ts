@@ -78,7 +78,7 @@ export function carryOutOnService(world: World, node: SimulatedNode, deed: Servi
       return;
     case 'service-file':
       node.refusedFiles = deed.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
-      node.process?.system.reportRefusedFiles?.(node.refusedFiles);
+      node.process?.system.reportRefusedFiles(node.refusedFiles);
       return;
     case 'service-edit':
       node.files.write(serviceFiles[0], 'edited');

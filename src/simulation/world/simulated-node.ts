@@ -8,7 +8,7 @@ import type { GroveSystemOptions } from '../../../actors/index.ts';
 import {
   createGroveSystem,
   type GrovePorts,
-  type GroveSystem,
+  type NodeSystem,
   type OperatorRequest,
   type RefusedFile,
   type SettledRequest,
@@ -37,7 +37,7 @@ const simulatedOperator = { kind: 'ctl', id: 'f0', display: 'simulation' } as co
 
 /** One run of a node's process. */
 export interface Process {
-  readonly system: GroveSystem;
+  readonly system: NodeSystem;
   readonly clock: NodeClock;
   readonly transport: VirtualTransport;
   readonly hooks: SimulatedHooks;
@@ -213,7 +213,7 @@ export class SimulatedNode {
       if (type.startsWith('grove.')) world.happened(this, { type, ...data } as GroveEvent);
       return true;
     });
-    if (this.refusedFiles.length > 0) system.reportRefusedFiles?.(this.refusedFiles);
+    if (this.refusedFiles.length > 0) system.reportRefusedFiles(this.refusedFiles);
     // Ends with the clock of the process.
     shareKeys({ system, store: this.store, clock, ownFingerprint: fingerprint });
     world.noted(this, 'started', `start ${this.starts}`);

@@ -1,7 +1,7 @@
 /** How a leader of a large grove wraps keys of secrets before the change that needs them. */
 import { createHash, createPrivateKey, randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import type { GrovePorts } from '../../../actors/grove-ports.ts';
+import type { NodePorts } from '../../../actors/grove-ports.ts';
 import { prepareKeys } from '../../../actors/payloads/prepare-keys.ts';
 import { createSealer } from '../../../actors/payloads/secret-sealer.ts';
 import { createNodeSigner } from '../../../src/keys/index.ts';
@@ -39,7 +39,7 @@ class LargeGrove {
   #wrapped = 0;
   #longest = 0;
   #total = 0;
-  readonly #ports: GrovePorts;
+  readonly #ports: NodePorts;
 
   constructor() {
     const sealing: Sealing = {
@@ -62,7 +62,7 @@ class LargeGrove {
           queueMicrotask(next);
         },
       },
-    } as unknown as GrovePorts;
+    } as unknown as NodePorts;
   }
 
   #endStep(): void {

@@ -7,7 +7,7 @@ import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
 import { createTrialControl } from '../../../src/daemon/control/trial-control.ts';
 import { chooseTrialMembers } from '../../../src/daemon/control/trial-members.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
-import type { NodeControl } from '../../../src/operator/index.ts';
+import type { CompleteControl } from '../../../src/operator/index.ts';
 import { settingsOf, type TrialStatus } from '../../../src/operator/index.ts';
 import { readTrial } from '../../../src/operator/settings/trial.ts';
 import { createPureSigner } from '../../../src/protocol/index.ts';
@@ -878,7 +878,7 @@ describe('ports that were written for 0.2.0', () => {
 
   it('let a control without the newer methods publish and begin a trial, but not widen it', async () => {
     await install();
-    const { firstWave, nextWave, failedParams, failedValues, recheckTrialKey, ...control } =
+    const { firstWave, canWiden, nextWave, failedParams, failedValues, recheckTrialKey, ...control } =
       createNodeControl({ ...partsOf(leader), startedMs: 0, loopbackOnly: true });
     const { set, widenTrial } = settingsOf(control);
     expect(await set({ name: 'zone', value: 'north' }, actor)).toMatchObject({ ok: true });
@@ -897,7 +897,9 @@ it('an aborted trial keeps the output that made it fail, for every role but read
   await install(shop({ tell_leader: true }), [one]);
   await tryRelease('confirm');
   grove.advance(2 * bakeMs);
-  const control = createTrialControl(partsOf(leader) as unknown as ControlSources) as unknown as NodeControl;
+  const control = createTrialControl(
+    partsOf(leader) as unknown as ControlSources,
+  ) as unknown as CompleteControl;
   const asked = (role: 'read' | 'publish') => until(grove, readTrial({ control, role }));
   const outputs = [{ app: 'shop', fingerprint: one.fingerprint, output: 'no such release' }];
   expect(await asked('publish')).toMatchObject({ value: { trial: { state: 'aborted', outputs } } });

@@ -1,0 +1,145 @@
+/**
+ * Programs may bring ports that were written for 0.2.0, so every member that came later is optional in `GrovePorts`. This file is
+ * the one place that deals with a missing member: inside a node every member is required.
+ *
+ * A stand-in never says that all is well when it cannot know. It derives its answer from the released members, or it refuses.
+ */
+import type { AppDefinition } from '../src/apps/rules/index.ts';
+import type {
+  AppChanges,
+  AppListing,
+  AppStore,
+  Assignment,
+  AssignmentStore,
+  CompleteAppStore,
+  CompleteStore,
+  DefinitionVerifier,
+  GroveStore,
+  OfferRefusal,
+} from '../src/ports/index.ts';
+import { appOfParam, completed } from '../src/protocol/index.ts';
+import type { GrovePorts, NodePorts } from './grove-ports.ts';
+
+const nothing = () => {};
+
+export function completePorts(ports: GrovePorts): NodePorts {
+  const { clock, store, transport, host, changes, verifier } = ports;
+  /** Ports answer after the call has returned. */
+  const soon = (answer: () => void) => {
+    const timer = clock.setTimeout(answer, 0);
+    return () => clock.clearTimeout(timer);
+  };
+  const noVerifier: DefinitionVerifier = {
+    offer: (_offer, done) => soon(() => done({ ok: false, reason: unverifiable })),
+    hasSigners: () => false,
+    watchSigners: () => nothing,
+  };
+  const prepare: Required<AppChanges>['prepare'] = (_task, handler) => {
+    const failure = { step: 'prepare', message: 'this node cannot run prepare' } as const;
+    const outcome = { failure, isTouched: false, remarks: [], output: '', exitCode: null, signal: null };
+    return { stop: nothing, cancel: soon(() => handler.done(outcome)) };
+  };
+  return completed(
+    ports,
+    {},
+    {
+      store: completeStore(store),
+      host: completed(host, { name: (): string | null => null, addresses: (): readonly string[] => [] }),
+      changes: completed(changes, { prepare }),
+      transport: completed<typeof transport, Omit<NodePorts['transport'], RequiredOfTransport>>(transport, {
+        probe: (_target, done) => void soon(() => done(false)),
+        askIntroduction: (_address, done) => soon(() => done({ fingerprint: null, line: null, bytes: 0 })),
+        offerIntroductions: () => nothing,
+      }),
+      // An accepted offer sets the local app's file aside, so a store that cannot keep the answer gets no verifier.
+      verifier: store.apps.assignments === undefined ? noVerifier : (verifier ?? noVerifier),
+    },
+  );
+}
+
+type RequiredOfTransport = 'addresses' | 'listen' | 'dial' | 'setTrust';
+
+const unverifiable: OfferRefusal = {
+  code: 'app-no-signers',
+  message: 'cannot run: this node verifies no signatures',
+};
+
+export function completeStore(store: GroveStore): CompleteStore {
+  return completed(
+    store,
+    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [] },
+    { apps: completeApps(store) },
+  );
+}
+
+function completeApps(store: GroveStore): CompleteAppStore {
+  const { apps } = store;
+  const followedBy = (isWanted: (definition: AppDefinition, appParam: string) => boolean) => {
+    const definitions = new Map(apps.apps().map(({ definition }) => [definition.name, definition]));
+    const wanted = apps.mappings().filter(({ app, appParam }) => {
+      const definition = definitions.get(app);
+      return definition !== undefined && isWanted(definition, appParam);
+    });
+    return [...new Set(wanted.map(({ groveParam }) => groveParam))].sort();
+  };
+  return completed(apps, {
+    assignments: refusedAssignments(store),
+    listing: derivedListing(apps),
+    noteChecks: nothing,
+    dueRetries: () => [],
+    checkedParams: () => followedBy(({ confirm }) => Boolean(confirm?.command)),
+    requiredParams: () =>
+      followedBy(({ params }, appParam) =>
+        params.some(({ name, required }) => required && name === appParam),
+      ),
+  });
+}
+
+/** A store without assignments cannot run signed apps, so each one that the grove assigns is refused. */
+function refusedAssignments(store: GroveStore): AssignmentStore {
+  const all = () =>
+    store.params().flatMap(({ name, kind, value, version_seq: seq }): Assignment[] => {
+      const app = kind === 'app' && value !== '' ? appOfParam(name) : null;
+      return app === null ? [] : [{ app, value, seq, is: 'refused', refusal: unverifiable }];
+    });
+  const unreachable = () => {
+    throw new Error('a store without assignments has no accepted definition');
+  };
+  return {
+    all,
+    hasAssigned: () => all().length > 0,
+    of: (app) => all().find((one) => one.app === app) ?? null,
+    noteAnswer: nothing,
+    begin: unreachable,
+    replace: unreachable,
+    end: unreachable,
+    leftValues: () => [],
+    dropLeftValues: () => false,
+  };
+}
+
+/** Such a store does not know which version an app runs, and keeps no result of a health check over a restart. */
+function derivedListing(apps: AppStore): AppListing {
+  const names = () => apps.apps().map(({ definition }) => definition.name);
+  return {
+    rows: (first, limit) =>
+      [...new Set([...first.filter((app) => apps.app(app) !== null), ...names()])]
+        .slice(0, limit)
+        .map((app) => ({
+          app,
+          runsSeq: null,
+          takenSeq: null,
+          follows: [...new Set(apps.mappingsOf(app).map(({ groveParam }) => groveParam))].sort(),
+        })),
+    watched: () =>
+      apps
+        .apps()
+        .filter(
+          (row) => (row.definition.confirm?.every_ms ?? row.lastGood?.definition.confirm?.every_ms) != null,
+        )
+        .map(({ definition }) => ({ app: definition.name, health: null })),
+    needingOwnValues: (among) => new Set(among),
+    slowStepsMs: () => 0,
+    noteHealth: nothing,
+  };
+}

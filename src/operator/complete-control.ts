@@ -1,0 +1,58 @@
+/**
+ * Programs may bring a control that was written for 0.2.0, so every member that came later is optional in `NodeControl`. The
+ * server and `settingsOf` complete it here, and the methods need every member. Such a control reads no reports of members, its
+ * trials have one wave, and it remembers no failures.
+ */
+import { changedPlaces, completed } from '../protocol/index.ts';
+import type { AppsControl } from './app-control.ts';
+import type { ChangeControl } from './change-control.ts';
+import type { NodeControl } from './control.ts';
+import { refuse } from './errors.ts';
+
+export type CompleteControl = Required<NodeControl> & {
+  readonly apps: Required<AppsControl>;
+  readonly changes: Required<ChangeControl>;
+};
+
+type Later = {
+  [Name in keyof NodeControl]-?: undefined extends NodeControl[Name] ? Name : never;
+}[keyof NodeControl];
+
+export function completeControl(control: NodeControl): CompleteControl {
+  const standIns: Pick<Required<NodeControl>, Exclude<Later, 'changes'>> = {
+    hubsNamedAddresses: async () => {},
+    fleet: {
+      apps: async () => refuse('not_found', 'this node has no reports of members'),
+      member: async () => null,
+    },
+    recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
+    trialOutputs: () => [],
+    firstWave: (before, after, wanted) => {
+      const chosen = typeof wanted === 'number' ? control.chooseTrialMembers(before, after, wanted) : null;
+      const members = typeof wanted === 'number' ? (chosen?.ok ? chosen.value : []) : wanted;
+      return {
+        members,
+        unfollowed: [],
+        untested: members.length > 0 ? [] : changedPlaces(before, after).all,
+      };
+    },
+    canWiden: control.nextWave !== undefined,
+    nextWave: () => null,
+    failedParams: () => [],
+    failedValues: () => [],
+    recheckTrialKey: () => {},
+  };
+  return completed(control, standIns, {
+    apps: completed(control.apps, { doubts: () => [] }),
+    changes: completed(control.changes ?? withoutReports, { emptyRequired: () => [] }),
+  });
+}
+
+const withoutReports: ChangeControl = {
+  retried: async () => ({ failing: [], held: [], unable: [] }),
+  concerns: () => [],
+  progress: async () => refuse('unknown_method', 'this node judges only the whole grove'),
+  unfollowed: () => [],
+  failedOn: async () => null,
+  revokedNames: async () => [],
+};
