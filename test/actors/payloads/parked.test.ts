@@ -4,7 +4,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { leaderClockAhead } from '../../../src/daemon/problems/leader-clock.ts';
 import { findProblems } from '../../../src/daemon/problems/problems.ts';
-import type { CompleteStore } from '../../../src/ports/index.ts';
+import type { GroveStore } from '../../../src/ports/index.ts';
 import { StoreError } from '../../../src/store/index.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
@@ -159,7 +159,7 @@ describe('a payload that waits and was damaged on the disk', () => {
   // i[verify daemon.damage]
   it('an unreadable database is reported as a problem as well', async () => {
     let unreadable = false;
-    const read = (store: CompleteStore): CompleteStore => ({
+    const read = <Store extends GroveStore>(store: Store): Store => ({
       ...store,
       parked: () => {
         if (unreadable) throw new StoreError('io', 'the disk does not answer');
