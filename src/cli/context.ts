@@ -12,7 +12,7 @@ export interface CtlIo {
   readonly stderr: TextSink;
   readonly stdin: AsyncIterable<Uint8Array | string> & { readonly isTTY?: boolean | undefined };
   readonly env: Environment;
-  /** The width to which text is fitted. Absent: only the lines of the help are broken. */
+  /** The width to which the help, and text on a terminal, are fitted. Absent: only the lines of the help are broken. */
   readonly columns?: number | undefined;
   /** Ends `events --follow`, with exit code 0, and withdraws a change that still waits in the node. */
   readonly signal?: AbortSignal;

@@ -1,4 +1,7 @@
-/** Prints results: aligned and printable text for a terminal, or JSON. */
+/**
+ * Prints results as text or as JSON. Text is fitted to a terminal only. Scripts read a pipe with `grep` and `awk`, so there a row or a
+ * message is one line, and a table keeps the columns with which it was first released.
+ */
 import { printable } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import {
@@ -27,8 +30,6 @@ export interface Output {
   line(text?: string): void;
   /** See `showAdvice`. */
   advice?(text: string): void;
-  /** See `showRecord`. */
-  record?(text: string): void;
   /** A remark on stderr for a person. Not with --json. */
   note(text: string): void;
   error(error: CtlError): void;
@@ -36,8 +37,8 @@ export interface Output {
 }
 
 export interface Style {
-  /** The width to which tables are fitted. Absent: any. */
-  readonly columns?: number | undefined;
+  /** Present if standard output is a terminal. `columns`: the width to which tables are fitted. */
+  readonly terminal?: { readonly columns: number };
   strong(text: string): string;
   dim(text: string): string;
   good(text: string): string;
@@ -45,7 +46,7 @@ export interface Style {
 }
 
 const columnsMin = 40;
-/** From so many members on, equal rows become one. */
+/** From so many members on, a terminal shows equal rows as one. */
 export const groupedMin = 5;
 const groupedLabelsMax = 100;
 const valueCharactersMax = 120;
@@ -61,22 +62,20 @@ export function createOutput(options: {
   readonly noColor: boolean;
   readonly columns?: number | undefined;
 }): Output {
-  const { stdout, stderr, json, columns } = options;
+  const { stdout, stderr, json, columns = Number.POSITIVE_INFINITY } = options;
   const style = createStyle(stdout.isTTY === true && !options.noColor);
   const errorStyle = createStyle(stderr.isTTY === true && !options.noColor);
   const print = (sink: TextSink, text: string) => !json && sink.write(`${text}\n`);
-  // A script may search piped text for a long value, such as a key.
-  const fitted = ({ isTTY }: TextSink, text: string) =>
-    fitColumns(text, columns, { cutsWords: isTTY === true });
+  // i[impl ctl.columns]
+  const fitted = ({ isTTY }: TextSink, text: string) => (isTTY === true ? fitColumns(text, columns) : text);
   const adviceFor = (sink: TextSink, text: string) =>
     fitted(sink, sink.isTTY === true ? withShortCommands(text) : text);
   return {
     json,
-    style: { ...style, columns },
+    style: stdout.isTTY === true ? { ...style, terminal: { columns } } : style,
     result: (value) => json && stdout.write(`${jsonText(value)}\n`),
     line: (text = '') => print(stdout, fitted(stdout, text)),
     advice: (text) => print(stdout, adviceFor(stdout, text)),
-    record: (text) => print(stdout, stdout.isTTY === true ? fitted(stdout, text) : text),
     note: (text) => print(stderr, adviceFor(stderr, text)),
     error: ({ code, message, details }) => {
       const error = details === undefined ? { code, message } : { code, message, details };
@@ -93,13 +92,7 @@ export function showAdvice({ line, advice = line }: Output, text: string): void 
   advice(text);
 }
 
-// i[impl ctl.columns]
-/** Prints an event, or a line of a log or a file. Programs read those line by line, so only a terminal gets them broken. */
-export function showRecord({ line, record = line }: Output, text: string): void {
-  record(text);
-}
-
-/** The variable `COLUMNS`, or else the width of the terminal. A pipe has none. */
+/** The variable `COLUMNS`, or else the width of the terminal, or else the default. */
 export function terminalColumns(variable: string | undefined, terminal: number | undefined): number {
   const given = [Number(variable), Number(terminal)].find(
     (columns) => Number.isSafeInteger(columns) && columns > 0,
@@ -201,12 +194,13 @@ export function table(
 }
 
 // i[impl ctl.tables]
-/** A table whose rows begin with a label. Many members whose other cells are equal share one row, with their labels below it. */
+/** A table whose rows begin with a label. On a terminal, many members whose other cells are equal share one row, with their labels below it. */
 export function memberTable(
   style: Style,
   heading: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {
+  if (style.terminal === undefined) return table(style, heading, rows);
   const alike = new Map<string, string[]>();
   const grouped = rows.map(([label = '', ...rest]) => {
     const key = JSON.stringify(rest);
@@ -226,7 +220,11 @@ export function memberTable(
 
 function tableText(style: Style, heading: readonly string[], rows: readonly TableRow[]): string {
   const safeRows = rows.map((row) => ({ ...row, cells: row.cells.map(onOneLine) }));
-  const [first = '', ...others] = tableLines(heading, safeRows, style.columns ?? Number.POSITIVE_INFINITY);
+  const [first = '', ...others] = tableLines(
+    heading,
+    safeRows,
+    style.terminal?.columns ?? Number.POSITIVE_INFINITY,
+  );
   return [style.dim(first), ...others].join('\n');
 }
 

@@ -29,7 +29,7 @@ process.exitCode = await runCtl(process.argv.slice(2), {
   stderr,
   stdin,
   env,
-  columns: terminalColumns(env.COLUMNS, stdout.columns),
+  columns: terminalColumns(env.COLUMNS, stdout.columns ?? stderr.columns),
   signal: interrupted.signal,
   readerGone: readerGone.signal,
 });

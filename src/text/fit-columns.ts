@@ -26,17 +26,11 @@ interface Word {
 }
 
 // i[impl ctl.columns]
-/** Lines that fit stay as they are. `cutsWords`: a word that is longer than a line is cut into pieces. */
-export function fitColumns(
-  text: string,
-  columns = Number.POSITIVE_INFINITY,
-  { cutsWords = true } = {},
-): string {
+/** Lines that fit stay as they are. Another word that is longer than a line is cut into pieces. */
+export function fitColumns(text: string, columns = Number.POSITIVE_INFINITY): string {
   return text
     .split('\n')
-    .flatMap((line) =>
-      columnsOf(line) <= columns || commandLine.test(line) ? line : broken(line, columns, cutsWords),
-    )
+    .flatMap((line) => (columnsOf(line) <= columns || commandLine.test(line) ? line : broken(line, columns)))
     .join('\n');
 }
 
@@ -45,11 +39,11 @@ export function columnsOf(text: string): number {
   return [...text.replace(colour, '')].length + (text.match(wide)?.length ?? 0);
 }
 
-function broken(text: string, columns: number, cutsWords: boolean): readonly string[] {
+function broken(text: string, columns: number): readonly string[] {
   const indent = hangingIndent(text, columns);
   const lines: string[] = [];
   let line = '';
-  for (const clause of clausesOf(text, columns, cutsWords)) {
+  for (const clause of clausesOf(text, columns)) {
     const whole = columnsOf(clause.map((word) => word.blanks + word.text).join(''));
     // A short beginning such as `error:` does not stay alone on its line.
     const staysWhole = indent + whole - 1 <= columns && columnsOf(line) > indent + columns / 8;
@@ -73,12 +67,12 @@ function hangingIndent(line: string, columns: number): number {
   return name === undefined ? start.length - start.trimStart().length + 2 : columnsOf(name);
 }
 
-function clausesOf(line: string, columns: number, cutsWords: boolean): readonly (readonly Word[])[] {
+function clausesOf(line: string, columns: number): readonly (readonly Word[])[] {
   const clauses: Word[][] = [[]];
   for (const { 1: blanks = '', 2: text = '', index } of line.matchAll(blanksAndWord)) {
     const room = columns - (index === 0 ? Math.min(blanks.length, columns / 2) : 2);
     const isCopied = copiedWhole.test(text) && !shortened.test(text);
-    const pieces = !cutsWords || columnsOf(text) <= room || isCopied ? [text] : piecesOf(text, room);
+    const pieces = columnsOf(text) <= room || isCopied ? [text] : piecesOf(text, room);
     clauses.at(-1)?.push(...pieces.map((piece) => ({ blanks, text: piece })));
     if (/[.,:;?]$/.test(text)) clauses.push([]);
   }

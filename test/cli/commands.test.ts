@@ -134,14 +134,14 @@ describe('for a person', () => {
     );
     expect(await text('status')).toContain('node         clinic-1, Grove 0.1.0, up 1d 1h\n');
     expect(await text('grove', 'status')).toContain('holds    2 members, 0 params\n');
-    expect(await text('grove', 'members')).toContain(`clinic-7  ${other.slice(0, 12)}  `);
+    expect(await text('grove', 'members')).toContain(`${other}  clinic-7  `);
     expect(await text('grove', 'peers')).toContain('LABEL');
     expect(await text('grove', 'payload')).toContain('leader key');
     expect(await text('grove', 'revoke', other)).toBe(
       `revoked ${other.slice(0, 12)}: 1 member left, version 6\n`,
     );
     expect(await text('keys', 'authorise', other, 'Ana')).toBe(`authorised Ana (${other.slice(0, 12)})\n`);
-    expect(await text('keys', 'list')).toContain(`Ana    ${other.slice(0, 12)}  database`);
+    expect(await text('keys', 'list')).toContain(`${other}  database  Ana`);
     expect(await text('keys', 'revoke', other)).toBe(`revoked ${other.slice(0, 12)}\n`);
     expect(await text('grove', 'leave', '--force')).toBe('left the grove\n');
   });

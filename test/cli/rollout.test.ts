@@ -120,7 +120,7 @@ it('a member that does not lead says where to wait', async () => {
 
 // i[verify grove.standing]
 it('lists members with their last known version and the time when they went off', async () => {
-  expect((await run('grove members')).stdout).toMatch(/Mobile van +\w+ +4 +off since \d\d:\d\d/);
+  expect((await run('grove members')).stdout).toMatch(/Mobile van +4 +off since \d\d:\d\d/);
 });
 
 // i[verify ctl.wait]

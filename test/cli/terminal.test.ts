@@ -32,18 +32,18 @@ const files = {
 };
 let node: OperatorNode;
 
-async function run(line: string, ...more: readonly string[]) {
+async function runOn(terminal: boolean, line: string, ...more: readonly string[]) {
   const words = line.split(' ').map((word) => (word in files ? join(node.directory, word) : word));
-  const ended = await ctl(['--data-dir', node.directory, ...words, ...more], { columns: 80 });
+  const options = { columns: 80, terminal, env: { NO_COLOR: '1' } };
+  const ended = await ctl(['--data-dir', node.directory, ...words, ...more], options);
   return { ...ended, text: ended.stdout + ended.stderr };
 }
 
+const run = (line: string, ...more: readonly string[]) => runOn(true, line, ...more);
+const piped = (line: string, ...more: readonly string[]) => runOn(false, line, ...more);
+
 async function onTerminal(line: string): Promise<string> {
-  const ended = await ctl(['--data-dir', node.directory, ...line.split(' ')], {
-    columns: 80,
-    terminal: true,
-  });
-  return ended.stdout + ended.stderr;
+  return (await run(line)).text;
 }
 
 /** Tokens, invites, paths and the long word of `longValue` may be longer than a line. */
@@ -106,7 +106,7 @@ describe('on 80 columns', () => {
 
   // i[verify ctl.columns]
   it('an event is one line in a pipe, and fits a terminal', async () => {
-    const { stdout } = await run('events');
+    const { stdout } = await piped('events');
     expect(tooWide(stdout)).not.toEqual([]);
     expect(stdout).not.toMatch(/^ /m);
     const isFingerprint = (line: string) => /^ *\S*[0-9a-f]{64}\S*$/.test(line);
@@ -118,13 +118,13 @@ describe('on 80 columns', () => {
     const key = 'k'.repeat(100);
     const file = join(node.directory, 'long.env');
     writeFileSync(file, `DIGEST=${key}`);
-    expect((await run('apply --dry-run', file)).stdout).toContain(key);
+    expect((await piped('apply --dry-run', file)).stdout).toContain(key);
     expect(tooWide(await onTerminal(`apply --dry-run ${file}`))).toEqual([]);
   });
 
   // i[verify signing.line]
   it('a piped token is not repeated on stderr, and a terminal gets the line to paste', async () => {
-    const { stdout, stderr } = await run('token create');
+    const { stdout, stderr } = await piped('token create');
     expect(stdout).toMatch(/^grovetoken1:\S+\n$/);
     expect(stderr).not.toContain('grovetoken1:');
     expect(await onTerminal('token create')).toContain('sudo seedling-ctl join grovetoken1:');
@@ -182,6 +182,41 @@ describe('on 80 columns', () => {
       200, 120, 80,
     ]);
   });
+});
+
+describe('in a pipe', () => {
+  const rowsOf = async (line: string) =>
+    (await piped(line)).stdout
+      .trimEnd()
+      .split('\n')
+      .map((row) => row.split(/ {2,}/));
+
+  // i[verify ctl.tables]
+  it('members and keys begin with the whole fingerprint', async () => {
+    const whole = expect.stringMatching(/^[0-9a-f]{64}$/);
+    const [heading, ...members] = await rowsOf('members');
+    expect(heading?.slice(0, 2)).toEqual(['FINGERPRINT', 'LABEL']);
+    expect(members.map(([first]) => first)).toEqual([...labels, 'office'].map(() => whole));
+    expect(await rowsOf('keys list')).toContainEqual([whole, expect.any(String), longLabel]);
+  });
+
+  // i[verify ctl.tables]
+  it('members that stand alike have a row each', async () => {
+    const rows = await rowsOf('rollout');
+    for (const label of labels)
+      expect(rows).toContainEqual([label, '-', '-', expect.stringContaining('has not joined')]);
+    expect((await piped('status')).stdout).not.toContain('14 members (');
+  });
+
+  // i[verify ctl.columns]
+  it.each(['params', 'status', 'get no-such-param-with-a-name-that-is-long-enough-to-be-broken'])(
+    '%s breaks no line',
+    async (line) => {
+      const { text } = await piped(line);
+      expect(tooWide(text)).not.toEqual([]);
+      expect(text).not.toMatch(/^ +(?!next: )[^ ]/m);
+    },
+  );
 });
 
 // i[verify ctl.nearest-name]
@@ -245,7 +280,7 @@ it.each(['status', 'rollout', 'trial', 'invite clinic-7', 'token withdraw 012345
   'the advice of %s has the word grove in a pipe, and not on a terminal',
   async (line) => {
     const longSpelling = /(?:`|seedling-ctl )grove /;
-    expect((await run(line)).text).toMatch(longSpelling);
+    expect((await piped(line)).text).toMatch(longSpelling);
     expect(await onTerminal(line)).not.toMatch(longSpelling);
   },
 );

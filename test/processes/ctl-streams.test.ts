@@ -29,7 +29,7 @@ describe.skipIf(process.platform !== 'linux')('a home where no directory can be 
   // i[verify ctl.exit-codes]
   it('is named, with the variable that gives another, and nothing waits', async () => {
     const argv = ['--host', '127.0.0.1:9', '--accept-new', 'ping'];
-    const child = startChild(ctlProgram, argv, { HOME: '/proc', COLUMNS: '1000' });
+    const child = startChild(ctlProgram, argv, { HOME: '/proc' });
     // A program that is busy for ever heeds no other signal.
     const ended = await within(child.exited, 'its end').finally(() => child.process.kill('SIGKILL'));
     expect(ended).toEqual({ code: 3, signal: null });

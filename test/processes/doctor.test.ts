@@ -125,8 +125,7 @@ describe('seedling-ctl doctor', () => {
   it.runIf(canMount)('says that a disk is read-only', () => {
     const directory = place.directory('read-only');
     mkdirSync(directory);
-    const script =
-      'mount -t tmpfs -o ro,mode=700 none "$1" && COLUMNS=1000 exec "$2" "$3" --data-dir "$1" doctor';
+    const script = 'mount -t tmpfs -o ro,mode=700 none "$1" && exec "$2" "$3" --data-dir "$1" doctor';
     const words = ['-c', script, 'sh', directory, process.execPath, ctlProgram];
     const { stdout } = spawnSync('unshare', ['--mount', 'sh', ...words], { encoding: 'utf8' });
     expect(stdout).toContain(`✗ disk      the file system of ${directory} is read-only`);
@@ -156,8 +155,7 @@ describe('seedling-ctl doctor', () => {
     () => {
       const small = place.directory('small');
       mkdirSync(small);
-      const script =
-        'mount -t tmpfs -o size=8m none "$1" && COLUMNS=1000 exec "$2" "$3" --data-dir "$1" doctor';
+      const script = 'mount -t tmpfs -o size=8m none "$1" && exec "$2" "$3" --data-dir "$1" doctor';
       const words = ['-c', script, 'sh', small, process.execPath, ctlProgram];
       const { status, stdout } = spawnSync('unshare', ['--mount', 'sh', ...words], { encoding: 'utf8' });
       expect(status).toBe(1);

@@ -56,7 +56,6 @@ function shell(
   const env = {
     PATH: [work, dirname(process.execPath), process.env.PATH].join(':'),
     HOME: work,
-    COLUMNS: '1000',
     ...variables,
   };
   return new Promise((resolve) => {

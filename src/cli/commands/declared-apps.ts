@@ -12,7 +12,7 @@ import { describeProblems } from '../../text/yaml/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, showRecord, showWarnings, table } from '../output.ts';
+import { type Output, safe, showWarnings, table } from '../output.ts';
 import { inputName } from '../read-input.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
@@ -188,8 +188,8 @@ function showFiles(output: Output, files: readonly ShownFile[]): void {
     );
     for (const line of diff === null || diff === '' ? [] : diff.split('\n')) {
       const shown = `  ${safe(line, 512)}`;
-      if (line.startsWith('+')) showRecord(output, output.style.good(shown));
-      else showRecord(output, line.startsWith('-') ? output.style.bad(shown) : shown);
+      if (line.startsWith('+')) output.line(output.style.good(shown));
+      else output.line(line.startsWith('-') ? output.style.bad(shown) : shown);
     }
   }
 }
@@ -275,7 +275,7 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   for (const operation of operations.toReversed()) showOperation(output, operation);
 }
 
-interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][number], 'checks'> {
+interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][number], 'checks' | 'own_output'> {
   readonly reason?: string;
   readonly started_at: string;
   readonly kind: string;
@@ -287,10 +287,18 @@ interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][numbe
 // i[impl app.checks-shown]
 /** How a run ended and what it printed, line by line, and then the same of each of its checks. */
 export function showOperation(output: Output, operation: ShownOperation): void {
-  const { started_at, kind, reason, state, detail, output: printed = null, checks = [] } = operation;
+  const {
+    started_at,
+    kind,
+    reason,
+    state,
+    detail,
+    output: all = null,
+    own_output: printed = all,
+    checks = [],
+  } = operation;
   const print = (text: string | null, indent: string) => {
-    for (const line of text?.replace(/\n$/, '').split('\n') ?? [])
-      showRecord(output, indent + safe(line, 4_096));
+    for (const line of text?.replace(/\n$/, '').split('\n') ?? []) output.line(indent + safe(line, 4_096));
   };
   const remark = detail === null ? '' : `: ${safe(detail, 512)}`;
   output.line(`${started_at} ${reason === 'prepare' || reason === 'undo' ? reason : kind} ${state}${remark}`);

@@ -9,7 +9,7 @@ import {
 import { type CommandContext, endingWithReader } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, showRecord } from '../output.ts';
+import { type Output, safe } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 
 /** The id before the first stored event. */
@@ -153,8 +153,7 @@ function show(output: Output, event: EventLine): void {
   const who = asked === null ? '' : ` by ${safe(String(asked))}`;
   const when = typeof timestamp === 'string' ? safe(timestamp, 32) : '-'.padEnd(20);
   const what = Object.entries(data).map(([name, value]) => `${safe(name)}=${safe(plain(value))}`);
-  showRecord(
-    output,
+  output.line(
     `${output.style.dim(when)}  ${output.style.strong(safe(type))}  ${what.join(' ')}${who}`.trimEnd(),
   );
 }

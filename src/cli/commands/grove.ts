@@ -218,20 +218,18 @@ async function members({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const all = answer.toSorted((left, right) => naturalOrder(left.label, right.label));
   const ifGrouped = (cell: string) => (all.some(({ groups }) => groups !== undefined) ? [cell] : []);
+  // i[impl ctl.tables]
+  const isPiped = output.style.terminal === undefined;
   const rows = all.map(({ fingerprint, label, groups, last_seq, text, program, is_older }) => [
-    label,
-    short(fingerprint),
+    ...(isPiped ? [fingerprint, label] : [label, short(fingerprint)]),
     ...ifGrouped(groups?.join(', ') ?? '-'),
     String(last_seq ?? '-'),
     text ?? '-',
     program ?? (is_older === true ? 'older program' : '-'),
   ]);
+  const names = isPiped ? ['FINGERPRINT', 'LABEL'] : ['LABEL', 'FINGERPRINT'];
   output.line(
-    table(
-      output.style,
-      ['LABEL', 'FINGERPRINT', ...ifGrouped('GROUPS'), 'VERSION', 'HOW IT STANDS', 'PROGRAM'],
-      rows,
-    ),
+    table(output.style, [...names, ...ifGrouped('GROUPS'), 'VERSION', 'HOW IT STANDS', 'PROGRAM'], rows),
   );
 }
 

@@ -56,13 +56,14 @@ async function list({ request, output }: CommandContext): Promise<void> {
   output.result(keys);
   if (output.json) return;
   const ifRoles = (cell: string) => (keys.some(({ role = 'admin' }) => role !== 'admin') ? [cell] : []);
-  const rows = keys.map(({ fingerprint, label, role = 'admin', source }) => [
-    label,
-    short(fingerprint),
-    source,
-    ...ifRoles(role),
-  ]);
-  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')], rows));
+  // i[impl ctl.tables]
+  const isPiped = output.style.terminal === undefined;
+  const inOrder = (label: string, fingerprint: string, ...others: readonly string[]) =>
+    isPiped ? [fingerprint, ...others, label] : [label, fingerprint, ...others];
+  const rows = keys.map(({ fingerprint, label, role = 'admin', source }) =>
+    inOrder(label, isPiped ? fingerprint : short(fingerprint), source, ...ifRoles(role)),
+  );
+  output.line(table(output.style, inOrder('LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')), rows));
 }
 
 async function authorise(

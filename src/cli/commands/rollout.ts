@@ -97,7 +97,8 @@ export function showSentences(
   output: Output,
   { sentences, members = [] }: Pick<ShownRollout, 'sentences'> & Partial<Pick<ShownRollout, 'members'>>,
 ): void {
-  for (const { text, next = null, mood } of groupedSentences(sentences, members)) {
+  const shown = output.style.terminal === undefined ? sentences : groupedSentences(sentences, members);
+  for (const { text, next = null, mood } of shown) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
     showAdvice(output, paint(safe(text, 2_000)));
