@@ -12,8 +12,8 @@ export interface SecretChoices {
 
 // i[impl settings.seal-looks]
 /**
- * Whether a param that is not a secret yet becomes one. `isPublished`: the grove already has this text as a plain value. Sealing
- * would then hide nothing, and would stop the apps that follow the param.
+ * Whether a param that is not a secret yet becomes one, if the grove does not have it. `isPublished`: the grove already has this text as
+ * a plain value, so sealing would hide nothing.
  */
 export function becomesSecret(
   {

@@ -14,7 +14,14 @@ import {
   printable,
 } from '../protocol/index.ts';
 import type { ParamKind, Payload, Value, Verdict } from '../protocol/types.ts';
-import { type Found, type Named, nameFinder, plainLabel, standInProblem } from '../text/index.ts';
+import {
+  type Found,
+  type Named,
+  nameFinder,
+  plainLabel,
+  standInProblem,
+  wrappingProblem,
+} from '../text/index.ts';
 import { type FileProblem, problemsMax } from '../text/yaml/index.ts';
 import { becomesSecret, isChosen, type SecretChoices } from './choose-secrets.ts';
 import { unquoted } from './parse-settings-file.ts';
@@ -218,6 +225,12 @@ class Planner {
     const isPublished = kind !== undefined && this.#holds({ name, kind, value: plainValue(kind, value) }, on);
     if (!becomesSecret({ ...param, value, isPublished, isList: param.list !== undefined }, this.#options))
       return param;
+    // An app param that is not secret cannot follow a secret, so its app would keep the old password. Ciphertext is refused further on.
+    if (kind !== undefined && !isChosen(name, this.#options.secret) && wrappingProblem(value) === null) {
+      const problem = `looks like a password, and stays plain text as in the grove. --secret ${name} makes it a secret, which only secret app params can follow`;
+      this.#warnings.push({ line, field, problem });
+      return param;
+    }
     this.#sealed.push(name);
     if ([...this.#values.values()].some((other) => other.name === name && other.on !== on)) {
       const others = on === undefined ? 'groups or members' : 'other levels';

@@ -1,16 +1,26 @@
 /** Recognises values that are probably secrets, by the name of the param or by their content, before every member can read them. */
 
-/** The last word of a name that stands for a secret, as in `smtp-password` and `pgpassword`. `password-length` is none. */
-const secretNames =
-  /(?:password|passwd|passphrase|secret|token|(?:api|app|private|secret|access|auth|signing|encryption|master|preshared)key|(?:^|-)(?:(?:db|ssh|smtp)?pass|pwd?|psk|salt|pepper|credentials?|key))$/;
+/** A word that stands for a secret wherever it is in a name, as in `db-password-replica`, `pgpassword` and `adminpass`. */
+const secretWord =
+  /(?:password|passwd|passphrase|secret|token|pass|pwd?|psk|credentials?|(?:api|app|private|secret|access|auth|signing|encryption|master|preshared)key)(?:hash)?$/;
 
-/** Words after such a name that only say which one it is, or in which form: `secret-key-base`, `db-password-prod`. */
+/** Words that end like one for a secret. */
+const harmlessWord = /^(?:by|(?:en)?com|sur|over|under|tres|low|high|band|multi|one|two)pass$/;
+
+/** Words for a secret that begin the names of other things, as in `key-repeat` and `salt-master`. */
+const secretUnlessFirst = /^(?:key|salt|pepper)$/;
+
+/** Words before `key` for keys that are public, or that are no keys of a cipher. */
+const harmlessKey =
+  /^(?:public|pub|publishable|authori[sz]ed|host|sort|partition|primary|foreign|cache|routing|object|project|hot)$/;
+
+/** The last word of a name for a fact about a secret, as in `password-length` and `token-url`. */
+const aboutSecret =
+  /^(?:ur[il]|endpoint|host|port|file|filename|path|dir|directory|command|cmd|name|id|arn|ref|type|format|method|mode|algorithm|alg|provider|backend|driver|store|header|field|prefix|issuer|audience|scopes?|policy|authentication|length|len|size|bits|rounds|count|limit|min|max|ttl|age|lifetime|expiry|expires|expiration|timeout|interval|ms|secs|seconds|minutes|hours|days|enabled?|required|through|label|prompt|hint|version)$/;
+
+/** Words at the end of a name that only say which one it is, or in which form: `token-url-prod`, `salt-hex`. */
 const qualifiers =
   /(?:-(?:base|base64|b64|hex|pem|hash|old|new|previous|prod|production|staging|dev|test|live|v\d)|-?\d{1,4}){1,3}$/;
-
-/** Keys that are public, or that are no keys of a cipher. */
-const harmlessKeys =
-  /(?:^|-)(?:public|pub|publishable|authori[sz]ed|host|sort|partition|primary|foreign|cache|routing|object|project|hot)-key$|^key$/;
 
 /** Settings and paths, whatever the name says. */
 const plainValues =
@@ -47,8 +57,15 @@ function isNamedSecret(name: string, value: string): boolean {
     .replaceAll(/([a-z])([A-Z])/g, '$1-$2')
     .replaceAll(/[_.]/g, '-')
     .toLowerCase()
-    .replace(qualifiers, '');
-  return secretNames.test(words) && !harmlessKeys.test(words) && !plainValues.test(value.trim());
+    .replace(qualifiers, '')
+    .split(/[-\d]+/);
+  if (aboutSecret.test(words.at(-1) ?? '') || plainValues.test(value.trim())) return false;
+  return words.some((word, index) => {
+    if (!secretUnlessFirst.test(word)) return secretWord.test(word) && !harmlessWord.test(word);
+    const before = words[index - 1];
+    if (before === undefined) return words.length === 1 && word !== 'key';
+    return word !== 'key' || !harmlessKey.test(before);
+  });
 }
 
 // i[impl ctl.secret-warning]

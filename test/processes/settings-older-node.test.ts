@@ -22,8 +22,10 @@ it('a released leader takes plain values from any file, and the rest is refused 
   expect((await apply('db-host: b', ...check, '3')).exitCode).toBe(5);
   expect((await apply('db-host: b', ...check, '2')).exitCode).toBe(1);
   await old.ask('grove', 'param', 'set', 'door-code', 'old', '--kind', 'password');
-  // A secret that only the grove has is a difference.
-  expect((await apply('db-host: a', ...check, '4')).exitCode).toBe(5);
+  expect(await apply('db-host: a', ...check, '4')).toMatchObject({
+    exitCode: 0,
+    stderr: 'note: Only the grove has the secret door-code.\n',
+  });
   for (const [text, what, ...flags] of [
     ['groups: {north: {}}', 'groups'],
     ['members: {office: {set: {db-host: b}}}', 'single members'],

@@ -120,7 +120,10 @@ it('--dry-run --exit-code ends with 5 for a difference, with 0 without one, and 
   );
   expect(await leader.seq()).toBe(2);
   await leader.apply('key: a secret of the grove', '--secret', 'key');
-  expect(await codeOf('motto: warm', '--prune')).toBe(5);
+  expect(await leader.apply('motto: warm', '--prune', '--dry-run', '--exit-code')).toMatchObject({
+    exitCode: 0,
+    stderr: 'note: Only the grove has the secret key.\n',
+  });
   expect(await codeOf('{motto: warm, key: a secret of the grove}', '--prune')).toBe(0);
 });
 

@@ -22,7 +22,11 @@ it('a flat file seals and names what looks like a password, unless --secret and 
   expect(openedBy(leader)).toEqual(['hunter2', 'hunter1']);
   expect((await apply(file)).stdout).toContain('nothing differs');
   expect((await apply(file, '--plain', 'PGPASSWORD')).exitCode).toBe(1);
-  await apply('SMTP_PASS: hunter3');
+  const changed = await apply('SMTP_PASS: hunter3');
+  expect(changed.stderr).toContain('stays plain text as in the grove. --secret smtp-pass');
+  expect(changed.stdout + changed.stderr).not.toContain('hunter');
+  expect(payloadOf(leader).params).toContainEqual({ name: 'smtp-pass', kind: 'text', value: 'hunter3' });
+  await apply('SMTP_PASS: hunter4', '--secret', 'SMTP_PASS');
   expect(plainNames()).toEqual(['db-host', 'map-key']);
 });
 

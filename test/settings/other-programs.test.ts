@@ -77,7 +77,7 @@ it('--on sets, seals and prunes on its level only', async () => {
   expect(valuesOn(leader, 'north')).toEqual({ 'env-tz': 'UTC', 'api-tokens': null });
   const compare = async (text: string) =>
     (await apply(leader, text, '--on', 'north', '--prune', '--dry-run', '--exit-code')).exitCode;
-  expect([await compare(file), await compare('TZ=UTC'), await compare('set: {motd: x}')]).toEqual([0, 5, 2]);
+  expect([await compare(file), await compare('TZ=UTC'), await compare('set: {motd: x}')]).toEqual([0, 0, 2]);
   expect((await apply(leader, file, '--on', 'nroth')).exitCode).toBe(1);
   expect((await apply(leader, 'MOTD=x', '--on', 'north', '--secret', 'MOTD')).stderr).toContain(
     'other levels',

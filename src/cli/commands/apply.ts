@@ -23,7 +23,7 @@ import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
-import { unpublishedDifferences } from '../apply/unpublished-differences.ts';
+import { unnamedSecretNotes } from '../apply/unnamed-secrets.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
@@ -59,7 +59,7 @@ The file is YAML or JSON, as \`export\` writes it:
   members:
     clinic-7: { set: { greeting: hello } }
 
-A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line. Values that look like passwords become secrets. --prune unsets the other values of that level only.
+A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line. New values that look like passwords become secrets. --prune unsets the other values of that level only.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
@@ -115,7 +115,11 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     return { payload, plan, followed, answer };
   });
 
-  const { seq, notes = [] } = answer;
+  const { seq } = answer;
+  const notes = [
+    ...(answer.notes ?? []),
+    ...(options.exitCode === true ? unnamedSecretNotes(payload, parsed, plan) : []),
+  ];
   const changes = inFileOrder(answer.changes, plan.request);
   const shown = withoutSecretLooks(changes, plan.secrets);
   const warnings = [
@@ -140,6 +144,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const result = {
     ...answer,
     changes: shown,
+    ...(notes.length > 0 ? { notes } : {}),
     ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
     ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
   };
@@ -162,7 +167,9 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   showBakeTime(context);
   const differences = [
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
-    ...(options.exitCode === true ? unpublishedDifferences(payload, parsed, plan) : []),
+    ...(options.exitCode === true && payload.trial !== undefined
+      ? [`trial ${payload.trial.id} is running`]
+      : []),
   ];
   if (differences.length === 0) output.line('nothing differs');
   for (const note of notes) output.note(`note: ${safe(note, sentenceCharactersMax)}`);

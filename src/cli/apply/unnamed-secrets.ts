@@ -1,11 +1,11 @@
-/** Ways in which the grove differs from a file although applying the file would publish nothing. `--exit-code` counts them. */
+/** The secrets of the grove that a file does not name. `export` leaves secrets out and `--prune` keeps them, so they are no difference. */
 import { allValues, byPlace, describePlaces, isSealed, placeKey } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { ParsedSettings, SettingsPlan } from '../../settings/index.ts';
 
 // i[impl settings.exit-code]
 /** A flat file describes one level, so the secrets of other levels do not count for it. */
-export function unpublishedDifferences(
+export function unnamedSecretNotes(
   payload: Payload,
   { file }: ParsedSettings,
   { request, on }: SettingsPlan,
@@ -16,12 +16,8 @@ export function unpublishedDifferences(
   const secrets = allValues(payload).filter(
     (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
   );
+  if (secrets.length === 0) return [];
   return [
-    ...(payload.trial === undefined ? [] : [`trial ${payload.trial.id} is running`]),
-    ...(secrets.length === 0
-      ? []
-      : [
-          `only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}`,
-        ]),
+    `Only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}.`,
   ];
 }
