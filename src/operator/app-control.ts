@@ -69,7 +69,10 @@ export interface OperationView {
   readonly exit_code: number | null;
   readonly signal: string | null;
   readonly detail: string | null;
+  /** Also that of its checks, and for an undo that of the failed health check. */
   readonly output: string | null;
+  /** `output` without the text that was taken from `checks`. Absent if there is none. */
+  readonly own_output?: string | null;
   /** Its checks, and the last health checks that passed and failed with its values, oldest first. Absent: none ran. */
   readonly checks?: readonly {
     readonly name: string;

@@ -23,6 +23,7 @@ import {
   effectiveValues,
   type HookNews,
   hasSameValues,
+  healthCheckName,
   isStepDue,
   operationSteps,
   runningUnit,
@@ -215,7 +216,7 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
     values,
     changes: [],
   } as const;
-  const failure = command === null ? null : yield* run.check('health check', 'confirm', command, news);
+  const failure = command === null ? null : yield* run.check(healthCheckName, 'confirm', command, news);
   if (failure === null) yield* run.noteInvocation();
   return failure;
 }

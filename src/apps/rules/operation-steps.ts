@@ -58,3 +58,6 @@ export function isStepDue(step: OperationStep, progress: StepProgress): boolean 
   if (step.kind === 'render' || anyChanged || isAfterFailure || reason === 'run') return true;
   return step.kind === 'command' ? !aboutFiles.includes(reason) : !anyRendered;
 }
+
+/** The name under which an operation lists the command of `confirm` among its checks. It is stored, and part of answers. */
+export const healthCheckName = 'health check';

@@ -1,5 +1,12 @@
-/** The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them. */
-export const appStateFields = [
+/**
+ * The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them.
+ *
+ * `apps show --json | apps create --from -` must work with every released command line, and each of them refuses a field that its own
+ * lists lack. So a client names the fields that it knows, and the node sends no others but those of version 0.3.0.
+ */
+
+/** Sent to every client. Never add to these two lists. */
+const appFieldsOfAll = [
   'state',
   'health',
   'generation',
@@ -11,7 +18,7 @@ export const appStateFields = [
   'hold',
   'signed',
 ] as const;
-export const paramStateFields = [
+const paramFieldsOfAll = [
   'value',
   'runs_with',
   'is_set',
@@ -21,3 +28,26 @@ export const paramStateFields = [
   'member',
   'tried',
 ] as const;
+
+/** A new field is added here, and is optional in the answer's type. */
+export const appStateFields = [...appFieldsOfAll] as const;
+export const paramStateFields = [...paramFieldsOfAll] as const;
+
+/** The `fields` with which this program asks `/apps/show`. */
+export const knownStateFields: readonly string[] = [...appStateFields, ...paramStateFields];
+
+// i[impl apps.round-trip]
+/** `shown` without the fields that are not in `defined`, its part of the definition, and that the client does not know. */
+export function withKnownFields<Shown extends object>(
+  of: 'app' | 'param',
+  shown: Shown,
+  defined: object,
+  known: readonly string[],
+): Shown {
+  const sent = new Set([
+    ...Object.keys(defined),
+    ...(of === 'app' ? appFieldsOfAll : paramFieldsOfAll),
+    ...known,
+  ]);
+  return Object.fromEntries(Object.entries(shown).filter(([field]) => sent.has(field))) as Shown;
+}

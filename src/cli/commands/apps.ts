@@ -1,6 +1,7 @@
 /** `apps …`: the commands for local apps. */
 
 import type { Command } from 'commander';
+import { knownStateFields } from '../../apps/rules/index.ts';
 import type { AnswerOf } from '../../operator/index.ts';
 import { isName, isParamKind, isSecretKind, nameRule, paramKinds } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
@@ -11,6 +12,7 @@ import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
+import { isUnknownField } from '../older-refusals.ts';
 import { fields, safe, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
@@ -219,7 +221,7 @@ const healthWords: { readonly [health: string]: string } = {
 };
 
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
-  const app = await request('/apps/show', { app: name });
+  const app = await askApp(request, name);
   output.result(app);
   if (output.json) return;
   output.line(
@@ -269,6 +271,16 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     if (operation === undefined) continue;
     output.line();
     showOperation(output, operation);
+  }
+}
+
+/** A node up to version 0.3.0 refuses `fields`, and has no field that it could hold back. */
+async function askApp(request: CommandContext['request'], app: string): Promise<AnswerOf<'/apps/show'>> {
+  try {
+    return await request('/apps/show', { app, fields: [...knownStateFields] });
+  } catch (error) {
+    if (!isUnknownField(error, 'fields')) throw error;
+    return request('/apps/show', { app });
   }
 }
 

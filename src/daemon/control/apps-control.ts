@@ -13,20 +13,18 @@ import type {
   AppView,
   MappingState,
   MappingView,
-  OperationView,
 } from '../../operator/index.ts';
 import type {
   AppRow,
-  CheckResult,
   Clock,
   CompleteStore,
   FilesState,
   MappingRow,
   OperationKind,
-  OperationRow,
 } from '../../ports/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import { operationViews } from './operation-view.ts';
 import { ownSources, type Sources } from './own-values.ts';
 
 export interface AppsControlParts {
@@ -223,35 +221,8 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
     last_error: lastError,
     difference,
     ...(row.hold === null ? {} : { hold: row.hold }),
-    operations: operations.map(operationView),
+    operations: operationViews(operations),
   };
-}
-
-function operationView(row: OperationRow): OperationView {
-  const { id, kind, reason, attempt, generation, changes, actor, state, signal, detail, output } = row;
-  return {
-    id,
-    kind,
-    reason,
-    attempt,
-    generation,
-    seq: row.groveSeq,
-    changes,
-    actor,
-    state,
-    started_at: row.startedAt,
-    finished_at: row.finishedAt,
-    duration_ms: row.durationMs,
-    exit_code: row.exitCode,
-    signal,
-    detail,
-    output,
-    ...(row.checks === undefined ? {} : { checks: row.checks.map(checkView) }),
-  };
-}
-
-function checkView({ name, passed, exitCode, output }: CheckResult) {
-  return { name, state: passed ? 'passed' : 'failed', exit_code: exitCode, output: output || null } as const;
 }
 
 function mappingsOf({ apps }: CompleteStore, sources: Sources): readonly MappingView[] {

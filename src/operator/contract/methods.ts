@@ -542,8 +542,12 @@ export const contract = {
   // Apps
   /** The apps of this node. */
   '/apps/list': { role: 'read', paged: true, params: none, result: result<readonly AppSummary[]>() },
-  /** An app's definition, values and last operations. */
-  '/apps/show': { role: 'read', params: appParams, result: result<ShownApp, 'difference' | 'output'>() },
+  /** An app's definition, values and last operations. A field of its state that is newer than 0.3.0 is sent only if `fields` names it. */
+  '/apps/show': {
+    role: 'read',
+    params: () => appParams().extend({ fields: z.array(z.string().max(64)).max(256).optional() }),
+    result: result<ShownApp, 'difference' | 'output'>(),
+  },
   /** Creates an app. The parameters are the fields of its definition file. */
   '/apps/create': {
     role: 'admin',

@@ -2,7 +2,7 @@
 
 import { definitionToJson, parseDefinitionFile, unreadVariables } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import { boundValueProblem } from '../../apps/rules/index.ts';
+import { boundValueProblem, withKnownFields } from '../../apps/rules/index.ts';
 import { memberLabelName, problemOf } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
@@ -49,11 +49,11 @@ export const appsMethods = [
     ask(call, app, { what: 'hold', lastGood, forMs }, scheduled),
   ),
   implement('/apps/list', (call) => ({ ok: true, value: call.control.apps.list() })),
-  implement('/apps/show', (call, { app }) => {
+  implement('/apps/show', (call, { app, fields = [] }) => {
     const view = call.control.apps.show(app);
     if (!view.ok) return view;
     const isHidden = view.value.definition.tell_leader === true && !showsOutput(call);
-    return { ok: true, value: viewOf(isHidden ? withoutOutput(view.value) : view.value) };
+    return { ok: true, value: viewOf(isHidden ? withoutOutput(view.value) : view.value, fields) };
   }),
   implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
   implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
@@ -182,7 +182,7 @@ function mistakes(problems: readonly FileProblem[]): Refusal {
 // i[impl fleet.output]
 /** The leader's own apps would otherwise show a `read` key the reasons that `/grove/apps` keeps from it. */
 function withoutOutput(view: AppView): AppView {
-  const operations = view.operations.map(({ checks, ...operation }) => ({
+  const operations = view.operations.map(({ checks, own_output: _hidden, ...operation }) => ({
     ...operation,
     output: null,
     ...(checks && { checks: checks.map((check) => ({ ...check, output: null })) }),
@@ -192,15 +192,18 @@ function withoutOutput(view: AppView): AppView {
 
 // i[impl apps.round-trip]
 /** The app's definition in the form that creates it, together with its state. */
-function viewOf({ definition, params, operations, ...state }: AppView): ShownApp {
-  return {
-    ...definitionToJson(definition),
+function viewOf({ definition, params, operations, ...state }: AppView, fields: readonly string[]): ShownApp {
+  const defined = definitionToJson(definition);
+  const declared = new Map(definition.params.map((param) => [param.name, param]));
+  const shown = {
+    ...defined,
     app: definition.name,
-    params,
+    params: params.map((param) => withKnownFields('param', param, declared.get(param.name) ?? {}, fields)),
     ...state,
     ...(definition.signed && {
       signed: { digest: definition.signed.digest, signer: definition.signed.signer },
     }),
     operations: operations.slice(0, operationsShownMax),
   };
+  return withKnownFields('app', shown, defined, fields);
 }

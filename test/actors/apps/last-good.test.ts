@@ -419,9 +419,15 @@ it('an undone app shows the value that it runs with, and each check with its own
   await publish('bad health', 10_000);
   expect(shown().params).toMatchObject([{ value: 'bad health', runs_with: 'good' }]);
   expect(shown().operations.slice(0, 2)).toMatchObject([
-    { reason: 'undo', output: 'reload saw good', checks: [{ name: 'check', output: 'lint saw good' }] },
     {
-      output: 'reload saw bad health',
+      reason: 'undo',
+      output: 'health saw bad healthlint saw goodreload saw good',
+      own_output: 'reload saw good',
+      checks: [{ name: 'check', output: 'lint saw good' }],
+    },
+    {
+      output: 'lint saw bad healthreload saw bad health',
+      own_output: 'reload saw bad health',
       checks: [
         { name: 'check', state: 'passed', output: 'lint saw bad health' },
         { name: 'health check', state: 'failed', exit_code: 1, output: 'health saw bad health' },

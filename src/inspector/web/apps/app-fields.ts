@@ -29,20 +29,20 @@ export interface AppRun {
 /** What was run for an app, newest first, each run followed by its checks. */
 export function appRuns({ operations }: ShownApp): readonly AppRun[] {
   return operations.slice(0, runsShown).flatMap((run) => {
-    const { state, detail, checks = [] } = run;
+    const { state, detail, checks = [], own_output: output = run.output } = run;
     const what =
       run.reason === 'prepare'
         ? 'prepare'
         : `${run.kind} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
     const code = run.exit_code === null ? '' : `, exit code ${run.exit_code}`;
     const isOfCheck =
-      state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === run.output);
+      state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === output);
     const own = {
       id: String(run.id),
       words: `${what}: ${state}${code}${detail === null ? '' : `, ${detail}`}`,
       startedAt: run.started_at,
       isBad: state !== 'succeeded' && state !== 'running',
-      output: isOfCheck ? null : run.output || null,
+      output: isOfCheck ? null : output || null,
     };
     const ofChecks = checks.map((check, index) => ({
       id: `${run.id}.${index}`,

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { type App, appsQuery, can, type ShownApp } from '../data/node.ts';
-import { query, refresh } from '../data/query.ts';
+import { refresh } from '../data/query.ts';
 import { request } from '../data/request.ts';
 import { showDialog } from '../grove/dialog-state.ts';
 import { isFound } from '../grove/find.tsx';
@@ -18,6 +18,7 @@ import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
 import { type AppParamShown, type AppRun, appParams, appRuns, appState } from './app-fields.ts';
 import { ChangeAppDialog } from './definition-dialogs.tsx';
+import { shownApp } from './shown-app.ts';
 
 export function AppList() {
   const list = appsQuery.value.value;
@@ -62,7 +63,7 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
   const name = app.app;
   const problem = app.last_error;
   const [isOpen, open] = useState(false);
-  const details = isFew || isOpen ? query('/apps/show', { app: name }).value.value : null;
+  const details = isFew || isOpen ? shownApp(name) : null;
   return (
     <li>
       <div class="app">

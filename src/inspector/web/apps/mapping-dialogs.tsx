@@ -1,8 +1,8 @@
 /** The dialogs for letting a param of an app follow one of the grove, and for ending that. */
+
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { appsQuery, type Mapping } from '../data/node.ts';
-import { query } from '../data/query.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { isSecret } from '../params/typed-value.ts';
 import { valuesQuery } from '../params/values.ts';
@@ -10,13 +10,14 @@ import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { appParams } from './app-fields.ts';
+import { shownApp } from './shown-app.ts';
 
 export function MapDialog() {
   const names = (appsQuery.value.value ?? []).map(({ app }) => app);
   const [wantedApp, setApp] = useState('');
   // The list of apps may arrive after the dialog opened.
   const chosenApp = names.find((name) => name === wantedApp) ?? names[0] ?? '';
-  const details = chosenApp === '' ? null : query('/apps/show', { app: chosenApp }).value.value;
+  const details = chosenApp === '' ? null : shownApp(chosenApp);
   const free = details === null ? null : appParams(details).filter(({ follows }) => follows === null);
   const [chosenParam, setParam] = useState('');
   const follower = free?.find(({ name }) => name === chosenParam) ?? free?.[0];
