@@ -33,8 +33,8 @@ import type { RefusedFile } from './apps/app-list.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
+import type { HealthReader } from './apps/health-records.ts';
 import { reasonSeals } from './apps/reason-seals.ts';
-import type { RoutineChecks } from './apps/routine-checks.ts';
 import { completePorts } from './complete-ports.ts';
 import { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
@@ -108,8 +108,8 @@ export interface GroveSystem {
   follow(): void;
   /** Questions about apps that change nothing. */
   readonly survey: AppSurvey;
-  /** The results of the apps' regular health checks. */
-  readonly routineChecks?: Pick<RoutineChecks, 'healthOf' | 'unhealthy'>;
+  /** What the health checks of each app have found. */
+  readonly healthRecords?: HealthReader;
   /** Puts the refused definition files into the node's report. Null: the files are not read yet. */
   reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
   /** Links that are up. */
@@ -163,7 +163,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     ports,
     shelf,
     triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
-    routineChecks: apps.routineChecks,
+    healthRecords: apps.healthRecords,
     sealReason: reasonSeals(ports),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,
@@ -251,7 +251,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     reporter,
     counters,
     follow: () => {},
-    routineChecks: apps.routineChecks,
+    healthRecords: apps.healthRecords,
     reportRefusedFiles: (files) => {
       reporter.refusedFiles = files;
       if (files !== null) sendFrom(supervisor, supervisor.system.get(reportsName), { type: 'facts.changed' });

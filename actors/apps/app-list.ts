@@ -1,4 +1,5 @@
 /** Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails. */
+import { runningDefinition } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, ListingRow } from '../../src/ports/index.ts';
 import {
   type AppTrouble,
@@ -11,7 +12,7 @@ import {
   troubleParamsMax,
   troublesMax,
 } from '../../src/protocol/index.ts';
-import { type RoutineChecks, runningDefinition } from './routine-checks.ts';
+import type { HealthReader } from './health-records.ts';
 
 /** A definition file that was not applied. */
 export interface RefusedFile {
@@ -29,7 +30,7 @@ export interface LiveApps {
   /** The signed apps that this member tries. */
   readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
-  readonly checks: Pick<RoutineChecks, 'healthOf' | 'unhealthy'>;
+  readonly checks: HealthReader;
   seal(app: string, reason: string): string | null;
 }
 

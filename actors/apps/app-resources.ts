@@ -8,6 +8,7 @@ import type { LinkTable } from '../links/link-table.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
 import { AppPace } from './app-pace.ts';
 import { FileWatch } from './file-watch.ts';
+import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
 import { RoutineChecks } from './routine-checks.ts';
 
@@ -43,6 +44,7 @@ export interface AppResources {
   readonly outcomes: OperationOutcomes;
   readonly files: FileWatch;
   readonly health: HealthWatch;
+  readonly healthRecords: HealthRecords;
   readonly routineChecks: RoutineChecks;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
@@ -50,12 +52,14 @@ export interface AppResources {
 
 export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkTable): AppResources {
   const pace = new AppPace(ports);
+  const healthRecords = new HealthRecords();
   return {
+    healthRecords,
     asks: new Map(),
     outcomes: new Map(),
     files: new FileWatch({ ports, log }),
     health: new HealthWatch({ ports, log }),
-    routineChecks: new RoutineChecks({ ports, log }),
+    routineChecks: new RoutineChecks({ ports, log, healthRecords }),
     pace,
     probes: new LinkProbes(ports, links),
   };

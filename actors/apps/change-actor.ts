@@ -57,7 +57,7 @@ type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
-  Pick<NodeResources, 'reporter' | 'routineChecks'>;
+  Pick<NodeResources, 'reporter' | 'healthRecords'>;
 
 export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
@@ -181,7 +181,7 @@ function consider(
         plan: planned.value,
         installAgain,
         bringsDefinition: assigned !== null,
-        isUnhealthy: parts.routineChecks.healthOf(app) === 'unhealthy',
+        isUnhealthy: parts.healthRecords.healthOf(app) === 'unhealthy',
         triedParams: isWithheld
           ? row.triedParams
           : triedParamsAfter(parts, row, held, planned.value, assignment),

@@ -12,10 +12,11 @@
  */
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import {
-  type AppDefinition,
   effectiveValues,
   isUnderWay,
   missingValues,
+  runningDefinition,
+  uncheckedRecord,
 } from '../../src/apps/rules/index.ts';
 import type {
   AppRow,
@@ -24,17 +25,18 @@ import type {
   ConfirmRequest,
   RunningTask,
 } from '../../src/ports/index.ts';
-import type { AppHealth } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { knownSecrets, readApp } from './app-values.ts';
+import type { HealthRecords } from './health-records.ts';
 import { lastGoodOf } from './last-good.ts';
 import { noteChecks } from './note-checks.ts';
 
 interface CheckParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock' | 'changes' | 'secrets'>;
   readonly log: GroveLog;
+  readonly healthRecords: HealthRecords;
 }
 
 interface Listener {
@@ -55,8 +57,6 @@ interface Watched {
   /** The leader has asked for a retry, and the next check decides whether the app runs again. */
   isRetried?: boolean;
 }
-
-export type UnhealthyApp = Extract<CheckedHealth, { is: 'unhealthy' }> & { readonly app: string };
 
 /** Consecutive failed checks that make an app unhealthy. A single failure may only mean a busy machine. */
 const failuresMax = 3;
@@ -92,17 +92,6 @@ export class RoutineChecks {
     this.#plan();
   }
 
-  healthOf(app: string): AppHealth {
-    const watched = this.#watched.get(app);
-    return watched === undefined ? 'unwatched' : (watched.health?.is ?? 'unchecked');
-  }
-
-  unhealthy(): readonly UnhealthyApp[] {
-    return [...this.#watched.values()].flatMap(({ app, health }) =>
-      health?.is === 'unhealthy' ? [{ app, ...health }] : [],
-    );
-  }
-
   /** Updates the checks from the events for operators, which cover every change of an app. */
   hear(event: GroveEvent): void {
     switch (event.type) {
@@ -132,7 +121,14 @@ export class RoutineChecks {
   #watch(app: string, health: CheckedHealth | null): Watched {
     const watched = this.#watched.get(app) ?? { app, health, failures: 0, dueMs: 0, running: null };
     this.#watched.set(app, watched);
+    this.#post(watched);
     return watched;
+  }
+
+  #post({ app, health }: Watched): void {
+    const record = uncheckedRecord(true, this.#parts.ports.clock.now());
+    const failure = health?.is === 'unhealthy' ? health : null;
+    this.#parts.healthRecords.post(app, { ...record, verdict: health?.is ?? 'unchecked', failure });
   }
 
   /** Starts or stops an app's routine checks, according to `confirm.every`. Returns the interval of a watched app, whose next check is due at once. */
@@ -141,6 +137,7 @@ export class RoutineChecks {
     const row = apps.app(app);
     const everyMs = row === null ? undefined : runningDefinition(row).confirm?.every_ms;
     cancel(this.#watched.get(app));
+    if (everyMs === undefined) this.#parts.healthRecords.post(app, null);
     if (everyMs !== undefined) this.#watch(app, null).dueMs = 0;
     else if (this.#watched.delete(app)) apps.listing.noteHealth(app, null);
     return everyMs;
@@ -235,6 +232,7 @@ export class RoutineChecks {
     watched.failures = found.is === 'healthy' ? 0 : watched.failures + 1;
     if (found.is === before?.is || (found.is === 'unhealthy' && watched.failures < failuresMax)) return;
     watched.health = found;
+    this.#post(watched);
     this.#guarded(() => this.#parts.ports.store.apps.listing.noteHealth(app, found));
     if (found.is === 'unhealthy')
       this.#listener?.changed([{ type: 'AppUnhealthy', app, reason: found.message }]);
@@ -258,11 +256,6 @@ function cancel(watched: Watched | undefined): void {
   if (watched === undefined) return;
   watched.running?.cancel();
   watched.running = null;
-}
-
-/** After a failure the last good definition is in force. */
-export function runningDefinition({ definition, lastError, lastGood }: AppRow): AppDefinition {
-  return lastError === null ? definition : (lastGood?.definition ?? definition);
 }
 
 /** The definition, values and secrets for a health check. Null while the app is changed or held, and before it has run. */

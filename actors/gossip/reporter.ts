@@ -18,8 +18,8 @@ import {
 import type { ReportFacts, Version } from '../../src/protocol/types.ts';
 import type { RefusedFile } from '../apps/app-list.ts';
 import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary.ts';
+import type { HealthReader } from '../apps/health-records.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
-import type { RoutineChecks } from '../apps/routine-checks.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -27,7 +27,7 @@ import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
 export interface ReporterSources {
   readonly ports: Pick<NodePorts, 'clock' | 'store' | 'signer' | 'verifier' | 'host'>;
-  readonly routineChecks: RoutineChecks;
+  readonly healthRecords: HealthReader;
   readonly sealReason: SealReason;
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
@@ -153,13 +153,13 @@ export class Reporter {
   }
 
   #summary({ seq }: Version, trial: OwnTrial | null): AppsSummary {
-    const { ports, routineChecks, sealReason } = this.#sources;
+    const { ports, healthRecords, sealReason } = this.#sources;
     const leaderKey = this.#standing?.leaderKey ?? null;
     const summary = reportedApps(ports.store, {
       seq,
       tried: trial?.apps,
       refusedFiles: this.refusedFiles ?? [],
-      checks: routineChecks,
+      checks: healthRecords,
       seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),
     });
     if (this.refusedFiles !== null) return summary;

@@ -161,6 +161,16 @@ export function isUnderWay(phase: AppPhase): boolean {
   return !['settled', 'baking', 'promoted', 'undone'].includes(resumed(phase).is);
 }
 
+/** The checks of the state in force decide now whether a change, a repair or an undo has worked. */
+export function isOnProbation({ phase }: Pick<AppFacts, 'phase'>): boolean {
+  return phase.is === 'probation';
+}
+
+/** After a failure the last good definition is in force. */
+export function runningDefinition({ definition, lastError, lastGood }: AppFacts): AppDefinition {
+  return lastError === null ? definition : (lastGood?.definition ?? definition);
+}
+
 export function needsPrepare({ definition, prepared }: Pick<AppFacts, 'definition' | 'prepared'>): boolean {
   return definition.prepare !== undefined && prepareMark(definition) !== prepared;
 }

@@ -59,7 +59,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
   const { system, store, clock, kept } = parts;
   const { apps } = store;
 
-  const healthOf = (app: string) => ({ health: system.routineChecks.healthOf(app) });
+  const healthOf = (app: string) => ({ health: system.healthRecords.healthOf(app) });
 
   // g[impl apps.busy]
   async function request(app: string, ask: AppAsk, actor: RequestActor): Promise<SettledRequest> {

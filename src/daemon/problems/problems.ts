@@ -103,7 +103,7 @@ function appProblems(parts: ControlSources): readonly Problem[] {
     .flatMap((one) =>
       one.is === 'refused' ? [problemOf(one.refusal.code, { app: one.app, error: one.refusal.message })] : [],
     );
-  const unhealthy = parts.system.routineChecks
+  const unhealthy = parts.system.healthRecords
     .unhealthy()
     .map(({ app, message }) => problemOf('app-unhealthy', { app, error: message }));
   return [refused, failing, unhealthy, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap(
