@@ -24,18 +24,23 @@ const notBundled = ['better-sqlite3', 'koffi', /^@matrixai\/quic/, 'pino-pretty'
  * that it optimises in a large file, so the parts of a node, which runs for years, have files of their own. `test` sees a module's path
  * from the folder of the project.
  *
- * @type {readonly { readonly entries: { readonly [bundle: string]: string }, readonly starter?: string,
+ * `common` are the modules that nearly every run of a short program loads. They become one file with the code that they really use.
+ * A group would also take whatever else an `index.ts` on their way exports.
+ *
+ * @type {readonly { readonly entries: { readonly [bundle: string]: string }, readonly starter?: string, readonly common?: readonly string[],
  *   readonly groups: readonly { readonly name: string, readonly test: RegExp }[] }[]}
  */
 const programs = [
   {
-    entries: { 'src/cli/bundled/main': 'src/cli/program' },
-    starter: 'src/cli/seedling-ctl',
-    groups: [
-      { name: 'program', test: /^src\/cli\/program\.ts$/ },
-      { name: 'commands', test: /^src\/cli\/commands\// },
-      { name: 'connection', test: /^src\/cli\/connect\.ts$/ },
+    entries: { 'src/cli/seedling-ctl': 'src/cli/seedling-ctl' },
+    common: [
+      'src/cli/seedling-ctl',
+      'src/cli/connect',
+      'src/cli/released-answers',
+      'src/cli/commands/params',
+      'src/cli/commands/server',
     ],
+    groups: [],
   },
   {
     entries: {
@@ -73,7 +78,7 @@ const programs = [
 for (const program of programs) await bundle(program);
 
 /** @param {(typeof programs)[number]} program */
-async function bundle({ entries, starter, groups }) {
+async function bundle({ entries, starter, common = [], groups }) {
   const [[firstBundle, firstModule] = ['', '']] = Object.entries(entries);
   const bundled = await rolldown({
     cwd: root,
@@ -82,9 +87,13 @@ async function bundle({ entries, starter, groups }) {
       Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)]),
     ),
     external: notBundled,
+    preserveEntrySignatures: 'allow-extension',
+    // `common` joins modules that are imported on demand, on purpose.
+    checks: { ineffectiveDynamicImport: common.length === 0 },
     // Our modules do nothing when they load, so an index.ts brings no more than what is used of it.
     treeshake: { moduleSideEffects: [{ test: /^(?!.*\/node_modules\/)/, sideEffects: false }] },
   });
+  const used = await modulesUsedBy(bundled, common);
   await bundled.write({
     dir: output,
     format: 'esm',
@@ -98,15 +107,44 @@ async function bundle({ entries, starter, groups }) {
     chunkFileNames: `${dirname(starter ?? firstBundle)}/bundled/[name].js`,
     minifyInternalExports: false,
     codeSplitting: {
-      groups: groups.map(({ name, test }, index) => ({
-        name,
-        test: (id) => test.test(relative(root, id)),
-        priority: groups.length - index,
-      })),
+      groups: [
+        { name: 'common', test: (id) => used.has(id), includeDependenciesRecursively: false },
+        ...groups.map(({ name, test }, index) => ({
+          name,
+          test: (/** @type {string} */ id) => test.test(relative(root, id)),
+          priority: groups.length - index,
+        })),
+      ],
     },
   });
   await bundled.close();
   if (starter !== undefined) redirectImport(starter, firstModule, firstBundle);
+}
+
+/**
+ * The ids of the modules that loading `paths` loads too. The bundler's own splitting shows them: it gives a module only to the importers
+ * that use it. The entry is left out, because it waits at its top level for code that imports the others.
+ *
+ * @param {import('rolldown').RolldownBuild} bundled
+ * @param {readonly string[]} paths
+ */
+async function modulesUsedBy(bundled, paths) {
+  if (paths.length === 0) return new Set();
+  const chunks = (await bundled.generate()).output.filter((file) => file.type === 'chunk');
+  const loaded = new Set(
+    paths.map((path) => {
+      const chunk = chunks.find(({ moduleIds }) => moduleIds.includes(join(root, `${path}.ts`)));
+      if (chunk === undefined) throw new Error(`${path} is no part of its program`);
+      return chunk;
+    }),
+  );
+  for (const { imports } of loaded)
+    for (const chunk of chunks) if (imports.includes(chunk.fileName)) loaded.add(chunk);
+  return new Set(
+    [...loaded].flatMap(({ moduleIds, isEntry, facadeModuleId }) =>
+      moduleIds.filter((id) => !isEntry || id !== facadeModuleId),
+    ),
+  );
 }
 
 /**

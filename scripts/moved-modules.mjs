@@ -249,6 +249,7 @@ export const movedExports = {
   },
   'src/operator/handlers/standbys': { 'src/operator/contract/params': ['recoverySchema'] },
   'src/operator/roles': { 'src/operator/contract/methods': ['methodRoles', 'roleNeededFor'] },
+  'src/operator/schemas': { 'src/operator/find-named': ['findNamed'] },
   'src/cli/answers': { 'src/cli/released-answers': ['*'] },
   'src/cli/commands/groups': { 'src/cli/released-answers': ['groupsAnswer'] },
   'src/cli/commands/recovery-key': { 'src/cli/released-answers': ['successionAnswer'] },

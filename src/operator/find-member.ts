@@ -2,7 +2,7 @@
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import type { Named } from '../text/index.ts';
 import type { NodeControl } from './control.ts';
-import { findNamed } from './schemas.ts';
+import { findNamed } from './find-named.ts';
 
 // i[impl grove.member-names]
 /** `text` is its label, its fingerprint, or the beginning of its fingerprint. */

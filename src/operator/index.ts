@@ -43,6 +43,7 @@ export { EnrolmentDesk } from './enrolment/desk.ts';
 export { expiresSecondsMax } from './enrolment/limits.ts';
 export { machineIdBytes } from './enrolment/server.ts';
 export { errorTable, isErrorCode, refuse } from './errors.ts';
+export { findNamed } from './find-named.ts';
 export {
   type AuthorisedKey,
   type AuthorisedKeys,
@@ -63,7 +64,6 @@ export { packageRoot, packageVersion } from './package-root.ts';
 export { parseRequest } from './request.ts';
 export { type Role, roles } from './roles.ts';
 export { ownWords } from './schema-words.ts';
-export { findNamed } from './schemas.ts';
 export {
   type FeedWanted,
   type OperatorServer,

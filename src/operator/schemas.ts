@@ -7,18 +7,9 @@ import {
   nameRule,
   normalisePeerAddress,
   peerAddressProblem,
-  printable,
   refuseField,
 } from '../protocol/index.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
-import {
-  findByName,
-  fingerprintProblem,
-  isTimeZone,
-  type Named,
-  plainFingerprint,
-  plainLabel,
-} from '../text/index.ts';
+import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../text/index.ts';
 import type { Refused } from './errors.ts';
 import { refuse } from './errors.ts';
 import { newcomerGroupsMax } from './limits.ts';
@@ -45,22 +36,6 @@ export const labelSchema = z
 
 /** The groups that a new member joins. */
 export const groupsSchema = z.array(labelSchema).max(newcomerGroupsMax);
-
-/** Finds the entry of `known` that an operator named. A refusal says what to type instead. */
-export function findNamed<Known extends Named>(
-  text: string,
-  known: readonly Known[],
-  seeAlso: string,
-): Verdict<Known, Refusal> {
-  const found = findByName(text, known);
-  if (found.ok) return found;
-  const problem = printable(found.problem, problemCharactersMax);
-  return found.isUnclear
-    ? refuseField('fingerprint', problem)
-    : refuse('not_found', `${problem}: see ${seeAlso}`);
-}
-
-const problemCharactersMax = 1_000;
 
 /** Where a peer can be dialled: an IP address or a name, with a port. */
 export const peerAddressSchema = z

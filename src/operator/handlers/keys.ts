@@ -1,6 +1,7 @@
 /** The methods `/keys/…`: the keys of operators. */
+
+import { findNamed } from '../find-named.ts';
 import { implement, type Method } from '../method.ts';
-import { findNamed } from '../schemas.ts';
 import { recheckTrialKey } from '../settings/trial.ts';
 
 export const keysMethods = [

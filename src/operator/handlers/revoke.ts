@@ -7,9 +7,9 @@ import { change, counted, numbered } from '../change.ts';
 import type { Revoked } from '../contract/results.ts';
 import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
+import { findNamed } from '../find-named.ts';
 import { implement, type MethodCall } from '../method.ts';
 import { outdatedMembers } from '../outdated-members.ts';
-import { findNamed } from '../schemas.ts';
 import { refuseStranding } from '../stranded-members.ts';
 
 // g[impl removal.revoke]

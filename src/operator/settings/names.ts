@@ -3,7 +3,7 @@ import { printable } from '../../protocol/index.ts';
 import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
 import { didYouMean, type Named, plainLabel } from '../../text/index.ts';
 import { refuse } from '../errors.ts';
-import { findNamed } from '../schemas.ts';
+import { findNamed } from '../find-named.ts';
 
 const nameCharactersMax = 64;
 
